@@ -1,6 +1,8 @@
 package io.elanus.server.embedded;
 
 import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.server.node.MemoryConfig;
 import io.elanus.server.node.StandaloneNode;
 import io.elanus.server.node.StartupException;
 import java.io.IOException;
@@ -70,6 +72,7 @@ public final class Elanus implements AutoCloseable {
     Map<String, String> chosen = new TreeMap<>();
     chosen.put("proxy.port", "0");
     chosen.put("common.http.managementPort", "-1");
+    chosen.put(MemoryBudget.SETTING, Long.toString(MemoryConfig.embeddedBudgetMb()));
     return Settings.of(chosen).with(settings);
   }
 

@@ -29,7 +29,7 @@ import java.util.List;
 /// The configuration record of every component, bound from one set of settings.
 ///
 /// Immutable.
-public record NodeSettings(Edge edge, Coord coord, Workers workers) {
+public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig memory) {
 
   public record Edge(
       ServerConfig server,
@@ -60,6 +60,7 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers) {
   public static List<Class<? extends Record>> records() {
     List<Class<? extends Record>> records = new ArrayList<>();
     records.add(ServerConfig.class);
+    records.add(MemoryConfig.class);
     records.add(PortConfig.class);
     records.add(TlsConfig.class);
     records.add(AccessLogConfig.Files.class);
@@ -119,6 +120,7 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers) {
             StreamingConfig.bind(settings),
             ConfigBinder.bind(QueryConfig.class, settings),
             LoadDefaults.bind(settings),
-            ConfigBinder.bind(DataConfig.class, settings)));
+            ConfigBinder.bind(DataConfig.class, settings)),
+        ConfigBinder.bind(MemoryConfig.class, settings));
   }
 }

@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -42,7 +43,12 @@ public final class Rehearsal {
       for (int i = 0; i < TAKEOVERS; i++) {
         Roles.Host host =
             new Roles.Host(
-                threads, new Rng(i), (_, _) -> {}, new SimpleMeterRegistry(), Tracer.NONE);
+                threads,
+                new Rng(i),
+                (_, _) -> {},
+                new SimpleMeterRegistry(),
+                Tracer.NONE,
+                MemoryBudget.unlimited());
         try (Roles roles = new Roles(host, engines, settings)) {
           takeOver(roles.coordinator(), i);
         }

@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -43,7 +44,12 @@ public final class Roles implements AutoCloseable {
 
   /// What the process gives to its roles.
   public record Host(
-      Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics, Tracer tracer) {
+      Threads threads,
+      Rng rng,
+      FaultHandler faults,
+      MeterRegistry metrics,
+      Tracer tracer,
+      MemoryBudget memory) {
     private CoordinatorDeps.Seams seams() {
       return new CoordinatorDeps.Seams(threads, threads.clock(), rng, metrics, tracer);
     }

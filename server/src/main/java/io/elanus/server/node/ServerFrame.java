@@ -1,6 +1,7 @@
 package io.elanus.server.node;
 
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
@@ -63,6 +64,7 @@ final class ServerFrame implements AutoCloseable {
 
   private final NodeSettings settings;
   private final Tracer tracer;
+  private final MemoryBudget memory;
   private final ListenAddress clients;
   private final ListenAddress management;
   private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
@@ -85,6 +87,8 @@ final class ServerFrame implements AutoCloseable {
   ServerFrame(NodeSettings settings, Tracer tracer) {
     this.settings = settings;
     this.tracer = keep(tracer);
+    this.memory = settings.memory().newBudget();
+    MemoryMetrics.register(settings.memory(), memory, metrics);
     PortConfig config = settings.edge().port();
     this.clients = new ListenAddress("client", config.bind(), config.port(), "--port");
     this.management =
@@ -155,6 +159,10 @@ final class ServerFrame implements AutoCloseable {
       loops = running;
     }
     return running;
+  }
+
+  MemoryBudget memory() {
+    return memory;
   }
 
   Rng rng() {

@@ -87,7 +87,12 @@ public final class StandaloneNode implements AutoCloseable {
         frame.keep(
             new Roles(
                 new Roles.Host(
-                    threads, frame.rng(), frame::onFault, frame.metrics(), frame.tracer()),
+                    threads,
+                    frame.rng(),
+                    frame::onFault,
+                    frame.metrics(),
+                    frame.tracer(),
+                    frame.memory()),
                 engines,
                 settings));
     await(roles);

@@ -6,6 +6,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -70,7 +71,8 @@ class DdlRaceIT {
               new Rng(1),
               (where, fault) -> assertThat(fault).as(where).isNull(),
               new SimpleMeterRegistry(),
-              Tracer.NONE);
+              Tracer.NONE,
+              MemoryBudget.unlimited());
       roles = new Roles(host, engines, settings);
       roles.coordinator().start().get();
       roles.coordinator().whenChannelsReady().get();

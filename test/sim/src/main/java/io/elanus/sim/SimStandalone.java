@@ -3,6 +3,7 @@ package io.elanus.sim;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.EmbeddedWal;
@@ -89,7 +90,8 @@ final class SimStandalone implements Deployment {
                 rng.split(name + "/roles"),
                 (component, fault) -> violations.fault(name + " " + component, fault),
                 new SimpleMeterRegistry(),
-                Tracer.NONE),
+                Tracer.NONE,
+                MemoryBudget.unlimited()),
             new Engines(
                 new SimMetaStore(storeOf(started), scheduler, network, started, mutation),
                 new EmbeddedWal(disk, started, log),

@@ -1,0 +1,226 @@
+package io.elanus.base.memory;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// The part of a [MemoryBudget] that one [MemoryUse] reserves from.
+///
+/// Waiting reservations are served oldest first, so that work in progress finishes before new work
+/// starts. Small reservations bypass the queue and have headroom that large ones cannot take, which
+/// keeps ordinary requests fast while large ones wait.
+///
+/// Thread-safe.
+public final class MemoryPool {
+  private static final int MAX_WAITERS = 1024;
+
+  /// The headroom is this fraction of the guaranteed share.
+  private static final int HEADROOM_DIVISOR = 6;
+
+  /// This many of the largest small reservations fit into the headroom.
+  private static final int SMALL_PER_HEADROOM = 16;
+
+  record Waiter(Reservation reservation, long bytes, CompletableFuture<Void> granted) {}
+
+  private final MemoryUse use;
+  private final MemoryRegion region;
+  private final long guaranteedBytes;
+  private final long headroomBytes;
+  private final AtomicLong opened = new AtomicLong();
+  private final AtomicLong rejected = new AtomicLong();
+  private final AtomicLong reservedBytes = new AtomicLong();
+
+  /// Ordered by the age of the reservations; guarded by `region`.
+  private final List<Waiter> queue = new ArrayList<>();
+
+  private volatile int waiters;
+
+  MemoryPool(MemoryUse use, MemoryRegion region, long guaranteedBytes) {
+    this.use = use;
+    this.region = region;
+    this.guaranteedBytes = guaranteedBytes;
+    this.headroomBytes = guaranteedBytes / HEADROOM_DIVISOR;
+  }
+
+  /// Opens an empty reservation.
+  ///
+  /// @param purpose the subject of error messages, for example `the index build`
+  public Reservation open(String purpose) {
+    return new Reservation(this, region, purpose, opened.getAndIncrement());
+  }
+
+  /// Returns the bytes that no other pool can take from this one.
+  public long guaranteedBytes() {
+    return guaranteedBytes;
+  }
+
+  /// Returns the size of the largest reservation that can ever be granted, in bytes.
+  public long limitBytes() {
+    return guaranteedBytes + region.commonBytes() - headroomBytes;
+  }
+
+  public long reservedBytes() {
+    return reservedBytes.get();
+  }
+
+  /// Returns the bytes that a large reservation could add now.
+  public long availableBytes() {
+    return Math.max(0, freeBytes() - headroomBytes);
+  }
+
+  /// Returns the number of waiting requests for memory.
+  public int waiters() {
+    return waiters;
+  }
+
+  /// Returns how many requests for memory have failed since the start.
+  public long rejections() {
+    return rejected.get();
+  }
+
+  /// Returns whether holders should release what they can do without: the pool is exhausted, has
+  /// waiters, or has borrowed memory while another pool has waiters.
+  public boolean isUnderPressure() {
+    return waiters > 0
+        || availableBytes() == 0
+        || (reservedBytes() > guaranteedBytes && region.hasWaiters());
+  }
+
+  private long freeBytes() {
+    return guaranteedBytes + region.commonBytesFor(this) - reservedBytes();
+  }
+
+  boolean isSmall(long bytes) {
+    return bytes <= headroomBytes / SMALL_PER_HEADROOM;
+  }
+
+  // The methods below are called under the region's monitor.
+
+  void add(long bytes) {
+    reservedBytes.addAndGet(bytes);
+  }
+
+  boolean fits(Reservation reservation, long bytes) {
+    return bytes <= freeBytes()
+        && (isSmall(reservation.bytes() + bytes) || bytes <= availableBytes());
+  }
+
+  /// Returns false if the queue is full.
+  boolean enqueue(Waiter waiter) {
+    if (queue.size() >= MAX_WAITERS) {
+      return false;
+    }
+    int index = queue.size();
+    while (index > 0 && waiter.reservation().isOlderThan(queue.get(index - 1).reservation())) {
+      index--;
+    }
+    queue.add(index, waiter);
+    waiters = queue.size();
+    return true;
+  }
+
+  /// Returns false if the waiter has already been served.
+  boolean dequeue(Waiter waiter) {
+    boolean removed = queue.remove(waiter);
+    waiters = queue.size();
+    return removed;
+  }
+
+  List<Waiter> dequeueAll(Reservation reservation) {
+    if (queue.isEmpty()) {
+      return List.of();
+    }
+    List<Waiter> own = queue.stream().filter(w -> w.reservation().equals(reservation)).toList();
+    own.forEach(this::dequeue);
+    return own;
+  }
+
+  /// Returns the bytes held by reservations that are waiting for more.
+  long blockedBytes() {
+    long blocked = 0;
+    Reservation previous = null;
+    for (Waiter waiter : queue) {
+      if (!waiter.reservation().equals(previous)) {
+        previous = waiter.reservation();
+        blocked += previous.bytes();
+      }
+    }
+    return blocked;
+  }
+
+  void serveWaiters(Queue<Runnable> completions) {
+    // Set once an older waiter needs only this pool's own reservations to drain. One that waits for
+    // another pool to return borrowed memory may wait long, and must not stop this pool meanwhile.
+    boolean draining = false;
+    long reachableBytes = guaranteedBytes + region.commonBytesFor(this) - headroomBytes;
+    for (Waiter waiter : List.copyOf(queue)) {
+      Reservation reservation = waiter.reservation();
+      long total = reservation.bytes() + waiter.bytes();
+      // A reservation that holds much can only release it by finishing.
+      boolean mayOvertake = isSmall(total) || !isSmall(reservation.bytes());
+      if ((!draining || mayOvertake) && fits(reservation, waiter.bytes())) {
+        dequeue(waiter);
+        reservation.add(waiter.bytes());
+        completions.add(() -> waiter.granted().complete(null));
+      } else {
+        draining |= total <= reachableBytes;
+      }
+    }
+    breakDeadlock(reachableBytes, completions);
+  }
+
+  /// Fails the youngest waiters that hold memory until the oldest one can be served eventually.
+  private void breakDeadlock(long reachableBytes, Queue<Runnable> completions) {
+    if (queue.isEmpty()) {
+      return;
+    }
+    Waiter oldest = queue.getFirst();
+    long attainableBytes =
+        oldest.reservation().bytes() + oldest.bytes() <= reachableBytes
+            ? reachableBytes
+            : guaranteedBytes + region.eventualCommonBytesFor(this) - headroomBytes;
+    long missing = blockedBytes() + oldest.bytes() - attainableBytes;
+    for (int i = queue.size() - 1; i >= 0 && missing > 0; i--) {
+      Waiter victim = queue.get(i);
+      if (victim.reservation().bytes() > 0) {
+        dequeue(victim);
+        missing -= victim.reservation().bytes();
+        DbException error = rejection(victim.reservation(), victim.bytes());
+        completions.add(() -> victim.granted().completeExceptionally(error));
+      }
+    }
+  }
+
+  boolean canNeverFit(Reservation reservation, long bytes) {
+    return bytes > limitBytes() - reservation.bytes();
+  }
+
+  /// Counts and returns the error for a reservation that cannot grow by `bytes`.
+  DbException rejection(Reservation reservation, long bytes) {
+    rejected.incrementAndGet();
+    long neededMb =
+        Math.ceilDiv(Math.min(bytes, Long.MAX_VALUE / 2) + reservation.bytes(), 1 << 20);
+    if (canNeverFit(reservation, bytes)) {
+      return DbException.described(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          ("%s needs at least %d MB, but the memory pool '%s' is limited to %d MB; make it smaller or"
+                  + " raise %s%s")
+              .formatted(
+                  reservation.purpose(),
+                  neededMb,
+                  use.label(),
+                  limitBytes() >> 20,
+                  MemoryBudget.SETTING,
+                  use.isOnHeap() ? " and the maximum heap size" : ""));
+    }
+    // Milvus clients retry this code with backoff.
+    return DbException.described(
+        ErrorCode.RATE_LIMIT,
+        "%s needs %d MB, but the memory pool '%s' is in use; retry later or raise %s"
+            .formatted(reservation.purpose(), neededMb, use.label(), MemoryBudget.SETTING));
+  }
+}

@@ -1,0 +1,45 @@
+package io.elanus.base.memory;
+
+import java.util.Locale;
+
+/// The consumers of a [MemoryBudget]. Each is guaranteed a share of the heap or of the off-heap
+/// memory and can borrow the part that is guaranteed to nobody.
+///
+/// Immutable.
+public enum MemoryUse {
+  /// Requests, their expansion, their intermediate results and their responses.
+  REQUESTS(true, 30),
+  /// Queued appends, the WAL's tail and flush buffers.
+  WAL(true, 10),
+  /// Index builds, compactions and imports.
+  TASKS(true, 8),
+  /// Caches and the heap structures of growing and loaded segments.
+  METADATA(true, 7),
+  /// Connection buffers.
+  NETWORK(false, 20),
+  /// Growing segments, and loaded data that is not memory-mapped.
+  SEGMENTS(false, 25),
+  /// Off-heap buffers of index builds, compactions and imports.
+  TASK_BUFFERS(false, 10);
+
+  private final boolean onHeap;
+  private final int guaranteedPercent;
+
+  MemoryUse(boolean onHeap, int guaranteedPercent) {
+    this.onHeap = onHeap;
+    this.guaranteedPercent = guaranteedPercent;
+  }
+
+  public boolean isOnHeap() {
+    return onHeap;
+  }
+
+  /// Returns the name used in metrics and error messages.
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  int guaranteedPercent() {
+    return guaranteedPercent;
+  }
+}

@@ -1,0 +1,168 @@
+package io.elanus.base.memory;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.MemoryPool.Waiter;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// The bytes that one request, task or structure holds in a [MemoryPool].
+///
+/// Growing fails with the retriable `RATE_LIMIT` while others hold the memory, with the
+/// non-retriable `MEMORY_LIMIT_EXCEEDED` above [MemoryPool#limitBytes], and with `CANCELED` once
+/// the reservation is closed, so work that outlives its request cannot leak bytes.
+///
+/// Thread-safe.
+public final class Reservation implements AutoCloseable {
+  /// Grants everything and counts nothing, for internal calls whose size no client controls.
+  public static final Reservation UNTRACKED =
+      MemoryBudget.unlimited().pool(MemoryUse.REQUESTS).open("the request");
+
+  private final MemoryPool pool;
+  private final MemoryRegion region;
+  private final String purpose;
+  private final long sequence;
+  private long heldBytes;
+  private boolean closed;
+
+  Reservation(MemoryPool pool, MemoryRegion region, String purpose, long sequence) {
+    this.pool = pool;
+    this.region = region;
+    this.purpose = purpose;
+    this.sequence = sequence;
+  }
+
+  public MemoryPool pool() {
+    return pool;
+  }
+
+  /// Returns the bytes held.
+  public long bytes() {
+    synchronized (region) {
+      return heldBytes;
+    }
+  }
+
+  /// Adds `bytes` if they are free now, ahead of any waiters, and returns whether they were.
+  public boolean tryGrow(long bytes) {
+    Invariant.check(bytes >= 0, "a reservation cannot grow by a negative size");
+    synchronized (region) {
+      boolean granted = !closed && (bytes == 0 || pool.fits(this, bytes));
+      if (granted) {
+        add(bytes);
+      }
+      return granted;
+    }
+  }
+
+  /// Adds `bytes` without waiting.
+  ///
+  /// @throws DbException if they are not free now
+  public void grow(long bytes) {
+    synchronized (region) {
+      if (!tryGrow(bytes)) {
+        throw rejection(bytes);
+      }
+    }
+  }
+
+  /// Adds `bytes` as soon as they are free.
+  ///
+  /// @param cancellation ends the wait with its reason
+  /// @return a future that is already complete if there was no wait, and otherwise completes on a
+  ///   thread that released memory: continue on an executor. It also fails when the wait would
+  ///   deadlock, or when [#stopWaiting] is called.
+  public CompletableFuture<Void> growWhenFree(long bytes, Cancellation cancellation) {
+    Waiter waiter;
+    synchronized (region) {
+      if ((pool.waiters() == 0 || bytes <= 0 || pool.isSmall(heldBytes + bytes))
+          && tryGrow(bytes)) {
+        return CompletableFuture.completedFuture(null);
+      }
+      waiter = new Waiter(this, bytes, new CompletableFuture<>());
+      if (closed || pool.canNeverFit(this, bytes) || !pool.enqueue(waiter)) {
+        return CompletableFuture.failedFuture(rejection(bytes));
+      }
+    }
+    Cancellation.Registration registration = cancellation.onCancel(why -> abandon(waiter, why));
+    waiter.granted().whenComplete((_, _) -> registration.close());
+    region.serveWaiters();
+    return waiter.granted();
+  }
+
+  private void abandon(Waiter waiter, DbException reason) {
+    synchronized (region) {
+      if (!pool.dequeue(waiter)) {
+        return;
+      }
+    }
+    waiter.granted().completeExceptionally(reason);
+    region.serveWaiters();
+  }
+
+  /// Fails the pending calls of [#growWhenFree] with a retriable error.
+  public void stopWaiting() {
+    List<Waiter> pending;
+    synchronized (region) {
+      pending = pool.dequeueAll(this);
+    }
+    for (Waiter waiter : pending) {
+      waiter.granted().completeExceptionally(rejection(waiter.bytes()));
+    }
+    region.serveWaiters();
+  }
+
+  /// Adds `bytes` even if that overdraws the pool, for memory that is already allocated or work
+  /// that must not fail. Others wait until the overdraft is repaid. Does nothing once closed.
+  public void force(long bytes) {
+    synchronized (region) {
+      if (!closed) {
+        add(bytes);
+      }
+    }
+  }
+
+  /// Returns `bytes` to the pool, or all that is held if that is less.
+  public void shrink(long bytes) {
+    synchronized (region) {
+      add(-Math.min(bytes, heldBytes));
+    }
+    region.serveWaiters();
+  }
+
+  /// Returns everything to the pool and fails pending waits. Idempotent.
+  @Override
+  public void close() {
+    synchronized (region) {
+      closed = !equals(UNTRACKED);
+      add(-heldBytes);
+    }
+    stopWaiting();
+  }
+
+  private DbException rejection(long bytes) {
+    synchronized (region) {
+      return closed
+          ? DbException.described(ErrorCode.CANCELED, purpose + " has ended")
+          : pool.rejection(this, bytes);
+    }
+  }
+
+  /// Called under the region's monitor.
+  void add(long bytes) {
+    if (!equals(UNTRACKED)) {
+      heldBytes += bytes;
+      pool.add(bytes);
+    }
+  }
+
+  String purpose() {
+    return purpose;
+  }
+
+  boolean isOlderThan(Reservation other) {
+    return sequence < other.sequence;
+  }
+}

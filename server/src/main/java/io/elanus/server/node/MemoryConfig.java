@@ -1,0 +1,63 @@
+package io.elanus.server.node;
+
+import com.sun.management.OperatingSystemMXBean;
+import io.elanus.base.config.Key;
+import io.elanus.base.memory.MemoryBudget;
+import java.lang.management.ManagementFactory;
+
+/// The size of the process's memory budget, and its division into heap and off-heap memory.
+///
+/// Immutable.
+public record MemoryConfig(
+    @Key(
+            value = MemoryBudget.SETTING,
+            min = "0",
+            defaultValue = "0",
+            unit = "MB",
+            doc =
+                "Memory budget of the process, heap and off-heap. 0 selects 90 % of the container's"
+                    + " or machine's memory, but at most twice the maximum heap size.")
+        int budgetMb) {
+  private static final long MB = 1 << 20;
+
+  /// Native memory that the JVM and the libraries use regardless of load: metaspace, compiled code,
+  /// thread stacks and the metadata store.
+  private static final long NATIVE_OVERHEAD_BYTES = 192 * MB;
+
+  /// The rest of the heap is for the young generation and for small objects that are not counted.
+  private static final int RESERVABLE_HEAP_PERCENT = 60;
+
+  private static final long MIN_OFF_HEAP_BYTES = 32 * MB;
+
+  /// Returns the default budget of a server embedded in an application, in MB. It lets the server
+  /// reserve less than a third of the application's heap.
+  public static long embeddedBudgetMb() {
+    return Math.min(Runtime.getRuntime().maxMemory(), machineBytes() / 4) / MB;
+  }
+
+  /// Returns the budget in bytes.
+  long totalBytes() {
+    return totalBytes(machineBytes(), Runtime.getRuntime().maxMemory());
+  }
+
+  long totalBytes(long machineBytes, long maxHeapBytes) {
+    return budgetMb > 0 ? budgetMb * MB : Math.min(machineBytes / 10 * 9, 2 * maxHeapBytes);
+  }
+
+  MemoryBudget newBudget() {
+    return divide(totalBytes(), Runtime.getRuntime().maxMemory());
+  }
+
+  static MemoryBudget divide(long totalBytes, long maxHeapBytes) {
+    // A heap that would take nearly all of the budget is shared with an application or oversized.
+    long heap = maxHeapBytes <= totalBytes / 10 * 9 ? maxHeapBytes : totalBytes / 2;
+    long rest = totalBytes - heap;
+    long offHeap = Math.max(MIN_OFF_HEAP_BYTES, rest - Math.min(NATIVE_OVERHEAD_BYTES, rest / 2));
+    return new MemoryBudget(heap / 100 * RESERVABLE_HEAP_PERCENT, offHeap);
+  }
+
+  /// Returns the container's memory limit, or the machine's memory without one.
+  private static long machineBytes() {
+    return ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
+  }
+}

@@ -1,0 +1,27 @@
+package io.elanus.server.node;
+
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+
+/// Publishes the state of the memory budget.
+///
+/// Thread-safe: stateless.
+final class MemoryMetrics {
+  private MemoryMetrics() {}
+
+  static void register(MemoryConfig config, MemoryBudget budget, MeterRegistry registry) {
+    Gauge.builder("elanus_memory_budget_bytes", config::totalBytes).register(registry);
+    for (MemoryUse use : MemoryUse.values()) {
+      MemoryPool pool = budget.pool(use);
+      Tags tags = Tags.of("pool", use.label());
+      registry.gauge("elanus_memory_reserved_bytes", tags, pool, MemoryPool::reservedBytes);
+      registry.gauge("elanus_memory_limit_bytes", tags, pool, MemoryPool::limitBytes);
+      registry.gauge("elanus_memory_waiters", tags, pool, MemoryPool::waiters);
+      registry.more().counter("elanus_memory_rejections", tags, pool, MemoryPool::rejections);
+    }
+  }
+}
