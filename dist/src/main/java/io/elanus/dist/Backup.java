@@ -22,7 +22,7 @@ import java.util.stream.Stream;
 final class Backup {
   private static final String FORMAT = "FORMAT";
   private static final List<String> LEFT_OUT =
-      List.of("LOCK", "logs", "meta/native", "objects/.tmp");
+      List.of("LOCK", "logs", "meta/native", "objects/.tmp", "spill");
 
   private final Path folder;
   private final Path files;

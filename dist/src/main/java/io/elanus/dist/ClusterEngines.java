@@ -18,6 +18,7 @@ import io.elanus.server.node.EngineSource;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// The stores of a process of a cluster, as its settings name them: etcd, Kafka, S3. Each is
@@ -59,6 +60,11 @@ final class ClusterEngines {
 
     Opened(Threads threads) {
       this.threads = threads;
+    }
+
+    @Override
+    public Optional<Path> spillDirectory() {
+      return Optional.of(Path.of(stores.localPath(), "spill"));
     }
 
     @Override

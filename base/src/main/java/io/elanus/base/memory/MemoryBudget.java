@@ -1,5 +1,8 @@
 package io.elanus.base.memory;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.Invariant;
+import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
@@ -12,6 +15,7 @@ public final class MemoryBudget {
   public static final String SETTING = "elanus.memory.budgetMb";
 
   private final Map<MemoryUse, MemoryPool> pools = new EnumMap<>(MemoryUse.class);
+  private volatile Path spillDirectory = Path.of(System.getProperty("java.io.tmpdir"));
 
   /// Creates a budget whose pools share the given amounts, which exclude the JVM's own overhead.
   public MemoryBudget(long heapBytes, long offHeapBytes) {
@@ -34,5 +38,26 @@ public final class MemoryBudget {
   /// Returns the bytes currently reserved in all pools.
   public long reservedBytes() {
     return pools.values().stream().mapToLong(MemoryPool::reservedBytes).sum();
+  }
+
+  /// Sets where arenas opened from now on spill, instead of the JVM's temporary directory. The
+  /// directory is created on first use.
+  public void spillTo(Path directory) {
+    spillDirectory = directory;
+  }
+
+  /// Opens an arena on the off-heap pool of `use`. The caller closes it.
+  ///
+  /// @param purpose the subject of error messages
+  public SpillArena arena(MemoryUse use, String purpose) {
+    return arena(use, purpose, Cancellation.NONE);
+  }
+
+  SpillArena arena(MemoryUse use, String purpose, Cancellation cancellation) {
+    Invariant.check(!use.isOnHeap(), "%s is not an off-heap pool", use);
+    MemoryPool pool = pool(use);
+    // A task can run for hours, so it must not borrow all that connections and segments could use.
+    long limitBytes = use == MemoryUse.TASK_BUFFERS ? pool.limitBytes() / 2 : pool.limitBytes();
+    return new SpillArena(pool.open(purpose), limitBytes, spillDirectory, cancellation);
   }
 }

@@ -86,6 +86,7 @@ public final class ClusterNode implements AutoCloseable {
     checkAddresses(cluster);
     SystemThreads threads = frame.threads();
     EngineSource engines = frame.keep(opener.open(threads));
+    engines.spillDirectory().ifPresent(frame.memory()::spillTo);
     NodeId id = await(Session.newNodeId(engines.meta()), "the metadata store");
     GrpcConnector connector =
         frame.keep(
@@ -94,7 +95,12 @@ public final class ClusterNode implements AutoCloseable {
         frame.keep(
             new ClusterProcess(
                 new ClusterProcess.Host(
-                    threads, frame.rng(), frame::onFault, frame.metrics(), frame.tracer()),
+                    threads,
+                    frame.rng(),
+                    frame::onFault,
+                    frame.metrics(),
+                    frame.tracer(),
+                    frame.memory()),
                 engines,
                 settings,
                 id,

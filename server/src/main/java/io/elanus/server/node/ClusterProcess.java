@@ -5,6 +5,7 @@ import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.text.file.TextFiles;
@@ -64,10 +65,15 @@ public final class ClusterProcess implements AutoCloseable {
 
   /// What the process runs on.
   public record Host(
-      Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics, Tracer tracer) {
+      Threads threads,
+      Rng rng,
+      FaultHandler faults,
+      MeterRegistry metrics,
+      Tracer tracer,
+      MemoryBudget memory) {
     /// Without traces.
     public Host(Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics) {
-      this(threads, rng, faults, metrics, Tracer.NONE);
+      this(threads, rng, faults, metrics, Tracer.NONE, MemoryBudget.unlimited());
     }
   }
 
@@ -131,7 +137,8 @@ public final class ClusterProcess implements AutoCloseable {
     }
     Models models = keep(Models.of(settings.edge().proxy().models(), threads));
     if (roles.contains(Role.DATA_NODE)) {
-      DataNode node = keep(Roles.dataNode(threads, engines.objects(), settings, models));
+      DataNode node =
+          keep(Roles.dataNode(threads, engines.objects(), settings, models, host.memory()));
       serve(DataNodeService.class, node);
     }
     this.proxy = roles.contains(Role.PROXY) ? proxy(models) : null;

@@ -162,6 +162,11 @@ public final class DataFolder implements AutoCloseable {
     return root.resolve("objects");
   }
 
+  /// Returns the directory for buffers that exceed the memory budget.
+  public Path spill() {
+    return root.resolve("spill");
+  }
+
   public Path root() {
     return root;
   }

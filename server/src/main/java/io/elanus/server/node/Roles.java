@@ -119,7 +119,7 @@ public final class Roles implements AutoCloseable {
     delegatorLinks.add(NODE, delegators);
 
     models = Models.of(settings.edge().proxy().models(), threads);
-    dataNode = dataNode(threads, engines.objects(), settings, models);
+    dataNode = dataNode(threads, engines.objects(), settings, models, host.memory());
     dataLinks.add(NODE, dataNode);
 
     proxy =
@@ -138,9 +138,13 @@ public final class Roles implements AutoCloseable {
 
   /// `models` are asked for the vectors that files to import lack.
   static DataNode dataNode(
-      Threads threads, ObjectStore objects, NodeSettings settings, Models models) {
+      Threads threads,
+      ObjectStore objects,
+      NodeSettings settings,
+      Models models,
+      MemoryBudget memory) {
     return new DataNode(
-        threads, objects, settings.workers().data(), models.embeddings()::completeImported);
+        threads, objects, settings.workers().data(), models.embeddings()::completeImported, memory);
   }
 
   private static ReadPool readPool(Threads threads) {

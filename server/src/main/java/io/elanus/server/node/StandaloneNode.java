@@ -78,6 +78,9 @@ public final class StandaloneNode implements AutoCloseable {
 
   private void start(@Nullable DataFolder folder) throws StartupException {
     Threads threads = frame.threads();
+    if (folder != null) {
+      frame.memory().spillTo(folder.spill());
+    }
     Engines engines =
         frame.keep(
             folder == null

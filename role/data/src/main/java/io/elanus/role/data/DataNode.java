@@ -1,9 +1,12 @@
 package io.elanus.role.data;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.Clock;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.data.bulkimport.Embeddings;
@@ -19,7 +22,7 @@ import io.elanus.wire.service.Done;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,12 +42,20 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   private final Clock clock;
   private final ObjectStore store;
+  private final MemoryBudget memory;
+  private final Cancellation stopping = new Cancellation();
   private final WorkPool builds;
   private final WorkPool compactions;
   private final WorkPool importing;
   private final ImportTask imports;
 
-  public DataNode(Threads threads, ObjectStore store, DataConfig config, Embeddings embeddings) {
+  public DataNode(
+      Threads threads,
+      ObjectStore store,
+      DataConfig config,
+      Embeddings embeddings,
+      MemoryBudget memory) {
+    this.memory = memory;
     this.clock = threads.clock();
     this.store = store;
     this.builds = threads.pool("data/build", config.threadsForBuilds(), config.queueLength());
@@ -67,23 +78,23 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     return run(
         builds,
         context,
-        () -> new IndexBuilt(new IndexTask(store, builds, builds.threads()).run(request)));
+        _ -> new IndexBuilt(new IndexTask(store, builds, builds.threads()).run(request)));
   }
 
   @Override
   public CompletableFuture<Compacted> compact(CallContext context, Compact request) {
-    return run(compactions, context, () -> new Compacted(new Compactor(store).run(request)));
+    return run(compactions, context, _ -> new Compacted(new Compactor(store).run(request)));
   }
 
   @Override
   public CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request) {
-    return run(importing, context, () -> imports.check(request));
+    return run(importing, context, _ -> imports.check(request));
   }
 
   @Override
   public CompletableFuture<FileImported> importFile(CallContext context, ImportFile request) {
     return run(
-        importing, context, () -> new FileImported(imports.write(request, context.deadline())));
+        importing, context, _ -> new FileImported(imports.write(request, context.deadline())));
   }
 
   @Override
@@ -94,16 +105,17 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<FileImported> stampSegments(CallContext context, StampSegments request) {
-    return run(importing, context, () -> new FileImported(imports.stamp(request)));
+    return run(importing, context, _ -> new FileImported(imports.stamp(request)));
   }
 
   @Override
   public CompletableFuture<FileImported> restoreSegment(
       CallContext context, RestoreSegment request) {
-    return run(importing, context, () -> new FileImported(new SnapshotCopy(store).run(request)));
+    return run(importing, context, _ -> new FileImported(new SnapshotCopy(store).run(request)));
   }
 
-  private <T> CompletableFuture<T> run(WorkPool pool, CallContext context, Supplier<T> task) {
+  private <T> CompletableFuture<T> run(
+      WorkPool pool, CallContext context, Function<Workspace, T> task) {
     CompletableFuture<T> reply = new CompletableFuture<>();
     try {
       pool.execute(() -> {
@@ -112,7 +124,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
               DbException.described(ErrorCode.DEADLINE_EXCEEDED, context.requestId()));
           return;
         }
-        answer(context, task, reply);
+        execute(context, task, reply);
       });
     } catch (RejectedExecutionException e) {
       reply.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
@@ -120,28 +132,39 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     return reply;
   }
 
-  private <T> void answer(CallContext context, Supplier<T> task, CompletableFuture<T> reply) {
+  private <T> void execute(
+      CallContext context, Function<Workspace, T> task, CompletableFuture<T> reply) {
     long began = clock.nanoTime();
-    try {
-      T value = task.get();
-      LOG.atInfo()
-          .addKeyValue("task", context.requestId())
-          .addKeyValue("ms", (clock.nanoTime() - began) / 1_000_000)
-          .log("task done");
-      reply.complete(value);
+    Cancellation cancellation = new Cancellation();
+    T value;
+    try (var _ = context.cancellation().onCancel(cancellation::cancel);
+        var _ = stopping.onCancel(cancellation::cancel);
+        Workspace workspace =
+            Workspace.open(memory, "the task '" + context.requestId() + "'", cancellation)) {
+      workspace.check();
+      value = task.apply(workspace);
     } catch (DbException e) {
       reply.completeExceptionally(e);
-    } catch (Throwable e) {
-      // Whoever waits for the answer must hear of it; the pool reports the fault itself.
-      reply.completeExceptionally(DbException.unexpected(String.valueOf(e.getMessage()), e));
-      throw e;
+      return;
+    } catch (RuntimeException | Error e) {
+      // Tasks share no state, so even an Error fails only the task and leaves the process healthy.
+      LOG.atError().addKeyValue("task", context.requestId()).setCause(e).log("task failed");
+      reply.completeExceptionally(DbException.unexpected(e.toString(), e));
+      return;
     }
+    LOG.atInfo()
+        .addKeyValue("task", context.requestId())
+        .addKeyValue("ms", (clock.nanoTime() - began) / 1_000_000)
+        .log("task done");
+    reply.complete(value);
   }
 
   /// Refuses new tasks and gives up those that run: the coordinator asks again, and what they wrote
   /// is not yet part of anything. Idempotent.
   @Override
   public void close() {
+    stopping.cancel(
+        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the DataNode is stopping"));
     builds.cancel();
     compactions.cancel();
     importing.cancel();

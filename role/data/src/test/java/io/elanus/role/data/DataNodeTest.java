@@ -8,6 +8,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
@@ -49,7 +50,8 @@ class DataNodeTest {
   private final MemoryObjectStore store = new MemoryObjectStore();
   private final TestThreads threads = new TestThreads();
   private final TestSegments segments = new TestSegments(store, new Rng(42));
-  private final DataNode node = new DataNode(threads, store, DataConfig.DEFAULT, NO_MODELS);
+  private final DataNode node =
+      new DataNode(threads, store, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
 
   private static IndexMeta index(Map<String, String> params) {
     return new IndexMeta(
@@ -305,7 +307,8 @@ class DataNodeTest {
       }
       int readTs = rng.nextInt(60);
       rows.removeIf(row -> isDeleted(row, keys, ticks, readTs));
-      DataNode fresh = new DataNode(threads, own, DataConfig.DEFAULT, NO_MODELS);
+      DataNode fresh =
+          new DataNode(threads, own, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
       CompletableFuture<List<SegmentMeta>> done =
           fresh
               .compact(
@@ -337,7 +340,9 @@ class DataNodeTest {
   @Test
   void refusesTasksBeyondItsQueue() {
     SegmentMeta segment = segments.write(11, rows(0, 3, 100));
-    DataNode small = new DataNode(threads, store, new DataConfig(1, 1, 1, 16, ""), NO_MODELS);
+    DataNode small =
+        new DataNode(
+            threads, store, new DataConfig(1, 1, 1, 16, ""), NO_MODELS, MemoryBudget.unlimited());
     Compact request =
         new Compact(
             TestSegments.collection(),

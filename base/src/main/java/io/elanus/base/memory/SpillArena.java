@@ -1,0 +1,100 @@
+package io.elanus.base.memory;
+
+import io.elanus.base.cancel.Cancellation;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+
+/// An arena that reserves from an off-heap [MemoryPool] before it allocates, and spills to mapped
+/// temporary files when the pool is full. The kernel can write those pages back and evict them, so
+/// they do not count against the budget. Created by [MemoryBudget#arena].
+///
+/// Segments are zeroed, native and accessible from any thread. Allocation never waits for the pool,
+/// but writes to the disk when it spills.
+///
+/// Thread-safe.
+public final class SpillArena implements Arena {
+  private static final long MIN_SLAB_BYTES = 1 << 20;
+  private static final long MAX_SLAB_BYTES = 32 << 20;
+
+  private final Arena lifetime = Arena.ofShared();
+  private final Reservation reservation;
+  private final long poolLimitBytes;
+  private final Path directory;
+  private final Cancellation cancellation;
+
+  /// The unused part of the current slab.
+  private MemorySegment slab = MemorySegment.NULL;
+
+  private long spilledBytes;
+
+  /// @param poolLimitBytes the arena spills instead of filling its pool beyond this
+  SpillArena(
+      Reservation reservation, long poolLimitBytes, Path directory, Cancellation cancellation) {
+    this.reservation = reservation;
+    this.poolLimitBytes = poolLimitBytes;
+    this.directory = directory;
+    this.cancellation = cancellation;
+  }
+
+  /// @throws io.elanus.base.error.DbException `DISK_LIMIT_EXCEEDED` if neither the pool nor the
+  ///   disk has room, `IO_FAILED` if the spill file cannot be written
+  @Override
+  public synchronized MemorySegment allocate(long byteSize, long byteAlignment) {
+    if (byteSize == 0
+        || (byteSize <= poolLimitBytes - reservation.pool().reservedBytes()
+            && reservation.tryGrow(byteSize))) {
+      return lifetime.allocate(byteSize, byteAlignment);
+    }
+    if (padding(slab, byteAlignment) + byteSize > slab.byteSize()) {
+      // Slabs grow with the arena: small arenas stay cheap and large ones need few mappings.
+      long slabBytes = Math.clamp(spilledBytes, MIN_SLAB_BYTES, MAX_SLAB_BYTES);
+      if (byteSize + byteAlignment > slabBytes / 2) {
+        MemorySegment dedicated = map(byteSize + byteAlignment);
+        return dedicated.asSlice(padding(dedicated, byteAlignment), byteSize);
+      }
+      slab = map(slabBytes);
+    }
+    long offset = padding(slab, byteAlignment);
+    MemorySegment allocated = slab.asSlice(offset, byteSize);
+    slab = slab.asSlice(offset + byteSize);
+    return allocated;
+  }
+
+  private static long padding(MemorySegment segment, long alignment) {
+    return -segment.address() & (alignment - 1);
+  }
+
+  private MemorySegment map(long sizeBytes) {
+    MemorySegment mapped =
+        SpillFiles.map(directory, sizeBytes, lifetime, reservation.purpose(), cancellation);
+    spilledBytes += sizeBytes;
+    return mapped;
+  }
+
+  /// Returns the bytes that this arena holds in its pool.
+  public long reservedBytes() {
+    return reservation.bytes();
+  }
+
+  /// Returns the total size of this arena's temporary files.
+  public synchronized long spilledBytes() {
+    return spilledBytes;
+  }
+
+  @Override
+  public MemorySegment.Scope scope() {
+    return lifetime.scope();
+  }
+
+  /// Frees all segments, their reservation and their disk space. Idempotent.
+  @Override
+  public void close() {
+    synchronized (this) {
+      if (lifetime.scope().isAlive()) {
+        lifetime.close();
+      }
+    }
+    reservation.close();
+  }
+}

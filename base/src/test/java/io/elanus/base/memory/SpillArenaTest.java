@@ -1,0 +1,61 @@
+package io.elanus.base.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.cancel.Cancellation;
+import java.lang.foreign.MemorySegment;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SpillArenaTest {
+  private final MemoryBudget budget = new MemoryBudget(1 << 20, 1 << 20);
+
+  @Test
+  void spillsWhatExceedsThePoolAndFreesEverythingOnClose(@TempDir Path directory) {
+    budget.spillTo(directory);
+    List<MemorySegment> segments = new ArrayList<>();
+    try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
+      for (int i = 0; i < 100; i++) {
+        MemorySegment segment = arena.allocate(i == 50 ? 3 << 20 : 30_001, 64);
+        assertThat(segment.address() % 64).isZero();
+        assertThat(segment.mismatch(MemorySegment.ofArray(new byte[(int) segment.byteSize()])))
+            .isEqualTo(-1);
+        segments.add(segment.fill((byte) 1));
+      }
+      assertThat(segments.getFirst().isMapped()).isFalse();
+      assertThat(segments.getLast().isMapped()).isTrue();
+      assertThat(budget.reservedBytes()).isEqualTo(arena.reservedBytes()).isBetween(1L, 1L << 20);
+      assertThat(directory).isEmptyDirectory();
+    }
+    assertThat(budget.reservedBytes()).isZero();
+    assertThat(segments).noneMatch(segment -> segment.scope().isAlive());
+  }
+
+  @Test
+  void rejectsWhatExceedsTheDisk(@TempDir Path directory) {
+    budget.spillTo(directory);
+    try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
+      assertThatThrownBy(() -> arena.allocate(1L << 60))
+          .hasMessageContainingAll("disk limit exceeded", MemoryBudget.SETTING);
+    }
+  }
+
+  @Test
+  void phasesCountAgainstTheirTask() {
+    try (Workspace task = Workspace.open(budget, "the test", Cancellation.NONE)) {
+      long most = budget.pool(MemoryUse.TASKS).limitBytes() - 10;
+      task.reserveHeap(most);
+      try (Workspace phase = task.phase()) {
+        phase.reserveHeap(10);
+        assertThatThrownBy(() -> phase.reserveHeap(1))
+            .hasMessageContaining("memory limit exceeded");
+      }
+      assertThat(budget.reservedBytes()).isEqualTo(most);
+    }
+    assertThat(budget.reservedBytes()).isZero();
+  }
+}
