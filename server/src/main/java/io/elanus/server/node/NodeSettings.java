@@ -69,6 +69,7 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
     records.add(ProxyConfig.Schema.class);
     records.add(ProxyConfig.Requests.class);
     records.add(ProxyConfig.Times.class);
+    records.add(ProxyConfig.Rest.class);
     records.add(AccessConfig.class);
     records.addAll(QuotaConfig.RECORDS);
     records.add(ModelConfig.class);
@@ -105,6 +106,7 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
                 ConfigBinder.bind(ProxyConfig.Schema.class, settings),
                 ConfigBinder.bind(ProxyConfig.Requests.class, settings),
                 ConfigBinder.bind(ProxyConfig.Times.class, settings),
+                ConfigBinder.bind(ProxyConfig.Rest.class, settings),
                 ConfigBinder.bind(AccessConfig.class, settings),
                 QuotaConfig.bind(settings),
                 ConfigBinder.bind(ModelConfig.class, settings))),

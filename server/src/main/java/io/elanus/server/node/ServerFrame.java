@@ -222,7 +222,14 @@ final class ServerFrame implements AutoCloseable {
             new AccessLogInterceptor(accessLog, threads().clock()),
             new LoginInterceptor(proxy.access()),
             new PrivilegeInterceptor(proxy.access()));
-    RestHandler restCalls = new RestHandler(proxy, tracer, threads().clock(), large, accessLog);
+    RestHandler restCalls =
+        new RestHandler(
+            proxy,
+            tracer,
+            threads().clock(),
+            large,
+            accessLog,
+            settings.edge().proxy().rest().int64AsNumber());
     rest = restCalls;
     TlsIdentity identity = tls;
     if (identity != null) {

@@ -115,16 +115,19 @@ class RestIT {
   }
 
   @Test
-  void int64IsTextUnlessNumbersAreAllowed() throws Exception {
+  void int64IsANumberUnlessTheClientAsksForStrings() throws Exception {
     create("rest_int64");
     ok("entities/insert", rows("rest_int64", 7));
     String query =
         "{'collectionName':'rest_int64','filter':'id == 7','outputFields':['id'],"
             + "'consistencyLevel':'Strong'}";
-    JsonElement text = ok("entities/query", query).getAsJsonArray().get(0);
+    JsonElement text =
+        post("entities/query", query, "Accept-Type-Allow-Int64", "false")
+            .getAsJsonArray("data")
+            .get(0);
     assertThat(text.getAsJsonObject().get("id").getAsJsonPrimitive().isString()).isTrue();
 
-    JsonObject reply = post("entities/query", query, "Accept-Type-Allow-Int64", "true");
+    JsonObject reply = post("entities/query", query);
     JsonElement number = reply.getAsJsonArray("data").get(0).getAsJsonObject().get("id");
     assertThat(number.getAsJsonPrimitive().isNumber()).isTrue();
     assertThat(number.getAsLong()).isEqualTo(7);
@@ -167,7 +170,7 @@ class RestIT {
     String query =
         "{'collectionName':'rest_order','filter':'id > 0','limit':2,'outputFields':['id'],"
             + "'orderByFields':['id:desc'],'consistencyLevel':'Strong'}";
-    assertThat(ok("entities/query", query)).hasToString("[{\"id\":\"3\"},{\"id\":\"2\"}]");
+    assertThat(ok("entities/query", query)).hasToString("[{\"id\":3},{\"id\":2}]");
     ok("collections/drop", named("rest_order"));
   }
 

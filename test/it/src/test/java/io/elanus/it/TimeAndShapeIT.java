@@ -84,9 +84,9 @@ class TimeAndShapeIT {
         .isEqualTo(
             JsonParser.parseString(
                     """
-                    [{'id':'1','at':'2025-03-20T10:30:00+08:00','place':'POINT (1 1)'},
-                     {'id':'2','at':'2025-03-20T18:30:00.5+08:00','place':'POLYGON ((0 0, 4 0, 4 4, 0 4, 0 0))'},
-                     {'id':'3','at':'2000-01-01T07:00:00+08:00','place':null}]\
+                    [{'id':1,'at':'2025-03-20T10:30:00+08:00','place':'POINT (1 1)'},
+                     {'id':2,'at':'2025-03-20T18:30:00.5+08:00','place':'POLYGON ((0 0, 4 0, 4 4, 0 4, 0 0))'},
+                     {'id':3,'at':'2000-01-01T07:00:00+08:00','place':null}]\
                     """)
                 .toString());
     assertThat(ids(name, "at < ISO '2025-03-20 18:30:00'")).containsExactly(1, 3);

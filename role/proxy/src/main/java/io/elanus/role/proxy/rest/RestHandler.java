@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.rest;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Clock;
@@ -17,6 +18,7 @@ import io.elanus.wire.rows.JsonWeight;
 import io.elanus.wire.status.WireStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -72,15 +74,23 @@ public final class RestHandler implements HttpHandler {
   private final Clock clock;
   private final Tracer tracer;
   private final Executor large;
+  private final boolean int64AsNumber;
 
   /// `large` takes requests whose bodies are too big for an event loop.
   public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor large) {
-    this(proxy, tracer, clock, large, AccessLog.OFF);
+    this(proxy, tracer, clock, large, AccessLog.OFF, true);
   }
 
-  /// The same with an access log.
+  /// The same with an access log. `int64AsNumber` applies to requests without a valid
+  /// `Accept-Type-Allow-Int64` header.
   public RestHandler(
-      ProxyApi proxy, Tracer tracer, Clock clock, Executor large, AccessLog accessLog) {
+      ProxyApi proxy,
+      Tracer tracer,
+      Clock clock,
+      Executor large,
+      AccessLog accessLog,
+      boolean int64AsNumber) {
+    this.int64AsNumber = int64AsNumber;
     this.tracer = tracer;
     this.clock = clock;
     this.accessLog = accessLog;
@@ -222,14 +232,16 @@ public final class RestHandler implements HttpHandler {
     return body;
   }
 
-  private static RestCall parse(HttpCall call, String user) {
+  private RestCall parse(HttpCall call, String user) {
     JsonNode body = call.method().equals("GET") ? members(call.query()) : object(call.body());
     String database = RestCall.text(body, "dbName", "");
     if (database.isEmpty()) {
       @Nullable String header = call.header("db-name");
       database = header == null || header.isEmpty() ? DatabaseMeta.DEFAULT_NAME : header;
     }
-    boolean numbers = "true".equalsIgnoreCase(call.header("accept-type-allow-int64"));
+    boolean numbers =
+        Objects.requireNonNullElse(
+            Booleans.parse(call.header("accept-type-allow-int64")), int64AsNumber);
     return new RestCall(body, database, numbers, user, call.context());
   }
 

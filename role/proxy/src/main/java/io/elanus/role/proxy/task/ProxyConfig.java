@@ -15,6 +15,7 @@ public record ProxyConfig(
     Schema schema,
     Requests requests,
     Times times,
+    Rest rest,
     AccessConfig access,
     QuotaConfig quotas,
     ModelConfig models) {
@@ -23,6 +24,7 @@ public record ProxyConfig(
           ConfigBinder.defaults(Schema.class),
           ConfigBinder.defaults(Requests.class),
           ConfigBinder.defaults(Times.class),
+          ConfigBinder.defaults(Rest.class),
           ConfigBinder.defaults(AccessConfig.class),
           QuotaConfig.DEFAULT,
           ModelConfig.DEFAULT);
@@ -107,6 +109,15 @@ public record ProxyConfig(
       return new Limits(maxNq, maxTopK, maxQueryWindow);
     }
   }
+
+  /// Settings of the REST API.
+  public record Rest(
+      @Key(
+              value = "proxy.http.acceptTypeAllowInt64",
+              defaultValue = "true",
+              doc =
+                  "Whether REST returns INT64 values as JSON numbers rather than strings. The header Accept-Type-Allow-Int64 overrides it.")
+          boolean int64AsNumber) {}
 
   /// Times.
   public record Times(
