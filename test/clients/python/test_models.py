@@ -1,4 +1,7 @@
-"""Functions that ask models: over HTTP, where a service on this machine speaks TEI's protocol, and in the server."""
+"""Functions that ask models: over HTTP, where a service on this machine speaks TEI's protocol, and in the server.
+
+The server needs the setting elanus.model.allowedEndpoints=http://127.0.0.1:*.
+"""
 
 import json
 import os

@@ -65,6 +65,7 @@ final class ModelHttp implements AutoCloseable {
       known =
           HttpClient.newBuilder()
               .version(HttpClient.Version.HTTP_1_1) // Some services drop a body with an upgrade.
+              .followRedirects(HttpClient.Redirect.NEVER) // A redirect would bypass the allow-list.
               .connectTimeout(Duration.ofSeconds(10))
               .executor(executor)
               .build();

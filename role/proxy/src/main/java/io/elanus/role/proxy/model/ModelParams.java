@@ -2,6 +2,7 @@ package io.elanus.role.proxy.model;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.wire.http.OriginList;
 import java.net.URI;
 import java.util.List;
 import java.util.Locale;
@@ -111,15 +112,38 @@ class ModelParams {
     return http(own == null ? standard : own);
   }
 
-  /// An address below the endpoint that the user names.
+  /// Returns `path` at the endpoint that the user names, which the operator must have allowed.
   final URI endpoint(String path) {
-    return http(get("endpoint", "")).resolve(path);
+    URI endpoint = http(get("endpoint", ""));
+    if (!isProviderOrigin(endpoint) && !config.allowsEndpoint(endpoint)) {
+      throw DbException.invalid(
+          "endpoint: ["
+              + endpoint
+              + "] is not allowed; it must be the configured url of the provider "
+              + provider
+              + " or be listed in the setting elanus.model.allowedEndpoints");
+    }
+    return endpoint.resolve(path);
+  }
+
+  private boolean isProviderOrigin(URI endpoint) {
+    String url = setting("url");
+    return url != null && OriginList.isSameOrigin(http(url), endpoint);
   }
 
   /// By the function's credential, the provider's, or the environment variable; null for none.
   private @Nullable String apiKey(String variable) {
     String name = values.getOrDefault("credential", setting("credential"));
-    return name == null || name.isEmpty() ? environment(variable) : config.apiKey(name);
+    if (name == null || name.isEmpty()) {
+      return environment(variable);
+    }
+    String key = config.apiKey(name);
+    if (!name.equalsIgnoreCase(setting("credential")) && !config.isBound(name, provider)) {
+      throw DbException.invalid(
+          "credential [%s] is not bound to the provider %s; see the setting credential.%s.providers"
+              .formatted(name, provider, name));
+    }
+    return key;
   }
 
   final String requiredKey(String variable) {
@@ -140,9 +164,9 @@ class ModelParams {
   /// For an endpoint that the user names: no key may go there unless the provider's setting `url`
   /// names the same host, for whoever may search could collect it.
   final Map<String, String> bearerOfEndpoint(String variable) {
-    String known = setting("url");
+
     URI endpoint = endpoint("/");
-    if (known != null && http(known).resolve("/").equals(endpoint)) {
+    if (isProviderOrigin(endpoint)) {
       String key = apiKey(variable);
       return key == null ? Map.of() : Map.of("Authorization", "Bearer " + key);
     }

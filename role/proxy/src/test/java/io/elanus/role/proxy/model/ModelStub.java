@@ -18,6 +18,7 @@ final class ModelStub implements AutoCloseable {
   final List<Asked> asked = Collections.synchronizedList(new ArrayList<>());
   final String address;
   volatile int status = 200;
+  volatile String location = "";
   volatile UnaryOperator<String> service = body -> "[]";
   private final HttpServer server;
 
@@ -33,6 +34,9 @@ final class ModelStub implements AutoCloseable {
                   exchange.getRequestHeaders().getFirst("Authorization"), "");
           asked.add(new Asked(exchange.getRequestURI().toString(), authorization, body));
           byte[] answer = service.apply(body).getBytes(StandardCharsets.UTF_8);
+          if (!location.isEmpty()) {
+            exchange.getResponseHeaders().set("Location", location);
+          }
           exchange.sendResponseHeaders(status, answer.length);
           exchange.getResponseBody().write(answer);
           exchange.close();

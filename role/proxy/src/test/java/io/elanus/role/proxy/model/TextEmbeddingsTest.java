@@ -48,6 +48,9 @@ class TextEmbeddingsTest {
   @BeforeEach
   void start() throws IOException {
     stub = new ModelStub();
+    settings.put("elanus.model.allowedEndpoints", "http://127.0.0.1:*");
+    settings.put(
+        "credential.mine.providers", "openai, azure_openai, siliconflow, dashscope, gemini");
   }
 
   @AfterEach
@@ -249,7 +252,10 @@ class TextEmbeddingsTest {
     try (ServerSocket silent = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
         TestThreads manual = new TestThreads();
         TextEmbeddings embeddings =
-            new TextEmbeddings(ModelConfig.DEFAULT, manual, new LocalModels("", 1, manual))) {
+            new TextEmbeddings(
+                ConfigBinder.bind(ModelConfig.class, Settings.of(settings)),
+                manual,
+                new LocalModels("", 1, manual))) {
       String endpoint = "http://127.0.0.1:" + silent.getLocalPort();
       CompletableFuture<List<byte[]>> vectors =
           embeddings.embed(
@@ -268,7 +274,9 @@ class TextEmbeddingsTest {
   void keysAreStrippedAndNeverTold() {
     settings.put("function.textEmbedding.providers.openai.url", stub.address);
     settings.put("credential.file.apikey", "secret\n");
+    settings.put("credential.file.providers", "openai");
     settings.put("credential.broken.apikey", "sec\nret");
+    settings.put("credential.broken.providers", "openai");
     stub.service = body -> "{\"data\":[{\"embedding\":[1,2]}]}";
 
     vector(function("openai", Map.of("credential", "file")), "a", false);
@@ -374,5 +382,18 @@ class TextEmbeddingsTest {
     settings.put("function.textEmbedding.providers.onnx.enable", "false");
     assertThatThrownBy(() -> vector(function, "a", false))
         .hasMessageContaining("text embedding model provider [onnx] is disabled");
+  }
+
+  @Test
+  void rejectsUnlistedEndpointsAndKeysOfOtherProviders() {
+    settings.remove("elanus.model.allowedEndpoints");
+    settings.put("credential.mine.apikey", "secret");
+    settings.put("function.textEmbedding.providers.cohere.url", stub.address);
+
+    assertThatThrownBy(() -> vector(function("tei", Map.of("endpoint", stub.address)), "a", false))
+        .hasMessageContaining("elanus.model.allowedEndpoints");
+    assertThatThrownBy(() -> vector(function("cohere", Map.of("credential", "mine")), "a", false))
+        .hasMessageContaining("is not bound to the provider cohere");
+    assertThat(stub.asked).isEmpty();
   }
 }

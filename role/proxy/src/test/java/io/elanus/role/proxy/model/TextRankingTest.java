@@ -23,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class TextRankingTest {
   private static final String RESULTS =
@@ -35,6 +36,7 @@ class TextRankingTest {
   @BeforeEach
   void start() throws IOException {
     stub = new ModelStub();
+    settings.put("elanus.model.allowedEndpoints", stub.address);
     settings.put("credential.mine.apikey", "secret");
   }
 
@@ -168,5 +170,48 @@ class TextRankingTest {
 
     assertThat(scores.get(0)).isEqualTo(0.5f);
     assertThat(scores.get(1)).isGreaterThan(0.7f);
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "http://other",
+        "http://tei:81",
+        "https://tei:80",
+        "http://tei.other",
+        "http://tei@other",
+        "http://other#@tei",
+        "http://other/http://tei",
+        "http://user@tei"
+      })
+  void rejectsEndpointsOutsideTheAllowList(String endpoint) {
+    settings.put("elanus.model.allowedEndpoints", "http://tei");
+    settings.put("function.rerank.model.providers.tei.url", "http://tei");
+
+    refused(Map.of("provider", "tei", "endpoint", endpoint), "is not allowed");
+    refused(Map.of("provider", "vllm", "endpoint", endpoint), "is not allowed");
+  }
+
+  @Test
+  void rejectsAKeyThatIsNotBoundToTheProvider() {
+    settings.put("function.rerank.model.providers.tei.url", stub.address);
+
+    refused(
+        Map.of("provider", "tei", "endpoint", stub.address, "credential", "mine"),
+        "is not bound to the provider tei");
+  }
+
+  @Test
+  void doesNotFollowRedirects() {
+    stub.status = 307;
+    stub.location = stub.address + "/elsewhere";
+
+    assertThatThrownBy(() ->
+            scores(
+                Map.of("provider", "tei", "endpoint", stub.address),
+                List.of("q"),
+                List.of(List.of("a"))))
+        .hasMessageContaining("307");
+    assertThat(stub.asked).extracting(ModelStub.Asked::path).containsExactly("/rerank");
   }
 }
