@@ -65,6 +65,7 @@
     <caffeine.version>3.2.2</caffeine.version>
     <commons-cli.version>1.11.0</commons-cli.version>
     <snakeyaml.version>2.10</snakeyaml.version>
+    <bcrypt.version>0.10.2</bcrypt.version>
     <re2j.version>1.8</re2j.version>
     <jts.version>1.20.0</jts.version>
     <lucene.version>10.4.0</lucene.version>
@@ -105,6 +106,7 @@
       <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId><version>${caffeine.version}</version></dependency>
       <dependency><groupId>commons-cli</groupId><artifactId>commons-cli</artifactId><version>${commons-cli.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
+      <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId><version>${bcrypt.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>org.locationtech.jts</groupId><artifactId>jts-core</artifactId><version>${jts.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-common</artifactId><version>${lucene.version}</version></dependency>

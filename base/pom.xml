@@ -12,6 +12,7 @@
   <artifactId>elanus-base</artifactId>
   <name>Elanus base</name>
   <dependencies>
+    <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
   </dependencies>

@@ -2,7 +2,6 @@ package io.elanus.base.secret;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.base.random.Rng;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -32,15 +31,15 @@ class BcryptTest {
     String stored = "$2b$04$" + SALT + "bzadhGtS2zEF.gu0yd0opP6cVzb.e0i";
 
     assertThat(Bcrypt.matches(longest, stored)).isTrue();
+    assertThat(Bcrypt.matches(longest + "ignored", stored)).isTrue();
     assertThat(Bcrypt.matches(longest.substring(1) + "y", stored)).isFalse();
   }
 
   @Test
   void equalPasswordsHaveDifferentHashes() {
-    Rng salts = new Rng(1);
 
-    String first = Bcrypt.hash("secret", Bcrypt.MIN_COST, salts);
-    String second = Bcrypt.hash("secret", Bcrypt.MIN_COST, salts);
+    String first = Bcrypt.hash("secret", Bcrypt.MIN_COST);
+    String second = Bcrypt.hash("secret", Bcrypt.MIN_COST);
 
     assertThat(first).startsWith("$2a$04$").isNotEqualTo(second);
     assertThat(Bcrypt.matches("secret", first)).isTrue();
@@ -50,6 +49,7 @@ class BcryptTest {
   @Test
   void nothingMatchesWhatIsNoHash() {
     assertThat(Bcrypt.matches("", "")).isFalse();
+    assertThat(Bcrypt.isHash("$2a$31$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9JC")).isFalse();
     assertThat(Bcrypt.isHash("$2a$03$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9JC")).isFalse();
     assertThat(Bcrypt.isHash("$2a$04$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9J!")).isFalse();
   }

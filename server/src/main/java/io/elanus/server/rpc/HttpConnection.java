@@ -76,12 +76,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
       context.close();
       return;
     }
-    CompletableFuture<HttpReply> reply = answer(request, addressOf(context.channel()));
+    CompletableFuture<HttpReply> reply = answer(request, context.channel());
     waiting.add(new Waiting(reply, heldBytes));
     reply.whenComplete((_, _) -> context.executor().execute(() -> writeReady(context)));
   }
 
-  private CompletableFuture<HttpReply> answer(FullHttpRequest request, String client) {
+  private CompletableFuture<HttpReply> answer(FullHttpRequest request, Channel client) {
     Throwable unread = request.decoderResult().cause();
     if (unread instanceof BodyAggregator.NoRoom) {
       return CompletableFuture.completedFuture(
@@ -149,10 +149,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<FullHttpRequest> 
     return context.write(response).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
   }
 
-  private HttpCall callOf(FullHttpRequest request, String client) {
+  private HttpCall callOf(FullHttpRequest request, Channel client) {
     Map<String, String> headers = new TreeMap<>();
     request.headers().forEach(e -> headers.put(e.getKey().toLowerCase(Locale.ROOT), e.getValue()));
-    headers.put(HttpCall.CLIENT, client);
+    headers.put(HttpCall.CLIENT, addressOf(client));
+    headers.put(HttpCall.CONNECTION, client.id().asShortText());
     QueryStringDecoder uri = new QueryStringDecoder(request.uri());
     Map<String, String> query = new TreeMap<>();
     for (Map.Entry<String, List<String>> parameter : uri.parameters().entrySet()) {

@@ -20,6 +20,9 @@ public record HttpCall(
   /// Stands for the address that the request came from; no real header has such a name.
   public static final String CLIENT = ":client";
 
+  /// Pseudo-header that identifies the connection; authenticated ones bypass login throttling.
+  public static final String CONNECTION = ":connection";
+
   /// The header of this lower-case name, or null.
   public @Nullable String header(String name) {
     return headers.get(name);

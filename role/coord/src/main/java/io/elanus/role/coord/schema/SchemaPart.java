@@ -1,5 +1,6 @@
 package io.elanus.role.coord.schema;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.secret.Bcrypt;
@@ -12,6 +13,7 @@ import io.elanus.role.coord.load.LoadPart;
 import io.elanus.role.coord.load.ReplicaNodes;
 import io.elanus.role.coord.part.CatalogListener;
 import io.elanus.role.coord.part.CatalogView;
+import io.elanus.role.coord.part.CoordConfig;
 import io.elanus.role.coord.part.CoordinatorDeps;
 import io.elanus.role.coord.part.FencedStore;
 import io.elanus.role.coord.part.Restores;
@@ -89,15 +91,13 @@ public final class SchemaPart {
         .thenCompose(_ -> groups.load());
   }
 
-  /// Its first password stands in the settings, so a slow hash would protect nothing.
+  /// The default password is public, so a costly hash of it would only slow the first start.
   private UserMeta root() {
+    String password = deps.config().users().rootPassword();
+    boolean isDefault =
+        password.equals(ConfigBinder.defaults(CoordConfig.Users.class).rootPassword());
     return new UserMeta(
-        UserMeta.ROOT,
-        Bcrypt.hash(
-            deps.config().users().rootPassword(),
-            Bcrypt.MIN_COST,
-            deps.runtime().rng().split("root")),
-        "");
+        UserMeta.ROOT, Bcrypt.hash(password, isDefault ? Bcrypt.MIN_COST : Bcrypt.COST), "");
   }
 
   /// The service over `broadcaster`; refuses with error 1 until [#serve], and as soon as a

@@ -3,99 +3,174 @@ package io.elanus.role.proxy.access;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
-import io.elanus.base.random.Rng;
 import io.elanus.base.secret.Bcrypt;
+import io.elanus.role.proxy.access.LoginThrottle.Source;
+import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
+import io.elanus.wire.meta.UserMeta;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.HashMap;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
-/// Makes and checks the stored hashes of passwords. They are slow on purpose: of a password that
-/// was right once, a fast digest is kept in memory, so that each costs one slow check. A new
-/// password has a new hash, which no digest is known of.
+/// Hashes passwords and verifies them, subject to a [LoginThrottle].
 ///
-/// Only [#MAX_GUESSES] different passwords are checked against one hash at a time, so that guesses
-/// for one user don't keep others out; any number of logins with the same password share its check.
+/// Every request carries its password, so a fast digest of each verified one is cached. The cache
+/// is consulted only for an attempt that the throttle admitted; otherwise it would let an attacker
+/// test guesses at full speed. The exception is a connection that has already authenticated as the
+/// user: it bypasses the throttle until it presents a different password. Digests cover the stored
+/// hash, so a password change invalidates them.
 ///
-/// Thread-safe: `known` is concurrent, `checks` guarded by `this`.
-final class Passwords {
-  private static final int MAX_KNOWN = 4096;
-  private static final int MAX_GUESSES = 4;
+/// Thread-safe.
+final class Passwords implements AutoCloseable {
+  private static final int MAX_CACHED = 4096;
+  private static final int MAX_CONNECTIONS = 16_384;
+  private static final int MAX_WAITING = 256;
 
-  /// One thread: guesses can't take more of the machine.
+  /// Verified in place of a missing or cheap hash, so that all rejections take equally long.
+  private static final String DECOY_HASH = "$2a$" + Bcrypt.COST + "$" + ".".repeat(53);
+
+  private record Connection(String user, Peer peer) {}
+
+  /// Includes the source, so that nobody learns which passwords others have tried.
+  private record Attempt(Source source, ByteBuffer digest) {}
+
+  /// One thread, so that guessing cannot take more than one core.
   private final WorkPool pool;
 
-  private final Rng salts;
-  private final ConcurrentMap<String, byte[]> known = new ConcurrentHashMap<>();
+  private final LoginFailures invalid;
+  private final LoginFailures throttled;
 
-  /// Those that wait or run.
   @GuardedBy("this")
-  private final Map<Guess, CompletableFuture<Boolean>> checks = new HashMap<>();
+  private final LoginThrottle throttle;
 
-  private record Guess(String hash, ByteBuffer digest) {}
+  @GuardedBy("this")
+  private final LruMap<String, byte[]> verifiedByUser = new LruMap<>(MAX_CACHED);
 
-  Passwords(WorkPool pool, Rng salts) {
-    this.pool = pool;
-    this.salts = salts;
+  @GuardedBy("this")
+  private final LruMap<Source, byte[]> verifiedBySource = new LruMap<>(MAX_CACHED);
+
+  @GuardedBy("this")
+  private final LruMap<Connection, byte[]> verifiedByConnection = new LruMap<>(MAX_CONNECTIONS);
+
+  /// Pending and rejected attempts. Repeating one reveals nothing and is free, so a client with an
+  /// outdated password does not exhaust the limits of its neighbors.
+  @GuardedBy("this")
+  private final LruMap<Attempt, CompletableFuture<Boolean>> attempts = new LruMap<>(MAX_CACHED);
+
+  Passwords(Threads threads, MeterRegistry metrics) {
+    this.pool = threads.pool("proxy/passwords", 1, MAX_WAITING);
+    this.throttle = new LoginThrottle(threads.clock());
+    this.invalid = new LoginFailures("invalid_credentials", metrics, threads.clock());
+    this.throttled = new LoginFailures("throttled", metrics, threads.clock());
   }
 
   CompletableFuture<String> hash(String password) {
-    return slowly(() -> Bcrypt.hash(password, Bcrypt.COST, salts));
+    return slowly(() -> Bcrypt.hash(password, Bcrypt.COST));
   }
 
-  /// Completed at once when the right password is known; error 4 when too many others are being
-  /// checked.
-  CompletableFuture<Boolean> matches(String password, String hash) {
-    byte[] digest = digest(password, hash);
-    return known.containsKey(hash)
-        ? CompletableFuture.completedFuture(isRight(password, hash, digest))
-        : check(password, new Guess(hash, ByteBuffer.wrap(digest)));
+  /// Returns whether `given` has the password of `user`, who is null if the name is unknown.
+  /// Completes immediately for a cached password. Fails with a retriable error when throttled.
+  CompletableFuture<Boolean> verify(Credentials given, @Nullable UserMeta user, Peer peer) {
+    String hash = user == null ? DECOY_HASH : user.passwordHash();
+    byte[] digest = digest(given.password(), hash);
+    Connection connection = new Connection(given.user(), peer);
+    if (resume(connection, digest)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    Attempt attempt = new Attempt(Source.of(given.user(), peer), ByteBuffer.wrap(digest));
+    return admit(attempt, given, hash, digest)
+        .whenComplete((matches, failure) -> {
+          if (failure != null) {
+            throttled.record(user, peer);
+          } else if (matches) {
+            remember(connection, attempt.source(), digest);
+          } else {
+            invalid.record(user, peer);
+          }
+        });
   }
 
-  private synchronized CompletableFuture<Boolean> check(String password, Guess guess) {
-    CompletableFuture<Boolean> same = checks.get(guess);
+  private synchronized boolean resume(Connection connection, byte[] digest) {
+    if (MessageDigest.isEqual(digest, verifiedByConnection.get(connection))) {
+      return true;
+    }
+    verifiedByConnection.remove(connection);
+    return false;
+  }
+
+  private synchronized void remember(Connection connection, Source source, byte[] digest) {
+    verifiedByUser.put(connection.user(), digest);
+    verifiedBySource.put(source, digest);
+    if (connection.peer().connection() != null) {
+      verifiedByConnection.put(connection, digest);
+    }
+  }
+
+  private synchronized CompletableFuture<Boolean> admit(
+      Attempt attempt, Credentials given, String hash, byte[] digest) {
+    CompletableFuture<Boolean> same = attempts.get(attempt);
     if (same != null) {
       return same;
     }
-    String hash = guess.hash();
-    if (checks.keySet().stream().filter(other -> other.hash().equals(hash)).count()
-        >= MAX_GUESSES) {
-      return CompletableFuture.failedFuture(
-          DbException.described(
-              ErrorCode.TOO_MANY_REQUESTS,
-              "too many passwords are being checked for one user, try again later"));
+    Source source = attempt.source();
+    if (!throttle.tryAcquire(source)) {
+      return admitFromReserve(source, digest);
     }
-    CompletableFuture<Boolean> check =
-        slowly(() -> isRight(password, hash, guess.digest().array()));
-    checks.put(guess, check);
-    return check.whenComplete((_, _) -> ended(guess));
+    if (MessageDigest.isEqual(digest, verifiedByUser.get(given.user()))) {
+      throttle.release(source);
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> check = slowly(() -> matches(given, hash));
+    attempts.put(attempt, check);
+    return check.whenComplete((matches, _) -> finish(attempt, matches));
   }
 
-  private synchronized void ended(Guess guess) {
-    checks.remove(guess);
+  /// A wrong password gets the same error as any throttled attempt. A different one would reveal
+  /// that the user exists.
+  private synchronized CompletableFuture<Boolean> admitFromReserve(Source source, byte[] digest) {
+    byte[] verified = verifiedBySource.get(source);
+    if (verified != null
+        && throttle.tryAcquireReserve(source)
+        && MessageDigest.isEqual(digest, verified)) {
+      throttle.releaseReserve(source);
+      return CompletableFuture.completedFuture(true);
+    }
+    return CompletableFuture.failedFuture(
+        DbException.described(
+            ErrorCode.RATE_LIMIT, "too many failed login attempts, try again later"));
   }
 
-  private boolean isRight(String password, String hash, byte[] digest) {
-    byte[] right = known.get(hash);
-    if (right != null) {
-      return MessageDigest.isEqual(right, digest);
+  /// `matches` is null if the queue was full. The tokens stay spent then, because the attempt has
+  /// been compared with the cache.
+  private synchronized void finish(Attempt attempt, @Nullable Boolean matches) {
+    if (matches == null) {
+      attempts.remove(attempt);
+    } else if (matches) {
+      attempts.remove(attempt);
+      throttle.release(attempt.source());
     }
-    if (!Bcrypt.matches(password, hash)) {
-      return false;
+  }
+
+  private static boolean matches(Credentials given, String hash) {
+    // Bcrypt ignores excess bytes. Only root's initial password, a setting, can have any.
+    boolean validLength =
+        given.user().equals(UserMeta.ROOT)
+            || given.password().getBytes(StandardCharsets.UTF_8).length <= Bcrypt.MAX_BYTES;
+    if (Bcrypt.matches(given.password(), hash) && validLength) {
+      return true;
     }
-    if (known.size() >= MAX_KNOWN) {
-      known.clear(); // Most are of passwords that were changed.
+    if (Bcrypt.cost(hash) < Bcrypt.COST) {
+      Bcrypt.matches(given.password(), DECOY_HASH);
     }
-    known.put(hash, digest);
-    return true;
+    return false;
   }
 
   private <T> CompletableFuture<T> slowly(Supplier<T> work) {
@@ -114,5 +189,10 @@ final class Passwords {
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("every JDK has SHA-256", e);
     }
+  }
+
+  @Override
+  public void close() {
+    pool.close();
   }
 }

@@ -3,11 +3,10 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.loop.WorkPool;
-import io.elanus.base.random.Rng;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Need;
+import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.api.Sight;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.access.Privileges;
@@ -17,6 +16,7 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -28,11 +28,10 @@ import java.util.function.BiFunction;
 ///
 /// Thread-safe.
 public final class UserAccess implements AccessApi, AutoCloseable {
-  private static final int MAX_WAITING = 256;
 
   private final AccessConfig config;
   private final AccessCache users;
-  private final WorkPool pool;
+
   private final Passwords passwords;
   private final Surroundings around;
 
@@ -48,11 +47,14 @@ public final class UserAccess implements AccessApi, AutoCloseable {
   }
 
   public UserAccess(
-      CatalogService catalog, Threads threads, Rng rng, AccessConfig config, Surroundings around) {
+      CatalogService catalog,
+      Threads threads,
+      MeterRegistry metrics,
+      AccessConfig config,
+      Surroundings around) {
     this.config = config;
     this.users = new AccessCache(catalog, threads.clock());
-    this.pool = threads.pool("proxy/passwords", 1, MAX_WAITING);
-    this.passwords = new Passwords(pool, rng);
+    this.passwords = new Passwords(threads, metrics);
     this.around = around;
   }
 
@@ -62,15 +64,10 @@ public final class UserAccess implements AccessApi, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Boolean> logIn(CallContext context, Credentials given) {
+  public CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer) {
     return users
         .get(context)
-        .thenCompose(policies -> {
-          UserMeta user = policies.user(given.user());
-          return user == null
-              ? CompletableFuture.completedFuture(false)
-              : passwords.matches(given.password(), user.passwordHash());
-        });
+        .thenCompose(policies -> passwords.verify(given, policies.user(given.user()), peer));
   }
 
   @Override
@@ -164,7 +161,8 @@ public final class UserAccess implements AccessApi, AutoCloseable {
     CompletableFuture<Boolean> mayChange =
         config.isSuperUser(caller)
             ? CompletableFuture.completedFuture(true)
-            : logIn(context, new Credentials(name, update.present().password()));
+            : logIn(
+                context, new Credentials(name, update.present().password()), Peer.ofCaller(caller));
     return mayChange
         .thenCompose(may -> {
           if (!may) {
@@ -203,6 +201,6 @@ public final class UserAccess implements AccessApi, AutoCloseable {
 
   @Override
   public void close() {
-    pool.close();
+    passwords.close();
   }
 }

@@ -17,8 +17,9 @@ public interface AccessApi {
   /// Whether clients must log in. Otherwise what they send as credentials means nothing.
   boolean isLoginRequired();
 
-  /// Whether the password is the user's. Completed at once for one that has logged in before.
-  CompletableFuture<Boolean> logIn(CallContext context, Credentials given);
+  /// Whether the password is the user's. Completed at once for one that has logged in before. Fails
+  /// with the retriable error 8 after too many failed attempts for the user or from `peer`.
+  CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer);
 
   /// Why `user` may not make a call; empty when the user may. Completed at once for most.
   CompletableFuture<Optional<String>> refusal(CallContext context, String user, Need need);

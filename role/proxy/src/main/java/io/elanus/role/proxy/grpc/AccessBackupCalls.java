@@ -1,5 +1,7 @@
 package io.elanus.role.proxy.grpc;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.secret.Bcrypt;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
@@ -92,6 +94,11 @@ final class AccessBackupCalls {
   }
 
   private static UserMeta user(UserInfo info) {
+    int cost = Bcrypt.cost(info.getPassword());
+    if (cost > Bcrypt.MAX_COST) {
+      throw DbException.outOfRange(
+          "invalid bcrypt cost of a password hash", cost, Bcrypt.MIN_COST, Bcrypt.MAX_COST);
+    }
     return new UserMeta(
         info.getUser(),
         info.getPassword(),

@@ -4,18 +4,21 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.proto.milvus.ConnectResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
 import io.grpc.Contexts;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Optional;
@@ -86,11 +89,14 @@ public final class LoginInterceptor implements ServerInterceptor {
     CallContext made = CallContextInterceptor.call();
     CompletableFuture<ServerCall.Listener<Q>> begun =
         access
-            .logIn(made, given)
+            .logIn(made, given, peer(call))
             .handle((right, failure) -> {
               if (failure != null) {
                 // A client may try again: nobody said that its password is wrong.
-                return refuse(call, Status.UNAVAILABLE, "users can't be checked: " + failure);
+                return refuse(
+                    call,
+                    Status.UNAVAILABLE,
+                    "authentication is unavailable: " + WireStatus.classify(failure).getMessage());
               }
               return right
                   ? Contexts.interceptCall(context, call, headers, next)
@@ -100,6 +106,13 @@ public final class LoginInterceptor implements ServerInterceptor {
         ? begun.join()
         : new GuardedListener<>(
             call, begun, _ -> CompletableFuture.completedFuture(Optional.empty()));
+  }
+
+  private static Peer peer(ServerCall<?, ?> call) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+            instanceof InetSocketAddress remote
+        ? new Peer(remote.getAddress().getHostAddress(), Integer.toString(remote.getPort()))
+        : new Peer("", null);
   }
 
   /// A client that connects gets the refusal as an answer: of an error of gRPC, pymilvus would only

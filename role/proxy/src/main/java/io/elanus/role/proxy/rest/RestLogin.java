@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.http.HttpCall;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -30,8 +31,11 @@ final class RestLogin {
     if (given == null) {
       return CompletableFuture.failedFuture(DbException.of(ErrorCode.NEED_AUTHENTICATE));
     }
+    Peer peer =
+        new Peer(
+            call.headers().getOrDefault(HttpCall.CLIENT, ""), call.header(HttpCall.CONNECTION));
     return access
-        .logIn(call.context(), given)
+        .logIn(call.context(), given, peer)
         .thenApply(right -> {
           if (!right) {
             throw DbException.of(ErrorCode.NEED_AUTHENTICATE);

@@ -111,7 +111,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
         new UserAccess(
             services.catalog(),
             threads,
-            surroundings.rng().split("proxy/salts"),
+            surroundings.metrics(),
             config.access(),
             new UserAccess.Surroundings(this::ddl, parts::realName));
     this.ddl = new DdlTask(parts);

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
-import io.elanus.base.random.Rng;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.AccessApi.UserUpdate;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Need;
+import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.task.FakeCluster;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.AccessMeta;
@@ -20,6 +20,8 @@ import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +41,7 @@ class UserAccessTest {
       new UserAccess(
           new Catalog(),
           threads,
-          new Rng(1),
+          new SimpleMeterRegistry(),
           ConfigBinder.bind(
               AccessConfig.class,
               Settings.of(
@@ -71,14 +73,14 @@ class UserAccessTest {
   private static AccessMeta users(Map<String, String> passwords) {
     Map<String, UserMeta> users = new TreeMap<>();
     passwords.forEach((name, password) -> {
-      String hash = Bcrypt.hash(password, Bcrypt.MIN_COST, new Rng(password.hashCode()));
+      String hash = Bcrypt.hash(password, Bcrypt.MIN_COST);
       users.put(name, new UserMeta(name, hash, ""));
     });
     return new AccessMeta(users, Map.of(), new TreeMap<>(), Map.of(), List.of());
   }
 
   private CompletableFuture<Boolean> logIn(String user, String password) {
-    return access.logIn(CONTEXT, new Credentials(user, password));
+    return access.logIn(CONTEXT, new Credentials(user, password), new Peer("10.0.0.1", null));
   }
 
   @Test
@@ -89,8 +91,8 @@ class UserAccessTest {
     assertThat(threads.await(first)).isTrue();
 
     assertThat(logIn("ann", "secret")).isCompletedWithValue(true);
-    assertThat(logIn("ann", "guess")).isCompletedWithValue(false);
-    assertThat(logIn("bob", "secret")).isCompletedWithValue(false);
+    assertThat(threads.await(logIn("ann", "guess"))).isFalse();
+    assertThat(threads.await(logIn("bob", "secret"))).isFalse();
     assertThat(asked).hasSize(1);
   }
 
@@ -105,7 +107,8 @@ class UserAccessTest {
     assertThat(threads.await(logIn("ann", "secret"))).isTrue();
     assertThat(threads.await(guesses.getFirst())).isFalse();
     assertThatThrownBy(() -> threads.await(guesses.getLast()))
-        .hasMessageContaining("too many passwords are being checked for one user");
+        .hasMessageContaining("too many failed login attempts");
+    threads.advance(Duration.ofSeconds(1));
     assertThat(threads.await(logIn("root", "unguessable"))).isTrue();
   }
 
@@ -177,6 +180,17 @@ class UserAccessTest {
     CompletableFuture<DdlReply> reply = access.updateUser(CONTEXT, caller, update);
     asked.forEach(answer -> answer.complete(ann("secret")));
     return reply;
+  }
+
+  @Test
+  void throttlesGuessesOfTheOldPassword() {
+    for (int i = 0; i < 10; i++) {
+      assertThat(update("ann", "guess" + i, "secret2", null)).isNotDone();
+    }
+
+    assertThatThrownBy(() -> threads.await(update("ann", "secret", "secret2", null)))
+        .hasMessageContaining("too many failed login attempts");
+    assertThat(sent).isEmpty();
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Need;
+import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.api.Sight;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.proto.milvus.ListCredUsersRequest;
@@ -38,7 +39,7 @@ class LoginInterceptorTest {
         }
 
         @Override
-        public CompletableFuture<Boolean> logIn(CallContext context, Credentials given) {
+        public CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer) {
           return answer;
         }
 
