@@ -358,4 +358,46 @@ final class DdlTask {
             ? IndexRules.withPointer(rules.buildParams(), field, schema)
             : rules.buildParams());
   }
+
+  /// The name of the call that a DDL came by, as metrics show it.
+  static String operation(DdlRequest request) {
+    String name = request.getClass().getSimpleName();
+    return switch (request) {
+      case DdlRequest.Load load ->
+          load.partitions().isEmpty() ? "LoadCollection" : "LoadPartitions";
+      case DdlRequest.Release release ->
+          release.partitions().isEmpty() ? "ReleaseCollection" : "ReleasePartitions";
+      case DdlRequest.AddField _ -> "AddCollectionField";
+      case DdlRequest.AddStruct _ -> "AddCollectionStructField";
+      case DdlRequest.AlterField _ -> "AlterCollectionField";
+      case DdlRequest.FieldDrops _, DdlRequest.AddFunctionField _ -> "AlterCollectionSchema";
+      case DdlRequest.AlterReplication _ -> "UpdateReplicateConfiguration";
+      case DdlRequest.Functions _ -> name.replace("Function", "CollectionFunction");
+      case DdlRequest.CreateDatabase _,
+          DdlRequest.AlterDatabase _,
+          DdlRequest.DropDatabase _,
+          DdlRequest.CreateCollection _,
+          DdlRequest.DropCollection _,
+          DdlRequest.FlushAll _,
+          DdlRequest.TruncateCollection _,
+          DdlRequest.RenameCollection _,
+          DdlRequest.AlterCollection _,
+          DdlRequest.CreatePartition _,
+          DdlRequest.DropPartition _,
+          DdlRequest.CreateAlias _,
+          DdlRequest.AlterAlias _,
+          DdlRequest.DropAlias _,
+          DdlRequest.CreateIndex _,
+          DdlRequest.AlterIndex _,
+          DdlRequest.DropIndex _,
+          DdlRequest.Import _,
+          DdlRequest.EndImport _,
+          DdlRequest.Snapshots _,
+          DdlRequest.TransferReplica _,
+          DdlRequest.ResourceGroups _,
+          DdlRequest.FileResources _,
+          DdlRequest.Access _ ->
+          name;
+    };
+  }
 }

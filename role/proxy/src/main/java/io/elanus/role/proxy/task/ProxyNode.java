@@ -1,9 +1,7 @@
 package io.elanus.role.proxy.task;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
-import io.elanus.base.id.PartitionId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.random.Rng;
@@ -44,11 +42,9 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ProxyCacheService;
 import io.elanus.wire.service.QueryCoordService;
 import io.micrometer.core.instrument.MeterRegistry;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -162,51 +158,9 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
   @Override
   public CompletableFuture<CatalogService.DdlReply> ddl(CallContext context, DdlRequest request) {
     return metrics.measure(
-        operation(request),
+        DdlTask.operation(request),
         context,
         () -> admitted(context, Demand.of(request), () -> ddl.run(context, request)));
-  }
-
-  /// The name of the call that a DDL came by, as metrics show it.
-  private static String operation(DdlRequest request) {
-    String name = request.getClass().getSimpleName();
-    return switch (request) {
-      case DdlRequest.Load load ->
-          load.partitions().isEmpty() ? "LoadCollection" : "LoadPartitions";
-      case DdlRequest.Release release ->
-          release.partitions().isEmpty() ? "ReleaseCollection" : "ReleasePartitions";
-      case DdlRequest.AddField _ -> "AddCollectionField";
-      case DdlRequest.AddStruct _ -> "AddCollectionStructField";
-      case DdlRequest.AlterField _ -> "AlterCollectionField";
-      case DdlRequest.FieldDrops _, DdlRequest.AddFunctionField _ -> "AlterCollectionSchema";
-      case DdlRequest.AlterReplication _ -> "UpdateReplicateConfiguration";
-      case DdlRequest.Functions _ -> name.replace("Function", "CollectionFunction");
-      case DdlRequest.CreateDatabase _,
-          DdlRequest.AlterDatabase _,
-          DdlRequest.DropDatabase _,
-          DdlRequest.CreateCollection _,
-          DdlRequest.DropCollection _,
-          DdlRequest.FlushAll _,
-          DdlRequest.TruncateCollection _,
-          DdlRequest.RenameCollection _,
-          DdlRequest.AlterCollection _,
-          DdlRequest.CreatePartition _,
-          DdlRequest.DropPartition _,
-          DdlRequest.CreateAlias _,
-          DdlRequest.AlterAlias _,
-          DdlRequest.DropAlias _,
-          DdlRequest.CreateIndex _,
-          DdlRequest.AlterIndex _,
-          DdlRequest.DropIndex _,
-          DdlRequest.Import _,
-          DdlRequest.EndImport _,
-          DdlRequest.Snapshots _,
-          DdlRequest.TransferReplica _,
-          DdlRequest.ResourceGroups _,
-          DdlRequest.FileResources _,
-          DdlRequest.Access _ ->
-          name;
-    };
   }
 
   @Override
@@ -687,112 +641,5 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     fileReading.close();
     parts.heavyWork().close();
     access.close();
-  }
-
-  /// Look-ups that resolve names first.
-  private record LookUps(Parts parts) {
-    <T> CompletableFuture<T> named(CompletableFuture<T> answer) {
-      return answer.exceptionally(failure -> {
-        throw Parts.named(failure);
-      });
-    }
-
-    CompletableFuture<CatalogService.CollectionView> collection(
-        CallContext context, CatalogService.FindCollection request) {
-      var id = request.id();
-      if (id != null) {
-        return named(parts.caches().collections().byId(context, id))
-            .thenApply(CachedCollection::view);
-      }
-      String name = request.name() == null ? "" : request.name();
-      Names.collection(name);
-      return parts.collection(context, request.database(), name).thenApply(CachedCollection::view);
-    }
-
-    <T> CompletableFuture<T> on(
-        CallContext context,
-        String database,
-        String collection,
-        Function<CachedCollection, CompletableFuture<T>> work) {
-      Names.collection(collection);
-      return parts.collection(context, database, collection).thenCompose(work);
-    }
-
-    <T> CompletableFuture<T> withPartitions(
-        CallContext context,
-        CollectionTarget target,
-        BiFunction<CachedCollection, List<PartitionId>, CompletableFuture<T>> work) {
-      return on(
-          context,
-          target.database(),
-          target.collection(),
-          cached -> {
-            List<PartitionId> partitions = new ArrayList<>();
-            for (String name : target.partitions()) {
-              Names.partition(name, false);
-              partitions.add(cached.partitionId(name));
-            }
-            return work.apply(cached, partitions);
-          });
-    }
-
-    CompletableFuture<DataCoordService.RowCount> countRows(
-        CallContext context, CollectionTarget target) {
-      return withPartitions(
-          context,
-          target,
-          (cached, partitions) -> {
-            List<CompletableFuture<DataCoordService.RowCount>> counts = new ArrayList<>();
-            if (partitions.isEmpty()) {
-              counts.add(count(context, new DataCoordService.CountRows(cached.id(), null)));
-            }
-            for (PartitionId partition : partitions) {
-              counts.add(count(context, new DataCoordService.CountRows(cached.id(), partition)));
-            }
-            return CompletableFuture.allOf(counts.toArray(CompletableFuture[]::new))
-                .thenApply(done ->
-                    new DataCoordService.RowCount(
-                        counts.stream().mapToLong(c -> c.join().rows()).sum()));
-          });
-    }
-
-    private CompletableFuture<DataCoordService.RowCount> count(
-        CallContext context, DataCoordService.CountRows request) {
-      return parts.services().data().countRows(context, request);
-    }
-
-    CompletableFuture<DataCoordService.IndexList> indexes(
-        CallContext context, String database, String collection, String indexName) {
-      return on(
-          context,
-          database,
-          collection,
-          cached ->
-              parts
-                  .services()
-                  .data()
-                  .indexes(context, new DataCoordService.ListIndexes(cached.id()))
-                  .thenApply(list -> filtered(list, collection, indexName)));
-    }
-
-    private static DataCoordService.IndexList filtered(
-        DataCoordService.IndexList list, String collection, String indexName) {
-      if (indexName.isEmpty()) {
-        if (list.indexes().isEmpty()) {
-          throw DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "collection", collection);
-        }
-        return list;
-      }
-      List<DataCoordService.IndexStatus> named = new ArrayList<>();
-      for (DataCoordService.IndexStatus status : list.indexes()) {
-        if (status.index().name().equals(indexName)) {
-          named.add(status);
-        }
-      }
-      if (named.isEmpty()) {
-        throw DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "indexName", indexName);
-      }
-      return new DataCoordService.IndexList(named);
-    }
   }
 }
