@@ -93,6 +93,7 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
 
   /// Binds and checks every record.
   public static NodeSettings bind(Settings settings) {
+    UnsupportedSettings.reject(settings);
     return new NodeSettings(
         new Edge(
             ConfigBinder.bind(ServerConfig.class, settings),

@@ -16,7 +16,10 @@ import tools.jackson.databind.json.JsonMapper;
 ///
 /// Thread-safe: stateless.
 public final class JsonText {
-  private static final JsonFactory FACTORY = new JsonFactory();
+  /// Stored JSON is plain UTF-8: detection would let UTF-16 and byte order marks pass.
+  private static final JsonFactory FACTORY =
+      JsonFactory.builder().disable(JsonFactory.Feature.CHARSET_DETECTION).build();
+
   private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
   private JsonText() {}
@@ -123,7 +126,9 @@ public final class JsonText {
 
   /// A number as a double: infinite when it is beyond the range of one, never an error.
   public static double real(JsonNode number) {
-    return number.isBigInteger() ? number.bigIntegerValue().doubleValue() : number.doubleValue();
+    return number.isBigInteger() || number.isBigDecimal()
+        ? number.numberValue().doubleValue()
+        : number.doubleValue();
   }
 
   public static JsonMapper mapper() {

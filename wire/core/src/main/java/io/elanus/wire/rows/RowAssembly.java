@@ -3,6 +3,7 @@ package io.elanus.wire.rows;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
@@ -42,7 +43,7 @@ public final class RowAssembly {
         collection.schema(),
         new Rules(
             collection.zone(),
-            "true".equalsIgnoreCase(collection.options().properties().get(ALLOW_OUTPUTS))),
+            Booleans.isTrue(collection.options().properties().get(ALLOW_OUTPUTS))),
         columns,
         rows);
   }
@@ -81,7 +82,7 @@ public final class RowAssembly {
       } else if (ClientTexts.has(field.type()) && values.type() == DataType.VARCHAR) {
         values = ClientTexts.stored(field, values, rules.zone);
       }
-      if (given.put(name, values) != null) {
+      if (given.put(name, NullForms.normalize(field, values)) != null) {
         throw DbException.invalid("duplicated field " + name + " found");
       }
     }

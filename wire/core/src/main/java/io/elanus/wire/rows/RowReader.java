@@ -11,11 +11,13 @@ import io.elanus.base.schema.StructSchema;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -28,6 +30,11 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Immutable.
 public record RowReader(List<NamedColumn> columns, int rows) {
+
+  /// The JDK's parsers would read `5d` and `5f` as 5.
+  private static final Pattern JAVA_SUFFIX = Pattern.compile("[dDfF]");
+
+  private static final int MAX_SHOWN_CHARS = 256;
 
   /// What the rows are for: an insert may not bring an automatic key; a partial update may leave
   /// out any field; an import may bring the dynamic field under its own name, and members that
@@ -68,7 +75,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
         continue;
       }
       known.add(field.name());
-      long naming = rows.stream().filter(row -> row.has(field.name())).count();
+      long naming = rows.stream().filter(row -> isGiven(field, row)).count();
       boolean named = naming > 0;
       if (field.equals(key) && key.isAutoId() && mode == Mode.INSERT && named) {
         throw wrong("no need to pass pk field(" + key.name() + ") when autoid==true in insert");
@@ -80,7 +87,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
                 .formatted(field.name(), naming, rows.size()));
       }
       if (named) {
-        columns.add(NamedColumn.of(field, column(field, rows).build()));
+        columns.add(NamedColumn.of(field, column(field, rows, mode).build()));
       }
     }
     if (schema.dynamicFieldEnabled() || mode != Mode.IMPORT) {
@@ -121,7 +128,17 @@ public record RowReader(List<NamedColumn> columns, int rows) {
     return values;
   }
 
-  private static ColumnBuilder column(FieldSchema field, List<JsonNode> rows) {
+  /// Clients that serialize objects send null or an empty string for what the server generates.
+  private static boolean isGiven(FieldSchema field, JsonNode row) {
+    JsonNode value = row.get(field.name());
+    if (value == null) {
+      return false;
+    }
+    boolean blank = value.isNull() || (value.isString() && value.stringValue().isEmpty());
+    return !blank || !(field.isAutoId() || field.flags().functionOutput());
+  }
+
+  private static ColumnBuilder column(FieldSchema field, List<JsonNode> rows, Mode mode) {
     DataType form = ClientTexts.has(field.type()) ? DataType.VARCHAR : field.type();
     ColumnBuilder out = new ColumnBuilder(form, field.dim(), rows.size());
     boolean mayBeNull = field.isNullable() || field.defaultValue() != null;
@@ -133,7 +150,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
         }
         out.addNull();
       } else {
-        add(field, value, out);
+        add(field, mode == Mode.IMPORT ? value : RestValues.canonical(field.type(), value), out);
       }
     }
     return out;
@@ -157,7 +174,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
         if (!value.isString()) {
           throw mismatch(field, value);
         }
-        out.addText(value.stringValue());
+        out.addText(wellFormed(field.name(), value.stringValue()));
       }
       case JSON -> out.addText(jsonText(field.name(), value));
       case ARRAY -> addArray(field, value, out);
@@ -201,8 +218,13 @@ public record RowReader(List<NamedColumn> columns, int rows) {
     if (value.isNumber()) {
       return JsonText.real(value);
     }
+    String text = value.isString() ? value.stringValue() : value.toString();
+    if (JAVA_SUFFIX.matcher(text).find()) {
+      throw mismatch(field, value);
+    }
     try {
-      return Double.parseDouble(value.isString() ? value.stringValue() : value.toString());
+      // Rounding to double first would change the last bit of some floats.
+      return field.type() == DataType.DOUBLE ? Double.parseDouble(text) : Float.parseFloat(text);
     } catch (NumberFormatException e) {
       throw mismatch(field, value).causedBy(e);
     }
@@ -252,7 +274,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
     ArrayRows.Writer array = new ArrayRows.Writer(element);
     for (JsonNode one : value) {
       if (element == DataType.VARCHAR && one.isString()) {
-        array.addText(one.stringValue());
+        array.addText(wellFormed(field.name(), one.stringValue()));
       } else if (element == DataType.BOOL && one.isBoolean()) {
         array.addBool(one.booleanValue());
       } else if (element.isFloating() && one.isNumber() && isFinite(element, one)) {
@@ -298,7 +320,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
         }
       }
       extra |= !dynamic.isEmpty();
-      out.addText(dynamic.toString());
+      out.addText(wellFormed(CollectionSchema.DYNAMIC_FIELD, dynamic.toString()));
     }
     if (!extra) {
       return;
@@ -321,11 +343,14 @@ public record RowReader(List<NamedColumn> columns, int rows) {
     JsonNode parsed = value;
     if (value.isString()) {
       try {
-        parsed = JsonText.mapper().readTree(value.stringValue());
+        parsed = ExactJson.VERBATIM.read(value.stringValue());
       } catch (JacksonException e) {
         throw wrong(CollectionSchema.DYNAMIC_FIELD + " is no JSON: " + e.getOriginalMessage())
             .causedBy(e);
       }
+    }
+    if (parsed.isNull()) {
+      return JsonNodeFactory.instance.objectNode();
     }
     if (parsed instanceof ObjectNode members) {
       representable(CollectionSchema.DYNAMIC_FIELD, members);
@@ -334,8 +359,27 @@ public record RowReader(List<NamedColumn> columns, int rows) {
     throw wrong(CollectionSchema.DYNAMIC_FIELD + " should be a JSON object, got " + value);
   }
 
+  /// A string that contains a JSON document stands for that document, which is also how REST
+  /// returns JSON fields.
   private static String jsonText(String name, JsonNode value) {
-    return representable(name, value).toString();
+    boolean isDocument =
+        value.isString()
+            && JsonText.valueFault(value.stringValue().getBytes(StandardCharsets.UTF_8)) == null;
+    return wellFormed(
+        name, isDocument ? value.stringValue() : representable(name, value).toString());
+  }
+
+  /// Rejects unpaired surrogates, which encoding to UTF-8 would replace with question marks.
+  private static String wellFormed(String name, String text) {
+    int at = 0;
+    while (at < text.length()) {
+      int codePoint = text.codePointAt(at);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw wrong("field " + name + " contains an unpaired surrogate; expected valid Unicode");
+      }
+      at += Character.charCount(codePoint);
+    }
+    return text;
   }
 
   /// `value` itself, unless it holds a number beyond the range of a double: that one would be
@@ -358,8 +402,12 @@ public record RowReader(List<NamedColumn> columns, int rows) {
             + field.type().wireName()
             + (field.type() == DataType.ARRAY ? " of " + field.arrayElement().wireName() : "")
             + "][actual="
-            + actual
+            + abbreviated(String.valueOf(actual))
             + "]");
+  }
+
+  private static String abbreviated(String text) {
+    return text.length() <= MAX_SHOWN_CHARS ? text : text.substring(0, MAX_SHOWN_CHARS) + "...";
   }
 
   private static DbException wrong(String why) {

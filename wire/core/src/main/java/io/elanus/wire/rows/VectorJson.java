@@ -100,7 +100,7 @@ public final class VectorJson {
         return null;
       }
       for (int i = 0; i < indices.size(); i++) {
-        JsonNode index = indices.get(i);
+        JsonNode index = RestValues.integral(indices.get(i));
         boolean isIndex = index.isIntegralNumber() && index.canConvertToLong();
         fits &= put(entries, isIndex ? index.longValue() : -1, values.get(i));
       }

@@ -2,6 +2,7 @@ package io.elanus.engine.expr.parse;
 
 import static java.util.stream.Collectors.joining;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.ContainsMode;
@@ -139,7 +140,7 @@ final class Functions {
       throw ParseFailure.plan(what + " match operation on non-string is unsupported");
     }
     String enabled = field.field().typeParams().getOrDefault("enable_match", "false");
-    if (!enabled.equalsIgnoreCase("true")) {
+    if (!Booleans.isTrue(enabled)) {
       throw ParseFailure.parameter(
           "field \"" + parser.textSince(from) + "\" does not enable match");
     }

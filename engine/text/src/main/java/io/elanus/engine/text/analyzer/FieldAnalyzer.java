@@ -1,5 +1,6 @@
 package io.elanus.engine.text.analyzer;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
@@ -34,12 +35,12 @@ public final class FieldAnalyzer {
 
   /// Whether texts of the field are analysed at all.
   public static boolean isEnabled(FieldSchema field) {
-    return "true".equalsIgnoreCase(field.typeParams().get(ENABLE_ANALYZER));
+    return Booleans.isTrue(field.typeParams().get(ENABLE_ANALYZER));
   }
 
   /// Whether filters may look for terms of the field.
   public static boolean isMatched(FieldSchema field) {
-    return "true".equalsIgnoreCase(field.typeParams().get(ENABLE_MATCH));
+    return Booleans.isTrue(field.typeParams().get(ENABLE_MATCH));
   }
 
   /// Builds what the field's parameters say; error 1100 when that can't be.

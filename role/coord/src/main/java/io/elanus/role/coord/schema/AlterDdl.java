@@ -1,5 +1,6 @@
 package io.elanus.role.coord.schema;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -117,14 +118,14 @@ final class AlterDdl {
 
   private Plan checkDynamicField(CollectionMeta meta, Map<String, String> set) {
     String value = String.valueOf(set.get(PropertyRules.DYNAMIC_FIELD));
-    if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
+    if (Booleans.parse(value) == null) {
       throw DbException.invalid("invalid dynamic schema property value: " + value);
     }
     if (set.size() != 1) {
       throw DbException.invalid(
           "cannot alter dynamic schema with other properties at the same time");
     }
-    boolean wanted = Boolean.parseBoolean(value);
+    boolean wanted = Booleans.isTrue(value);
     if (meta.schema().dynamicFieldEnabled() == wanted) {
       return Plan.NOTHING;
     }

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.schema;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -41,7 +42,7 @@ final class PropertyRules {
   static void checkOfIndex(Map<String, String> set) {
     for (String key : List.of(MMAP, OFFSET_CACHE)) {
       String value = set.getOrDefault(key, "true");
-      if (!value.equalsIgnoreCase("true") && !value.equalsIgnoreCase("false")) {
+      if (Booleans.parse(value) == null) {
         throw DbException.invalid(
             "invalid " + key + " value: " + value + ", expected: true, false");
       }
@@ -51,7 +52,7 @@ final class PropertyRules {
 
   /// An index with this property has to be one that knows it.
   static void checkOffsetCache(Map<String, String> buildParams) {
-    if (Boolean.parseBoolean(buildParams.get(OFFSET_CACHE))
+    if (Booleans.isTrue(buildParams.get(OFFSET_CACHE))
         && !"BITMAP".equals(buildParams.get("index_type"))) {
       throw DbException.invalid(
           "invalid offset cache index params: only bitmap index support " + OFFSET_CACHE + " now");
@@ -89,7 +90,7 @@ final class PropertyRules {
   static void refuseWithVectorIndex(
       CollectionMeta meta, Map<String, String> after, List<IndexMeta> indexes) {
     if (changes(meta, after, ISOLATION)) {
-      if (Boolean.parseBoolean(after.get(ISOLATION))
+      if (Booleans.isTrue(after.get(ISOLATION))
           && !SchemaAssembler.hasPartitionKey(meta.schema())) {
         throw DbException.invalid(
             "partition key isolation mode is enabled but no partition key field is set. Please set"
@@ -105,7 +106,7 @@ final class PropertyRules {
   private static boolean changes(CollectionMeta meta, Map<String, String> after, String key) {
     String old = meta.options().properties().get(key);
     String now = after.get(key);
-    return old == null ? now != null && !now.equals("false") : !old.equals(now);
+    return old == null ? now != null && !Booleans.isFalse(now) : !old.equals(now);
   }
 
   private static void refuseIndexed(CollectionMeta meta, List<IndexMeta> indexes, String what) {
@@ -123,7 +124,7 @@ final class PropertyRules {
   }
 
   static void checkAutoId(CollectionMeta meta, Map<String, String> set) {
-    if (Boolean.parseBoolean(set.get(ALLOW_AUTO_ID)) && !meta.schema().primaryKey().isAutoId()) {
+    if (Booleans.isTrue(set.get(ALLOW_AUTO_ID)) && !meta.schema().primaryKey().isAutoId()) {
       throw DbException.invalid(
           "the value for " + ALLOW_AUTO_ID + " must be false when autoID is false");
     }

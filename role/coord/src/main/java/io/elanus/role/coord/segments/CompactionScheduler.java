@@ -1,5 +1,6 @@
 package io.elanus.role.coord.segments;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
@@ -151,8 +152,8 @@ final class CompactionScheduler {
         continue; // What it waits for ends with another look.
       }
       if (collection == null
-          || "false"
-              .equals(collection.options().properties().get("collection.autocompaction.enabled"))) {
+          || Booleans.isFalse(
+              collection.options().properties().get("collection.autocompaction.enabled"))) {
         continue;
       }
       HybridTs horizon = HybridTs.of(work.wallMs() - config.retention().toMillis(), 0);

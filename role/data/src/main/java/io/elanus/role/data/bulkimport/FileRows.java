@@ -2,6 +2,7 @@ package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
@@ -48,8 +49,7 @@ final class FileRows implements AutoCloseable {
     this.generatesKeys = schema.primaryKey().isAutoId();
     this.refusesKeys =
         generatesKeys
-            && !"true"
-                .equalsIgnoreCase(collection.options().properties().get(ALLOW_INSERT_AUTO_ID));
+            && !Booleans.isTrue(collection.options().properties().get(ALLOW_INSERT_AUTO_ID));
     this.name = unit.name();
     try {
       this.source = open(files, unit, maxRowBytes);

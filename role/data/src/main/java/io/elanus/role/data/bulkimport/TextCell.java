@@ -1,9 +1,9 @@
 package io.elanus.role.data.bulkimport;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.wire.rows.JsonText;
-import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -40,11 +40,8 @@ final class TextCell {
   }
 
   private static JsonNode bool(String text) {
-    return switch (text.toLowerCase(Locale.ROOT)) {
-      case "true", "t", "1" -> NODES.booleanNode(true);
-      case "false", "f", "0" -> NODES.booleanNode(false);
-      default -> NODES.stringNode(text);
-    };
+    Boolean value = Booleans.parse(text);
+    return value == null ? NODES.stringNode(text) : NODES.booleanNode(value);
   }
 
   private static JsonNode json(String column, String text) {

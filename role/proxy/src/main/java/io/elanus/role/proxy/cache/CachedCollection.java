@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.cache;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -101,6 +102,11 @@ public final class CachedCollection {
 
   public boolean isProperty(String key, String value) {
     return value.equalsIgnoreCase(meta().options().properties().get(key));
+  }
+
+  /// Returns whether a boolean property is set to true.
+  public boolean isEnabled(String property) {
+    return Booleans.isTrue(meta().options().properties().get(property));
   }
 
   /// A partition by name; error 200 when there is none.

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.check;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.wire.meta.Warmup;
 import java.time.ZoneId;
@@ -28,7 +29,7 @@ public final class PropertyRules {
       throw DbException.invalid("invalid query_mode: " + mode);
     }
     String isolation = properties.get("partitionkey.isolation");
-    if (isolation != null && !isBool(isolation)) {
+    if (isolation != null && Booleans.parse(isolation) == null) {
       throw DbException.invalid("failed to parse partition key isolation property: " + isolation);
     }
     String zone = properties.get("timezone");
@@ -48,9 +49,5 @@ public final class PropertyRules {
     if (WARMUP_KEYS.contains(key)) {
       Warmup.check(value, "invalid warmup value for key " + key);
     }
-  }
-
-  private static boolean isBool(String text) {
-    return text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false");
   }
 }

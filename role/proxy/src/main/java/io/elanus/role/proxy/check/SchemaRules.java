@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.check;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
@@ -206,7 +207,7 @@ public final class SchemaRules {
       throw DbException.invalid(
           "num_partitions should only be specified with partition key field enabled");
     }
-    if (key == null && "true".equalsIgnoreCase(properties.get("partitionkey.isolation"))) {
+    if (key == null && Booleans.isTrue(properties.get("partitionkey.isolation"))) {
       throw DbException.invalid(
           "partition key isolation mode is enabled but no partition key field is set. Please set"
               + " the partition key first");

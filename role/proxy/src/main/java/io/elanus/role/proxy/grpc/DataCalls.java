@@ -184,6 +184,10 @@ final class DataCalls {
 
   void search(
       io.elanus.wire.proto.milvus.SearchRequest request, StreamObserver<SearchResults> observer) {
+    if (request.getSubReqsCount() > 0 && !request.hasHighlighter() && !request.hasIds()) {
+      hybridSearch(SubSearches.asHybrid(request), observer);
+      return;
+    }
     CallContext context = CallContextInterceptor.call();
     String database = CallContextInterceptor.database(request.getDbName());
     Replies.answer(
@@ -252,7 +256,7 @@ final class DataCalls {
     return new SearchRequest(
         target,
         request.hasIds() ? SearchRequest.Queries.NONE : queries(request),
-        Pairs.map(request.getSearchParamsList()),
+        Pairs.readParams(request.getSearchParamsList()),
         new Consistency(
             request.getUseDefaultConsistency(),
             ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
@@ -326,7 +330,7 @@ final class DataCalls {
               new HybridSearchRequest(
                   target,
                   searches,
-                  Pairs.map(request.getRankParamsList()),
+                  Pairs.readParams(request.getRankParamsList()),
                   new Consistency(
                       request.getUseDefaultConsistency(),
                       ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
@@ -422,7 +426,7 @@ final class DataCalls {
               context,
               new QueryRequest(
                   target,
-                  Pairs.map(request.getQueryParamsList()),
+                  Pairs.readParams(request.getQueryParamsList()),
                   new Consistency(
                       request.getUseDefaultConsistency(),
                       ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),

@@ -40,31 +40,72 @@ final class FieldDataReader {
         continue;
       }
       MemorySegment cut = i < floats.size() ? floats.get(i) : null;
+      DataType type = cut == null ? typeOf(field) : DataType.FLOAT_VECTOR;
       columns.add(
-          holdsArrays(field)
+          type == DataType.ARRAY
               ? ArrayData.read(field)
-              : new NamedColumn(field.getFieldName(), field.getIsDynamic(), column(field, cut)));
+              : new NamedColumn(
+                  field.getFieldName(), field.getIsDynamic(), column(field, type, cut)));
     }
     return columns;
   }
 
-  private static boolean holdsArrays(FieldData field) {
-    ScalarField.DataCase data = field.getScalars().getDataCase();
-    return field.getTypeValue() == DataType.ARRAY.number()
-        && (data == ScalarField.DataCase.ARRAY_DATA || data == ScalarField.DataCase.DATA_NOT_SET);
+  /// Returns the type of the payload. Clients may omit or misstate `FieldData.type`, because the
+  /// schema decides; the write compares the payload with the schema.
+  private static DataType typeOf(FieldData field) {
+    int declared = field.getTypeValue();
+    return switch (field.getScalars().getDataCase()) {
+      case BOOL_DATA -> DataType.BOOL;
+      case INT_DATA ->
+          declared == DataType.INT8.number() || declared == DataType.INT16.number()
+              ? DataType.ofNumber(declared)
+              : DataType.INT32;
+      case LONG_DATA -> DataType.INT64;
+      case FLOAT_DATA -> DataType.FLOAT;
+      case DOUBLE_DATA -> DataType.DOUBLE;
+      case STRING_DATA, GEOMETRY_WKT_DATA -> DataType.VARCHAR;
+      case JSON_DATA -> DataType.JSON;
+      case ARRAY_DATA -> DataType.ARRAY;
+      case BYTES_DATA, GEOMETRY_DATA, TIMESTAMPTZ_DATA -> {
+        if (isAllNull(field)) {
+          yield DataType.VARCHAR;
+        }
+        throw DbException.invalid(
+            "the data of field " + field.getFieldName() + " is not of its type",
+            DataType.ofNumber(declared).wireName(),
+            field.getScalars().getDataCase());
+      }
+      case DATA_NOT_SET -> vectorTypeOf(field);
+    };
   }
 
-  private static Column column(FieldData field, @Nullable MemorySegment cut) {
-    DataType type = DataType.ofNumber(field.getTypeValue());
+  private static DataType vectorTypeOf(FieldData field) {
+    if (field.getVectors().getDim() == 0 && isAllNull(field)) {
+      return DataType.BOOL; // Any type will do: the write gives an all-null column its field's.
+    }
+    return switch (field.getVectors().getDataCase()) {
+      case FLOAT_VECTOR -> DataType.FLOAT_VECTOR;
+      case BINARY_VECTOR -> DataType.BINARY_VECTOR;
+      case FLOAT16_VECTOR -> DataType.FLOAT16_VECTOR;
+      case BFLOAT16_VECTOR -> DataType.BFLOAT16_VECTOR;
+      case INT8_VECTOR -> DataType.INT8_VECTOR;
+      case SPARSE_FLOAT_VECTOR -> DataType.SPARSE_FLOAT_VECTOR;
+      case VECTOR_ARRAY, DATA_NOT_SET -> DataType.ofNumber(field.getTypeValue());
+    };
+  }
+
+  private static boolean isAllNull(FieldData field) {
+    return field.getValidDataCount() > 0 && !field.getValidDataList().contains(true);
+  }
+
+  private static Column column(FieldData field, DataType type, @Nullable MemorySegment cut) {
     return switch (type) {
       case BOOL, INT8, INT16, INT32, INT64, FLOAT, DOUBLE, VARCHAR, STRING, JSON, ARRAY ->
           scalars(field, type);
       case GEOMETRY, TIMESTAMPTZ -> scalars(field, DataType.VARCHAR);
       case FLOAT_VECTOR -> floatVectors(field, cut);
       case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, SPARSE_FLOAT_VECTOR, INT8_VECTOR ->
-          cut != null || field.getVectors().hasFloatVector()
-              ? floatVectors(field, cut)
-              : VectorData.read(field, type);
+          VectorData.read(field, type);
       case TEXT, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
           throw DbException.invalid(
               "field "
@@ -77,12 +118,6 @@ final class FieldDataReader {
 
   private static Column scalars(FieldData field, DataType type) {
     ScalarField scalars = field.getScalars();
-    if (!holds(scalars, type)) {
-      throw DbException.invalid(
-          "the data of field " + field.getFieldName() + " is not of its type",
-          type.wireName(),
-          scalars.getDataCase());
-    }
     int size = sizeOf(scalars);
     ColumnBuilder out = new ColumnBuilder(type, 0, Math.max(size, field.getValidDataCount()));
     expand(field, size, out, adder(field, type, out));
@@ -125,21 +160,6 @@ final class FieldDataReader {
     }
     throw DbException.invalid(
         "the length of valid_data of field(" + field.getFieldName() + ") is wrong", present, size);
-  }
-
-  /// Whether the values are of a kind that `type` is read from; no values are of any.
-  private static boolean holds(ScalarField scalars, DataType type) {
-    return switch (scalars.getDataCase()) {
-      case BOOL_DATA -> type == DataType.BOOL;
-      case INT_DATA -> type.isInteger() && type != DataType.INT64;
-      case LONG_DATA -> type == DataType.INT64;
-      case FLOAT_DATA -> type == DataType.FLOAT;
-      case DOUBLE_DATA -> type == DataType.DOUBLE;
-      case STRING_DATA, GEOMETRY_WKT_DATA -> type == DataType.VARCHAR || type == DataType.STRING;
-      case JSON_DATA -> type == DataType.JSON;
-      case BYTES_DATA, ARRAY_DATA, GEOMETRY_DATA, TIMESTAMPTZ_DATA -> false;
-      case DATA_NOT_SET -> true;
-    };
   }
 
   private static int sizeOf(ScalarField scalars) {

@@ -21,6 +21,11 @@ final class Pairs {
     return map;
   }
 
+  /// Returns the parameters of a search or query, in which the first of a repeated key wins.
+  static Map<String, String> readParams(List<KeyValuePair> pairs) {
+    return map(pairs.reversed());
+  }
+
   static List<KeyValuePair> list(Map<String, String> map) {
     List<KeyValuePair> pairs = new ArrayList<>(map.size());
     map.forEach((key, value) -> pairs.add(pair(key, value)));

@@ -19,6 +19,7 @@ import io.elanus.wire.proto.schema.StructArrayFieldSchema;
 import io.elanus.wire.proto.schema.ValueField;
 import java.nio.charset.StandardCharsets;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -53,6 +54,9 @@ final class SchemaConverter {
     if (!wire.getName().isEmpty() && !wire.getName().equals(name)) {
       throw DbException.invalid(
           "collection name " + name + " is not the schema's name " + wire.getName());
+    }
+    if (wire.getEnableNamespace()) {
+      throw DbException.invalid("namespaces are not supported yet; use a partition key");
     }
     checkTypes(wire.getFieldsList());
     List<FieldSchema> fields = new ArrayList<>(wire.getFieldsCount());
@@ -154,15 +158,24 @@ final class SchemaConverter {
             wire.getNullable(),
             false), // Set by the function that computes it.
         Pairs.map(wire.getTypeParamsList()),
-        wire.hasDefaultValue() ? defaultValue(wire.getDefaultValue()) : null);
+        wire.hasDefaultValue() ? defaultValue(wire.getName(), type, wire.getDefaultValue()) : null);
   }
 
-  private static FieldSchema.@Nullable DefaultValue defaultValue(ValueField value) {
+  private static FieldSchema.@Nullable DefaultValue defaultValue(
+      String name, DataType type, ValueField value) {
     return switch (value.getDataCase()) {
       case BOOL_DATA -> new FieldSchema.DefaultValue.Bool(value.getBoolData());
       case INT_DATA -> new FieldSchema.DefaultValue.Whole(value.getIntData());
       case LONG_DATA -> new FieldSchema.DefaultValue.Whole(value.getLongData());
-      case TIMESTAMPTZ_DATA -> new FieldSchema.DefaultValue.Whole(value.getTimestamptzData());
+      case TIMESTAMPTZ_DATA -> {
+        if (type != DataType.TIMESTAMPTZ) {
+          throw DbException.invalid(
+              "type (%s) of field (%s) is not equal to the type(DataType_Timestamptz) of default_value"
+                  .formatted(type.wireName(), name));
+        }
+        yield new FieldSchema.DefaultValue.Text(
+            TimestampText.of(value.getTimestamptzData(), ZoneOffset.UTC));
+      }
       case FLOAT_DATA -> new FieldSchema.DefaultValue.Real(value.getFloatData());
       case DOUBLE_DATA -> new FieldSchema.DefaultValue.Real(value.getDoubleData());
       case STRING_DATA -> new FieldSchema.DefaultValue.Text(value.getStringData());

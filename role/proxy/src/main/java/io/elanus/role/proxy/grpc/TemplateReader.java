@@ -4,10 +4,13 @@ import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.wire.proto.schema.TemplateArrayValue;
 import io.elanus.wire.proto.schema.TemplateValue;
+import io.elanus.wire.rows.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
 
 /// Template values of filters.
 ///
@@ -63,22 +66,30 @@ final class TemplateReader {
 
   /// Mixed arrays arrive as JSON texts.
   private static TemplateArgument json(String name, String text) {
-    String value = text.strip();
-    if (value.equals("true") || value.equals("false")) {
-      return new TemplateArgument.Bool(Boolean.parseBoolean(value));
-    }
-    if (value.length() >= 2 && value.charAt(0) == '"') {
-      return new TemplateArgument.Text(
-          tools.jackson.databind.json.JsonMapper.shared().readValue(value, String.class));
-    }
     try {
-      return value.matches("[-+]?[0-9]+")
-          ? new TemplateArgument.Whole(Long.parseLong(value))
-          : new TemplateArgument.Real(Double.parseDouble(value));
-    } catch (NumberFormatException e) {
-      throw DbException.invalid(
-              "template value {" + name + "} holds " + value + ", which is not supported")
-          .causedBy(e);
+      return json(name, JsonText.mapper().readTree(text));
+    } catch (JacksonException e) {
+      throw unsupported(name, text).causedBy(e);
     }
+  }
+
+  private static TemplateArgument json(String name, JsonNode value) {
+    return switch (value.getNodeType()) {
+      case BOOLEAN -> new TemplateArgument.Bool(value.booleanValue());
+      case STRING -> new TemplateArgument.Text(value.stringValue());
+      case NUMBER ->
+          value.isIntegralNumber() && value.canConvertToLong()
+              ? new TemplateArgument.Whole(value.longValue())
+              : new TemplateArgument.Real(JsonText.real(value));
+      case ARRAY ->
+          new TemplateArgument.Many(
+              value.valueStream().map(element -> json(name, element)).toList());
+      default -> throw unsupported(name, value.toString());
+    };
+  }
+
+  private static DbException unsupported(String name, String json) {
+    return DbException.invalid(
+        "template value {" + name + "} holds " + json + ", which is not supported");
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.quota;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
@@ -201,7 +202,7 @@ public final class Quotas implements AutoCloseable {
   }
 
   private static boolean isTrue(@Nullable String text) {
-    return Boolean.parseBoolean(text);
+    return Booleans.isTrue(text);
   }
 
   /// What is left of the rates of writes when memory is short: 1 below the low water level, 0 from

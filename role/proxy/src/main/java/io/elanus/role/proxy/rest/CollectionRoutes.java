@@ -281,7 +281,7 @@ final class CollectionRoutes {
   }
 
   private CompletableFuture<ObjectNode> compactionState(RestCall call) {
-    long id = call.whole("jobID", 0);
+    long id = call.whole("jobID", call.whole("jobId", 0));
     return proxy
         .compactionStatus(call.context(), id)
         .thenApply(status -> {

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.check.SafetyOptions;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
@@ -42,7 +43,9 @@ final class CreateCollectionRoute {
     @Nullable ObjectNode full = RestCall.object(call.body(), "schema");
     CollectionSchema schema;
     List<DdlRequest.CreateIndex> indexes;
-    if (full == null || full.isEmpty()) {
+    if (full == null
+        || full.isEmpty()
+        || (call.body().has("dimension") && RestCall.objects(full, "fields").isEmpty())) {
       QuickCollection quick = QuickCollection.of(call, name);
       schema = quick.schema();
       indexes = List.of(index(call, name, schema.fields().getLast().name(), "", quick.index()));
@@ -66,7 +69,8 @@ final class CreateCollectionRoute {
     @Nullable ObjectNode params = RestCall.object(call.body(), "params");
     int shards = 1;
     int partitions = 0;
-    Map<String, String> properties = new TreeMap<>();
+    Map<String, String> properties = new TreeMap<>(RestCall.properties(call.body(), "properties"));
+    SafetyOptions.check(RestCall.properties(call.body(), "params"));
     if (params != null) {
       shards = number(params, "shardsNum", 1);
       partitions = number(params, "partitionsNum", 0);

@@ -4,6 +4,7 @@ import static io.elanus.role.proxy.rest.RestHandler.NODES;
 import static java.util.Objects.requireNonNull;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
@@ -23,6 +24,8 @@ import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.rows.RestValues;
 import io.elanus.wire.rows.RowReader;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
@@ -63,11 +66,15 @@ final class EntityRoutes {
   }
 
   private CompletableFuture<CollectionSchema> schema(RestCall call) {
+    return meta(call).thenApply(CollectionMeta::schema);
+  }
+
+  private CompletableFuture<CollectionMeta> meta(RestCall call) {
     return proxy
         .collection(
             call.context(),
             CatalogService.FindCollection.byName(call.database(), call.required("collectionName")))
-        .thenApply(view -> view.meta().schema());
+        .thenApply(view -> view.meta());
   }
 
   // Writes.
@@ -76,9 +83,12 @@ final class EntityRoutes {
     String collection = call.required("collectionName");
     JsonNode rows = call.requiredNode("data");
     boolean numbers = call.longsAsNumbers(); // The call isn't kept until the answer.
-    return schema(call)
-        .thenCompose(schema -> {
-          RowReader read = RowReader.read(schema, rows, RowReader.Mode.INSERT);
+    return meta(call)
+        .thenCompose(meta -> {
+          boolean acceptsKeys =
+              Booleans.isTrue(meta.options().properties().get("allow_insert_auto_id"));
+          RowReader.Mode mode = acceptsKeys ? RowReader.Mode.UPSERT : RowReader.Mode.INSERT;
+          RowReader read = RowReader.read(meta.schema(), rows, mode);
           return proxy.insert(
               call.context(),
               new WriteRequest.Insert(
@@ -230,7 +240,7 @@ final class EntityRoutes {
       return NODES.stringNode(RestCall.scalarText(id));
     }
     try {
-      return NODES.numberNode(Long.parseLong(RestCall.scalarText(id)));
+      return NODES.numberNode(Long.parseLong(RestCall.scalarText(RestValues.integral(id))));
     } catch (NumberFormatException e) {
       throw DbException.verbatim(
               ErrorCode.CHECK_PRIMARY_KEY,
@@ -247,9 +257,8 @@ final class EntityRoutes {
         target.outputFields().size() == 1
             && target.outputFields().getFirst().equalsIgnoreCase("count(*)");
     if (!counts) {
-      String limit = call.text("limit", "0");
-      params.put("limit", limit.equals("0") ? DEFAULT_LIMIT : limit);
-      putIfSet(params, "offset", call.text("offset", ""));
+      putIfPositive(params, "limit", call.whole("limit", Long.parseLong(DEFAULT_LIMIT)));
+      putIfPositive(params, "offset", call.whole("offset", 0));
       putIfSet(params, "order_by_fields", String.join(",", call.texts("orderByFields")));
     }
     return queryRows(call, new QueryRequest(target, params, consistency(call)));
@@ -442,6 +451,12 @@ final class EntityRoutes {
     }
   }
 
+  private static void putIfPositive(Map<String, String> params, String key, long value) {
+    if (value > 0) {
+      params.put(key, Long.toString(value));
+    }
+  }
+
   private static void putIfSet(Map<String, String> params, String key, String value) {
     if (!value.isEmpty()) {
       params.put(key, value);
@@ -476,7 +491,8 @@ final class EntityRoutes {
     return out;
   }
 
-  private static TemplateArgument template(String name, JsonNode node) {
+  private static TemplateArgument template(String name, JsonNode given) {
+    JsonNode node = RestValues.integral(given);
     if (node.isBoolean()) {
       return new TemplateArgument.Bool(node.booleanValue());
     }

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.rest;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Span;
@@ -9,7 +10,6 @@ import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -119,11 +119,11 @@ record RestCall(
     if (node.isBoolean()) {
       return node.booleanValue();
     }
-    return switch (node.isString() ? node.stringValue().toLowerCase(Locale.ROOT) : "") {
-      case "true", "t", "1" -> true;
-      case "false", "f", "0" -> false;
-      default -> throw wrongType(key, "a boolean", node);
-    };
+    Boolean value = node.isString() ? Booleans.parse(node.stringValue()) : null;
+    if (value == null) {
+      throw wrongType(key, "a boolean", node);
+    }
+    return value;
   }
 
   List<String> texts(String key) {

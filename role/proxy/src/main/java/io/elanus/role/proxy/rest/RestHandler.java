@@ -234,6 +234,7 @@ public final class RestHandler implements HttpHandler {
 
   private RestCall parse(HttpCall call, String user) {
     JsonNode body = call.method().equals("GET") ? members(call.query()) : object(call.body());
+    MemberNames.normalize(body);
     String database = RestCall.text(body, "dbName", "");
     if (database.isEmpty()) {
       @Nullable String header = call.header("db-name");

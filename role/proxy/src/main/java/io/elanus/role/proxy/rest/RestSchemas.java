@@ -14,6 +14,7 @@ import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.check.StructRules;
 import io.elanus.wire.rows.ClientTexts;
 import io.elanus.wire.rows.JsonText;
+import io.elanus.wire.rows.RestValues;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ final class RestSchemas {
 
   /// A full schema object.
   static CollectionSchema schema(String name, String description, JsonNode object) {
-    boolean autoId = RestCall.flag(object, "autoID", RestCall.flag(object, "autoId", false));
+    boolean autoId = RestCall.flag(object, "autoID", false);
     List<FieldSchema> fields = new ArrayList<>();
     RestCall.objects(object, "fields").forEach(node -> fields.add(field(node, autoId)));
     List<StructSchema> structs = new ArrayList<>();
@@ -178,8 +179,9 @@ final class RestSchemas {
     if (type == DataType.BOOL && node.isBoolean()) {
       return new FieldSchema.DefaultValue.Bool(node.booleanValue());
     }
-    if (type.isInteger() && node.isIntegralNumber()) {
-      return new FieldSchema.DefaultValue.Whole(RestCall.whole("defaultValue", node));
+    if (type.isInteger() && RestValues.integral(node).isIntegralNumber()) {
+      return new FieldSchema.DefaultValue.Whole(
+          RestCall.whole("defaultValue", RestValues.integral(node)));
     }
     if (type.isFloating() && node.isNumber()) {
       return new FieldSchema.DefaultValue.Real(JsonText.real(node));

@@ -7,6 +7,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.wire.rows.JsonText;
+import io.elanus.wire.rows.RestValues;
 import io.elanus.wire.rows.VectorJson;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
@@ -25,7 +26,21 @@ import tools.jackson.databind.node.ObjectNode;
 final class SearchParams {
   /// Keys that stand beside `params` on the wire; every other one belongs inside.
   private static final List<String> OUTER =
-      List.of("metric_type", "round_decimal", "ignore_growing", "hints");
+      List.of(
+          "metric_type",
+          "round_decimal",
+          "ignore_growing",
+          "hints",
+          "offset",
+          "timezone",
+          "time_fields",
+          "analyzer_name",
+          "group_by_field",
+          "group_size",
+          "strict_group_size",
+          "json_path",
+          "json_type",
+          "strict_cast");
 
   private SearchParams() {}
 
@@ -98,7 +113,9 @@ final class SearchParams {
     }
     checkQueries(data);
     boolean takesTexts =
-        field.type() == DataType.SPARSE_FLOAT_VECTOR || field.flags().functionOutput();
+        field.flags().functionOutput()
+            || (field.type() == DataType.SPARSE_FLOAT_VECTOR
+                && !RestValues.canonical(field.type(), data.get(0)).isObject());
     if (takesTexts && data.get(0).isString()) {
       return queries(data);
     }
@@ -114,7 +131,9 @@ final class SearchParams {
 
   private static byte[] vector(FieldSchema field, JsonNode query) {
     byte[] vector =
-        field.type() == DataType.FLOAT_VECTOR ? vector(query) : VectorJson.bytes(field, query);
+        field.type() == DataType.FLOAT_VECTOR
+            ? vector(query)
+            : VectorJson.bytes(field, RestValues.canonical(field.type(), query));
     if (vector == null) {
       throw DbException.invalid(
           "a query is no vector of its field", field.type().wireName(), query);

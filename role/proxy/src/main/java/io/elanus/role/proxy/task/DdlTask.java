@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.task;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -8,6 +9,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.role.proxy.check.IndexRules;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.check.PropertyRules;
+import io.elanus.role.proxy.check.SafetyOptions;
 import io.elanus.role.proxy.check.SchemaRules;
 import io.elanus.role.proxy.check.SnapshotRules;
 import io.elanus.wire.rows.ClientTexts;
@@ -57,6 +59,7 @@ final class DdlTask {
           "at most " + MAX_IDEMPOTENCY_KEY,
           context.idempotencyKey().length());
     }
+    SafetyOptions.check(request);
     return checked(context, request)
         .thenCompose(ready ->
             parts
@@ -188,7 +191,7 @@ final class DdlTask {
     DdlRequest.CreateCollection ready = checkCreate(create);
     String unchecked = create.options().properties().get("disable_func_runtime_check");
     CompletableFuture<?> tried =
-        Boolean.parseBoolean(unchecked)
+        Booleans.isTrue(unchecked)
             ? CompletableFuture.completedFuture(true)
             : parts.models().embeddings().check(ready.schema());
     return tried

@@ -127,7 +127,7 @@ final class InsertTask {
     FieldSchema key = collection.primaryKey();
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
-      if (!collection.isProperty(ALLOW_INSERT_AUTO_ID, "true")) {
+      if (!collection.isEnabled(ALLOW_INSERT_AUTO_ID)) {
         int fields = collection.schema().fields().size();
         throw DbException.invalid("more fieldData has pass in", fields, fields + 1);
       }

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.task;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,9 @@ final class Params {
 
   static @Nullable Long tryNumber(String text) {
     try {
-      return Long.parseLong(text.strip());
+      return text.startsWith("0x")
+          ? Long.parseLong(text.substring(2), 16)
+          : Long.parseLong(text.strip());
     } catch (NumberFormatException e) {
       return null;
     }
@@ -41,10 +44,9 @@ final class Params {
     }
   }
 
-  /// `True` and `true` are true, as SDKs write it.
+  /// Returns false if the flag is absent or not a boolean.
   static boolean flag(Map<String, String> params, String key) {
-    String text = params.get(key);
-    return text != null && text.equalsIgnoreCase("true");
+    return Booleans.isTrue(params.get(key));
   }
 
   /// A flag that must be readable when it is there.
@@ -53,10 +55,10 @@ final class Params {
     if (text == null) {
       return false;
     }
-    if (text.equalsIgnoreCase("true") || text.equals("1")) {
+    if (Booleans.isTrue(text)) {
       return true;
     }
-    if (text.equalsIgnoreCase("false") || text.equals("0")) {
+    if (Booleans.isFalse(text)) {
       return false;
     }
     throw DbException.invalid("parse " + key + " failed", "true or false", text);

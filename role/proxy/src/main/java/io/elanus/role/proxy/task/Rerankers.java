@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.task;
 
+import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
@@ -251,10 +252,10 @@ final class Rerankers {
 
   private static boolean flag(Map<String, String> params, String key) {
     String text = params.getOrDefault(key, "false");
-    if (!text.equalsIgnoreCase("true") && !text.equalsIgnoreCase("false")) {
+    if (Booleans.parse(text) == null) {
       throw DbException.invalid(key + " params must be true/false, bug got " + text);
     }
-    return text.equalsIgnoreCase("true");
+    return Booleans.isTrue(text);
   }
 
   private static double rrfK(@Nullable String json) {

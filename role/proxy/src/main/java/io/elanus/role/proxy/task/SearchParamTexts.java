@@ -19,7 +19,7 @@ final class SearchParamTexts {
 
   /// Members of the object as JSON texts; empty for an empty text. Error 1100 when it is no object.
   Map<String, String> members(String json) {
-    if (json.isBlank() || json.equals("{}")) {
+    if (json.isBlank() || json.equals("{}") || json.equals("null")) {
       return Map.of();
     }
     Map<String, String> known = parsed.getIfPresent(json);

@@ -435,7 +435,7 @@ record SearchPlan(
 
   private static void checkIsolation(CachedCollection collection, FilterPlan filter) {
     FieldSchema key = collection.partitionKey();
-    if (key == null || !collection.isProperty("partitionkey.isolation", "true")) {
+    if (key == null || !collection.isEnabled("partitionkey.isolation")) {
       return;
     }
     TenantIsolation.check(filter.expr(), key);

@@ -257,18 +257,12 @@ class FieldDataTest {
   }
 
   @Test
-  void refusesValuesThatAreNotOfTheType() {
-    ScalarField longs =
-        ScalarField.newBuilder().setLongData(LongArray.newBuilder().addData(1)).build();
-    ScalarField texts =
-        ScalarField.newBuilder().setStringData(StringArray.newBuilder().addData("1")).build();
+  void rejectsPayloadsThatNoFieldAccepts() {
+    ScalarField.Builder bytes = ScalarField.newBuilder();
+    bytes.getBytesDataBuilder().addData(ByteString.copyFromUtf8("1"));
 
-    for (DataType type : List.of(DataType.VARCHAR, DataType.JSON, DataType.BOOL, DataType.INT8)) {
-      refusesData(type, longs);
-    }
-    for (DataType type :
-        List.of(DataType.INT64, DataType.FLOAT, DataType.DOUBLE, DataType.JSON, DataType.ARRAY)) {
-      refusesData(type, texts);
+    for (DataType type : List.of(DataType.VARCHAR, DataType.JSON, DataType.INT64, DataType.ARRAY)) {
+      refusesData(type, bytes.build());
     }
   }
 
