@@ -74,7 +74,8 @@ record Rest(HttpClient http, String uri) implements AutoCloseable {
         "LoadStateLoaded");
   }
 
-  private void await(String route, String body, String member, String wanted) {
+  /// Polls until `member` of the response is `wanted`. The test's time-out limits the waiting.
+  void await(String route, String body, String member, String wanted) {
     while (!done(route, body).getAsJsonObject().get(member).getAsString().equals(wanted)) {
       new CompletableFuture<Void>().completeOnTimeout(null, 20, TimeUnit.MILLISECONDS).join();
     }

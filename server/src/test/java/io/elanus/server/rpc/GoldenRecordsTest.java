@@ -1,0 +1,230 @@
+package io.elanus.server.rpc;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.server.rpc.GoldenFile.Format;
+import io.elanus.server.rpc.GoldenFile.Line;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageCodec;
+import io.elanus.wire.message.MessageHeader;
+import io.elanus.wire.message.MessageType;
+import io.elanus.wire.message.WalMessage;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/// Records encoded by earlier builds still decode with no value lost. Java names are part of the
+/// formats and unknown JSON members are ignored, so a rename would otherwise lose data silently.
+/// docs/format/README.md says how to change a format.
+class GoldenRecordsTest {
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+
+  /// Storage location and class of every JSON record. Named, because many classes are not public.
+  private static final String STORED =
+      """
+      balance/channel role.coord.balance.Assignment
+      catalog/alias wire.meta.AliasMeta
+      catalog/collection wire.meta.CollectionMeta
+      catalog/database wire.meta.DatabaseMeta
+      catalog/file-resource wire.meta.FileResourceMeta
+      catalog/grant wire.meta.GrantMeta
+      catalog/index wire.meta.IndexMeta
+      catalog/load wire.meta.LoadMeta
+      catalog/privilege-group wire.meta.PrivilegeGroupMeta
+      catalog/replication wire.meta.ReplicateConfig
+      catalog/resource-group wire.meta.ResourceGroupMeta
+      catalog/role wire.meta.RoleMeta
+      catalog/snapshot wire.meta.SnapshotMeta
+      catalog/start role.coord.schema.Catalog$Starts
+      catalog/user wire.meta.UserMeta
+      coord/group-nodes role.coord.schema.ResourceGroups$GroupNodes
+      import/begun role.coord.imports.BegunFile
+      import/end wire.message.Message$EndImport
+      import/file role.coord.imports.ImportedFile
+      import/job role.coord.imports.ImportJob
+      segments/checkpoint wire.service.DataCoordService$ChannelCheckpoint
+      segments/compaction role.coord.segments.CompactionJob
+      segments/delta wire.meta.DeltaLogMeta
+      segments/seg role.coord.segments.SegmentRecord
+      session server.cluster.Session$Member
+      snapshot.json role.coord.schema.SnapshotFolder$Manifest
+      streaming/flush role.streaming.recovery.FlushPoint
+      streaming/state role.streaming.shard.ChannelState$Snapshot
+      """;
+
+  static List<GoldenFile> files() throws ClassNotFoundException {
+    return List.of(
+        new GoldenFile("stored-records.tsv", storedRecords()),
+        new GoldenFile("wal-messages.tsv", walMessages()),
+        new GoldenFile("internal-calls.tsv", internalCalls()));
+  }
+
+  @BeforeAll
+  static void appendOnRequest() throws Exception {
+    if (Boolean.getBoolean("elanus.golden.append")) {
+      for (GoldenFile file : files()) {
+        file.appendMissing();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @MethodSource("files")
+  void oldRecordsDecodeWithNoValueLost(GoldenFile file) throws Exception {
+    List<String> losses = new ArrayList<>();
+    for (Line line : file.lines()) {
+      String place = "\nline " + line.number() + ", " + line.name() + ": ";
+      try {
+        losses(file.format(line), line.encoded()).forEach(loss -> losses.add(place + loss));
+      } catch (RuntimeException e) {
+        losses.add(place + e);
+      }
+    }
+    assertThat(losses).as("values lost from %s (see docs/format/README.md)", file).isEmpty();
+  }
+
+  @ParameterizedTest
+  @MethodSource("files")
+  void everyFormatHasAGoldenRecord(GoldenFile file) throws Exception {
+    Set<String> missing = new TreeSet<>(file.formatNames());
+    file.lines().forEach(line -> missing.remove(line.name()));
+    assertThat(missing)
+        .as("missing from %s; run this test once with -Delanus.golden.append=true", file)
+        .isEmpty();
+  }
+
+  record Extended(long rows, long bytes) {}
+
+  record Renamed(long rowCount) {}
+
+  record Nested(List<Renamed> parts) {}
+
+  record Narrowed(float rows) {}
+
+  @Test
+  void detectsRenamedAndNarrowedComponentsButAllowsNewOnes() {
+    String old = "{\"rows\":16777217}";
+    assertThat(losses(stored(Extended.class), old)).isEmpty();
+    assertThat(losses(stored(Renamed.class), old)).containsExactly("/rows");
+    assertThat(losses(stored(Narrowed.class), old)).containsExactly("/rows");
+    assertThat(losses(stored(Nested.class), "{\"parts\":[" + old + "]}"))
+        .containsExactly("/parts/0/rows");
+  }
+
+  private static Map<String, Format> storedRecords() throws ClassNotFoundException {
+    Map<String, Format> formats = new HashMap<>();
+    for (String line : STORED.lines().toList()) {
+      String[] parts = line.split(" ", 2);
+      formats.put(parts[0], stored(Class.forName("io.elanus." + parts[1])));
+    }
+    return formats;
+  }
+
+  private static Format stored(Class<?> type) {
+    return new Format(
+        samples -> samples.fill(type),
+        value -> new String(WireJson.write(value), UTF_8),
+        json -> WireJson.read(json.getBytes(UTF_8), type));
+  }
+
+  /// The bytes of a WAL message next to the values that they must decode to.
+  record Logged(MessageType type, MessageHeader header, Message body, byte[] bytes) {
+    static Logged of(WalMessage message) {
+      return new Logged(
+          message.type(), message.header(), message.body(), MessageCodec.encode(message));
+    }
+  }
+
+  private static Map<String, Format> walMessages() {
+    Map<String, Format> formats = new HashMap<>();
+    for (Class<?> body : kinds(Message.class).toList()) {
+      formats.put(
+          MessageType.of(body.asSubclass(Message.class)).name(),
+          new Format(
+              samples -> {
+                MessageHeader header = (MessageHeader) samples.fill(MessageHeader.class);
+                return Logged.of(new WalMessage(header, (Message) samples.fill(body)));
+              },
+              value -> new String(WireJson.write(value), UTF_8),
+              json -> Logged.of(walMessage(JSON.readTree(json).path("bytes")))));
+    }
+    return formats;
+  }
+
+  private static Map<String, Format> internalCalls() {
+    Map<String, Format> formats = new HashMap<>();
+    for (List<? extends Endpoint<?, ?, ?>> service : Endpoints.ALL.values()) {
+      for (Endpoint<?, ?, ?> call : service) {
+        addInternal(formats, call.name() + " request", call.request());
+        addInternal(formats, call.name() + " response", call.reply());
+      }
+    }
+    return formats;
+  }
+
+  private static void addInternal(Map<String, Format> formats, String name, Class<?> declared) {
+    for (Class<?> kind : kinds(declared).toList()) {
+      formats.put(
+          declared.isSealed() ? name + " " + kind.getSimpleName() : name,
+          new Format(
+              samples -> samples.fill(kind),
+              value -> new String(InternalJson.write(value, declared), UTF_8),
+              json -> InternalJson.read(json.getBytes(UTF_8), declared)));
+    }
+  }
+
+  private static Stream<Class<?>> kinds(Class<?> type) {
+    return type.isSealed()
+        ? Arrays.stream(type.getPermittedSubclasses()).flatMap(GoldenRecordsTest::kinds)
+        : Stream.of(type);
+  }
+
+  /// Returns the paths of the values of `golden` that do not survive decoding and encoding.
+  private static List<String> losses(Format format, String golden) {
+    String current = format.encode().apply(format.decode().apply(golden));
+    List<String> losses = new ArrayList<>();
+    compare("", JSON.readTree(golden), JSON.readTree(current), losses);
+    return losses;
+  }
+
+  private static void compare(String path, JsonNode old, JsonNode current, List<String> losses) {
+    if (old.isObject() && current.isObject()) {
+      for (String name : old.propertyNames()) {
+        compare(path + "/" + name, old.path(name), current.path(name), losses);
+      }
+    } else if (old.isArray() && current.isArray() && old.size() == current.size()) {
+      for (int i = 0; i < old.size(); i++) {
+        compare(path + "/" + i, old.path(i), current.path(i), losses);
+      }
+    } else if (!old.equals(current) && !isSameWalMessage(old, current)) {
+      losses.add(path);
+    }
+  }
+
+  /// The bytes of a message change when its body gains a component, so compare what they decode to.
+  private static boolean isSameWalMessage(JsonNode old, JsonNode current) {
+    try {
+      return Samples.describe(walMessage(old)).equals(Samples.describe(walMessage(current)));
+    } catch (RuntimeException notAMessage) {
+      return false;
+    }
+  }
+
+  private static WalMessage walMessage(JsonNode base64) {
+    return MessageCodec.decode(Base64.getDecoder().decode(base64.stringValue()));
+  }
+}

@@ -1,0 +1,203 @@
+package io.elanus.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.elanus.server.embedded.Elanus;
+import io.elanus.wire.proto.newer.RestoreSnapshotRequest;
+import io.elanus.wire.proto.newer.RestoreSnapshotResponse;
+import io.elanus.wire.proto.newer.SnapshotsGrpc;
+import io.grpc.CallOptions;
+import io.grpc.ManagedChannel;
+import io.grpc.ManagedChannelBuilder;
+import io.grpc.stub.ClientCalls;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/// A data directory that an earlier build left after kill -9 opens, and reads return what they
+/// returned then. `write_data_directory.py` wrote the directories and describes their content.
+@Timeout(180)
+class OldDataDirectoryIT {
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final List<String> COLLECTIONS = List.of("vectors", "scalars", "history");
+
+  private final Logger rootLogger = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+  private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
+
+  static List<Path> fixtures() throws IOException {
+    try (Stream<Path> directories = Files.list(Path.of("src/test/golden"))) {
+      return directories.sorted().toList();
+    }
+  }
+
+  @BeforeEach
+  void captureWarnings() {
+    warnings.start();
+    rootLogger.addAppender(warnings);
+  }
+
+  @AfterEach
+  void stopCapturing() {
+    rootLogger.detachAppender(warnings);
+  }
+
+  @ParameterizedTest
+  @MethodSource("fixtures")
+  void readsReturnWhatTheyDidBeforeTheUpgrade(Path fixture, @TempDir Path data) throws Exception {
+    unzip(fixture, data);
+    try (Elanus db = start(data, true)) {
+      replayReads(fixture, db);
+    }
+    // An unreadable index is rebuilt without failing any read, so only the log shows it.
+    assertThat(warnings.list)
+        .map(event -> event.getFormattedMessage() + event.getKeyValuePairs())
+        .noneMatch(line -> line.contains("indexes/"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("fixtures")
+  void oldDataCanBeCompactedAndItsSnapshotsRestored(Path fixture, @TempDir Path data)
+      throws Exception {
+    unzip(fixture, data);
+    try (Elanus db = start(data, false);
+        Rest rest = new Rest(db.uri())) {
+      for (String name : COLLECTIONS) {
+        rest.done("collections/flush", "{'collectionName':'%s'}".formatted(name));
+      }
+      // Not "vectors": rebuilt approximate indexes may return other neighbors.
+      rest.compact("scalars");
+      rest.compact("history");
+      assertRestored(rest, restoreSnapshot(db, "from_catalog"), "from_catalog");
+      String export =
+          "{'targetCollectionName':'from_export','snapshotMetadataURI':'exported/snapshot.json'}";
+      var job = rest.done("jobs/snapshot/restore_external", export).getAsJsonObject();
+      assertRestored(rest, job.get("jobId").getAsLong(), "from_export");
+    }
+    try (Elanus db = start(data, true)) {
+      replayReads(fixture, db);
+    }
+  }
+
+  private static Elanus start(Path data, boolean authorization) throws IOException {
+    return Elanus.start(
+        data,
+        Map.of(
+            "common.security.authorizationEnabled", String.valueOf(authorization),
+            "rootCoord.dmlChannelNum", "2",
+            "indexCoord.segment.minSegmentNumRowsToEnableIndex", "32",
+            "dataCoord.compaction.enableAutoCompaction", "false",
+            // The idempotency key and the import job must not expire as the fixture ages.
+            "streaming.walBroadcaster.tombstone.maxLifetime", "400000h"));
+  }
+
+  private static void replayReads(Path fixture, Elanus db) throws Exception {
+    List<String> reads = Files.readAllLines(fixture.resolve("reads.jsonl"));
+    assertThat(reads).isNotEmpty();
+    try (HttpClient http = HttpClient.newHttpClient()) {
+      for (String line : reads) {
+        JsonNode read = JSON.readTree(line);
+        String route = read.path("route").asString();
+        byte[] user = read.path("user").asString().getBytes(UTF_8);
+        HttpRequest request =
+            HttpRequest.newBuilder(URI.create(db.uri() + "/v2/vectordb/" + route))
+                .header("Content-Type", "application/json")
+                .header("Accept-Type-Allow-Int64", "true")
+                .header("Authorization", "Basic " + Base64.getEncoder().encodeToString(user))
+                .header("Idempotency-Key", read.path("key").asString())
+                .POST(HttpRequest.BodyPublishers.ofString(read.path("body").toString()))
+                .build();
+        JsonNode response =
+            JSON.readTree(http.send(request, HttpResponse.BodyHandlers.ofString()).body());
+        String call = route + " " + read.path("body");
+        assertThat(response.path("code").asInt(-1)).as("%s: %s", call, response).isZero();
+        assertContains(call + " data", response.path("data"), read.path("data"));
+      }
+    }
+  }
+
+  /// Objects may have gained members; everything else must be equal.
+  private static void assertContains(String path, JsonNode actual, JsonNode expected) {
+    if (expected.isObject()) {
+      for (String name : expected.propertyNames()) {
+        assertContains(path + "/" + name, actual.path(name), expected.path(name));
+      }
+    } else if (expected.isArray() && actual.isArray() && actual.size() == expected.size()) {
+      for (int i = 0; i < expected.size(); i++) {
+        assertContains(path + "/" + i, actual.path(i), expected.path(i));
+      }
+    } else {
+      assertThat(actual.toString()).as(path).isEqualTo(expected.toString());
+    }
+  }
+
+  /// Neither REST nor the Java SDK has this call.
+  private static long restoreSnapshot(Elanus db, String target) {
+    ManagedChannel channel =
+        ManagedChannelBuilder.forTarget(URI.create(db.uri()).getAuthority()).usePlaintext().build();
+    try {
+      RestoreSnapshotResponse response =
+          ClientCalls.blockingUnaryCall(
+              channel,
+              SnapshotsGrpc.getRestoreSnapshotMethod().toBuilder()
+                  .setFullMethodName("milvus.proto.milvus.MilvusService/RestoreSnapshot")
+                  .build(),
+              CallOptions.DEFAULT,
+              RestoreSnapshotRequest.newBuilder()
+                  .setName("before")
+                  .setCollectionName("history")
+                  .setTargetCollectionName(target)
+                  .build());
+      assertThat(response.getStatus().getCode()).as("%s", response).isZero();
+      return response.getJobId();
+    } finally {
+      channel.shutdownNow();
+    }
+  }
+
+  private static void assertRestored(Rest rest, long jobId, String name) {
+    rest.await(
+        "jobs/snapshot/describe",
+        "{'jobId':'%d'}".formatted(jobId),
+        "state",
+        "RestoreSnapshotCompleted");
+    rest.done("collections/load", "{'collectionName':'%s'}".formatted(name));
+    rest.awaitLoaded(name);
+    String query = "{'collectionName':'%s','filter':'id >= 0'}".formatted(name);
+    assertThat(rest.done("entities/query", query).getAsJsonArray())
+        .map(row -> row.getAsJsonObject().get("id").getAsInt())
+        .containsExactly(0, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 13, 14);
+  }
+
+  private static void unzip(Path fixture, Path target) throws IOException {
+    try (var zip = new ZipInputStream(Files.newInputStream(fixture.resolve("data.zip")))) {
+      for (ZipEntry entry = zip.getNextEntry(); entry != null; entry = zip.getNextEntry()) {
+        Path file = target.resolve(entry.getName());
+        Files.createDirectories(file.getParent());
+        Files.copy(zip, file);
+      }
+    }
+  }
+}
