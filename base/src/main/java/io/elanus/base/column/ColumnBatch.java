@@ -30,7 +30,12 @@ public record ColumnBatch(int rows, Map<FieldId, Column> columns) {
   public ColumnBatch take(int[] rowIndexes) {
     Map<FieldId, Column> taken = new TreeMap<>();
     columns.forEach((id, column) -> {
-      ColumnBuilder builder = new ColumnBuilder(column.type(), column.dim(), rowIndexes.length);
+      long bytes = 0;
+      for (int row : rowIndexes) {
+        bytes += Columns.dataBytes(column, row, row + 1);
+      }
+      ColumnBuilder builder =
+          new ColumnBuilder(column.type(), column.dim(), rowIndexes.length, bytes);
       for (int row : rowIndexes) {
         builder.addFrom(column, row);
       }
@@ -45,5 +50,17 @@ public record ColumnBatch(int rows, Map<FieldId, Column> columns) {
       total += column.sizeBytes();
     }
     return total;
+  }
+
+  /// Returns rows `[from, to)`, sharing their values with this batch.
+  public ColumnBatch slice(int from, int to) {
+    Map<FieldId, Column> sliced = new TreeMap<>();
+    columns.forEach((id, column) -> sliced.put(id, Columns.slice(column, from, to)));
+    return new ColumnBatch(to - from, sliced);
+  }
+
+  /// Returns the approximate size on the heap, including the objects around the values.
+  public long heapBytes() {
+    return sizeBytes() + Columns.OVERHEAD_BYTES * (1L + columns.size());
   }
 }

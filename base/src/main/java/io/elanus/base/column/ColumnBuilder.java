@@ -33,11 +33,20 @@ public final class ColumnBuilder {
 
   /// `dim` is 0 for scalars; `expectedRows` only sizes the first buffers.
   public ColumnBuilder(DataType type, int dim, int expectedRows) {
+    this(
+        type,
+        dim,
+        expectedRows,
+        (long) Math.max(1, expectedRows) * (type.isVariableWidth() ? 16 : type.widthBytes(dim)));
+  }
+
+  /// Creates a builder that takes `dataBytes` of values without reallocating.
+  public ColumnBuilder(DataType type, int dim, int expectedRows, long dataBytes) {
     this.type = type;
     this.dim = dim;
     this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
     int hint = Math.max(1, expectedRows);
-    this.data = new byte[width == 0 ? 16 * hint : Math.multiplyExact(width, hint)];
+    this.data = new byte[Math.toIntExact(dataBytes)];
     this.offsets = width == 0 ? new byte[4 * (hint + 1)] : new byte[0];
     this.validity = new byte[(hint + 7) / 8];
   }

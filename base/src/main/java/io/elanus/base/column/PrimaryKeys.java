@@ -8,6 +8,17 @@ import java.util.Arrays;
 public sealed interface PrimaryKeys {
   int size();
 
+  /// Returns an upper estimate of the size on the heap.
+  default long heapBytes() {
+    long bytes = 8L * size();
+    if (this instanceof Texts(String[] values)) {
+      for (String value : values) {
+        bytes += 40 + 2L * value.length();
+      }
+    }
+    return bytes;
+  }
+
   /// The key at `index` as a boxed `Long` or a `String`, for edges and tests.
   Object keyAt(int index);
 

@@ -205,7 +205,8 @@ public final class ClusterProcess implements AutoCloseable {
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {
-      SegmentLoader loader = settings.workers().segmentLoader(engines.objects(), metrics);
+      SegmentLoader loader =
+          settings.workers().segmentLoader(engines.objects(), host.memory(), metrics);
       QueryNode node = keep(new QueryNode(loader, threads, pool, filters, metrics));
       serve(QueryNodeService.class, node);
     }

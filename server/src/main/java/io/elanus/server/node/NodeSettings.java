@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.imports.ImportConfig;
@@ -49,10 +50,8 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
   public record Workers(
       StreamingConfig streaming, QueryConfig query, LoadDefaults loads, DataConfig data) {
     /// What brings segments into the memory of this process.
-    SegmentLoader segmentLoader(ObjectStore store, QueryMetrics metrics) {
-      DataMemory memory =
-          new DataMemory(() -> MachineMemory.besideHeap(query.memoryPercent()), metrics);
-      return new SegmentLoader(store, loads, memory);
+    SegmentLoader segmentLoader(ObjectStore store, MemoryBudget memory, QueryMetrics metrics) {
+      return new SegmentLoader(store, loads, new DataMemory(memory, metrics));
     }
   }
 

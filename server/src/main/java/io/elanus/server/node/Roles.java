@@ -87,14 +87,7 @@ public final class Roles implements AutoCloseable {
             settings.coord().parts());
     // Nobody else has any business with a standalone process's metadata.
     coordinator.lost().whenComplete((_, why) -> host.faults().onFault("coord", why));
-    streaming =
-        new StreamingNode(
-            new StreamingDeps(
-                new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
-                new StreamingDeps.Coordinator(
-                    coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
-                new StreamingDeps.Process(threads, host.rng(), host.faults(), host.metrics()),
-                settings.workers().streaming()));
+    streaming = streamingNode(host, engines, coordinator, settings);
     damage = new ChannelDamage(streaming);
     wal.forwardTo(streaming);
     streamingLinks.add(NODE, damage);
@@ -102,7 +95,8 @@ public final class Roles implements AutoCloseable {
     ReadPool readPool = readPool(threads);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
-    SegmentLoader loader = settings.workers().segmentLoader(engines.objects(), queryMetrics);
+    SegmentLoader loader =
+        settings.workers().segmentLoader(engines.objects(), host.memory(), queryMetrics);
     for (int i = 0; i < settings.edge().server().queryNodes(); i++) {
       add(new QueryNode(loader, threads, readPool, filters, queryMetrics), queryLinks);
     }
@@ -134,6 +128,18 @@ public final class Roles implements AutoCloseable {
             new ProxyNode.Surroundings(threads, host.rng(), host.metrics(), models),
             settings.edge().proxy());
     proxyLinks.add(NODE, proxy);
+  }
+
+  private static StreamingNode streamingNode(
+      Host host, Engines engines, Coordinator coordinator, NodeSettings settings) {
+    Threads threads = host.threads();
+    return new StreamingNode(
+        new StreamingDeps(
+            new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
+            new StreamingDeps.Coordinator(
+                coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
+            new StreamingDeps.Process(threads, host.rng(), host.faults(), host.metrics()),
+            settings.workers().streaming()));
   }
 
   /// `models` are asked for the vectors that files to import lack.

@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.server.cluster.Role;
@@ -156,5 +157,10 @@ public final class StandaloneNode implements AutoCloseable {
   @Override
   public void close() {
     frame.close();
+  }
+
+  /// Returns the memory budget that this server reserves from.
+  public MemoryBudget memory() {
+    return frame.memory();
   }
 }

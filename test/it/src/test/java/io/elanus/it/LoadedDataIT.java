@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.gson.JsonObject;
 import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.server.node.StandaloneNode;
 import io.milvus.v2.client.MilvusClientV2;
 import io.milvus.v2.exception.MilvusClientException;
@@ -136,10 +138,12 @@ class LoadedDataIT {
 
   @Test
   void aLoadThatDoesNotFitIsRefusedAndOneOfMappedDataIsNot() throws Exception {
-    Map<String, String> noRoom = Map.of("queryCoord.overloadedMemoryThresholdPercentage", "1");
-    try (StandaloneNode node = start(noRoom);
+
+    try (StandaloneNode node = start(Map.of());
         Sdk.Closing closing = Sdk.open(node.uri())) {
       MilvusClientV2 client = closing.client();
+      MemoryPool pool = node.memory().pool(MemoryUse.SEGMENTS);
+      pool.open("other data").force(2 * pool.limitBytes());
       fill(client);
       release(client);
       set(client, false, "sync");

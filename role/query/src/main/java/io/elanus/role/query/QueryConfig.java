@@ -27,12 +27,4 @@ public record QueryConfig(
             defaultValue = "4096",
             unit = "filters",
             doc = "Compiled filters kept; a long one counts once for every 256 characters.")
-        int filterCacheSize,
-    @Key(
-            value = "queryCoord.overloadedMemoryThresholdPercentage",
-            max = "100",
-            defaultValue = "90",
-            unit = "%",
-            doc =
-                "Share of the machine's memory, or the container's, that the largest heap and loaded data held in memory may take; a load beyond is refused.")
-        int memoryPercent) {}
+        int filterCacheSize) {}

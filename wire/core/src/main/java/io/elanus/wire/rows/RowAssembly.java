@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /// Makes complete rows of the columns that a client sent: one column a field of the schema, of the
@@ -147,7 +148,7 @@ public final class RowAssembly {
   }
 
   /// Refuses a field that must be given but is not.
-  private void checkComplete() {
+  public void checkComplete() {
     for (FieldSchema field : schema.fields()) {
       if (!has(field) && !canBeAbsent(field)) {
         throw DbException.invalid(
@@ -186,7 +187,7 @@ public final class RowAssembly {
     if (column.hasNulls() && field.defaultValue() != null) {
       column = withDefaults(field, column);
     } else if (column.hasNulls() && field.isDynamic()) {
-      column = withEmptyObjects(column);
+      column = withEmptyObjects(field, column);
     } else if (column.hasNulls() && !field.isNullable()) {
       throw DbException.invalid(
           "the length of valid_data of field(" + field.name() + ") is wrong", 0, rows);
@@ -195,8 +196,8 @@ public final class RowAssembly {
     return column;
   }
 
-  private static Column withEmptyObjects(Column column) {
-    ColumnBuilder builder = new ColumnBuilder(DataType.JSON, 0, column.rows());
+  private Column withEmptyObjects(FieldSchema field, Column column) {
+    ColumnBuilder builder = new ColumnBuilder(DataType.JSON, 0, rows, dataBytes(field, column));
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
         builder.addBytes(EMPTY_OBJECT);
@@ -253,8 +254,49 @@ public final class RowAssembly {
     return builder.build();
   }
 
+  /// Returns the size of a field's column once defaults and nulls are filled in, without allocating
+  /// it. Call [#checkRows] first.
+  public long completeBytes(FieldSchema field) {
+    return dataBytes(field, given.get(field.name()))
+        + (field.type().isVariableWidth() ? 4L * rows : 0)
+        + rows / 8;
+  }
+
+  /// Returns whether [#build] allocates the field's column instead of using the given one.
+  public boolean isFilledIn(FieldSchema field) {
+    Column column = given.get(field.name());
+    return column == null
+        || (column.hasNulls() && (field.defaultValue() != null || field.isDynamic()));
+  }
+
+  public int rows() {
+    return rows;
+  }
+
+  private long dataBytes(FieldSchema field, @Nullable Column column) {
+    if (column == null) {
+      return rows * defaultBytes(field);
+    }
+    long bytes = column.data().byteSize();
+    if (column.hasNulls() && field.type().isVariableWidth()) {
+      bytes +=
+          defaultBytes(field) * IntStream.range(0, column.rows()).filter(column::isNull).count();
+    }
+    return bytes;
+  }
+
+  private static long defaultBytes(FieldSchema field) {
+    if (field.isDynamic()) {
+      return EMPTY_OBJECT.length;
+    }
+    ColumnBuilder one = new ColumnBuilder(field.type(), field.dim(), 1, 0);
+    addDefault(one, field);
+    return one.build().data().byteSize();
+  }
+
   private Column absent(FieldSchema field) {
-    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows);
+    ColumnBuilder builder =
+        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, null));
     for (int i = 0; i < rows; i++) {
       if (field.isDynamic()) {
         builder.addBytes(EMPTY_OBJECT);
@@ -265,8 +307,9 @@ public final class RowAssembly {
     return builder.build();
   }
 
-  private static Column withDefaults(FieldSchema field, Column column) {
-    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), column.rows());
+  private Column withDefaults(FieldSchema field, Column column) {
+    ColumnBuilder builder =
+        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, column));
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
         addDefault(builder, field);

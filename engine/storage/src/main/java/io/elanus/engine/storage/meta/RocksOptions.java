@@ -6,5 +6,5 @@ package io.elanus.engine.storage.meta;
 /// Immutable.
 public record RocksOptions(
     int memtableBytes, int blockCacheBytes, int maxOpenFiles, int maxPendingTxns) {
-  public static final RocksOptions DEFAULT = new RocksOptions(16 << 20, 4 << 20, 64, 16_384);
+  public static final RocksOptions DEFAULT = new RocksOptions(4 << 20, 4 << 20, 64, 16_384);
 }

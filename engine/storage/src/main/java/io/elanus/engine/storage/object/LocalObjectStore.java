@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// lock between this process's puts and the removal of their folders; a folder that another process
 /// removes is made again.
 public final class LocalObjectStore implements ObjectStore {
-  private static final int CHUNK_BYTES = 8 << 20;
+  private static final int CHUNK_BYTES = 256 << 10;
 
   /// Of placing an object in a new folder that other processes keep removing.
   private static final int MAX_ATTEMPTS = 10;

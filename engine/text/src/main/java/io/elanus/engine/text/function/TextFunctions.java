@@ -2,20 +2,26 @@ package io.elanus.engine.text.function;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// The functions of a schema, ready to run.
 ///
 /// Immutable.
 public final class TextFunctions {
+  /// Rows whose output is computed before it is accounted for.
+  private static final int STEP_ROWS = 16;
+
   private final List<TextFunction> functions;
 
   /// Of a checked schema.
@@ -52,15 +58,36 @@ public final class TextFunctions {
 
   /// Rows that have every field but outputs of functions, with these; those that are there stay.
   public ColumnBatch complete(ColumnBatch rows) {
+    return complete(rows, _ -> {});
+  }
+
+  /// Like [#complete(ColumnBatch)], for outputs whose size is unknown in advance.
+  ///
+  /// @param reserve receives the additional heap bytes needed after every few rows, and may throw
+  ///   to stop the computation
+  public ColumnBatch complete(ColumnBatch rows, LongConsumer reserve) {
     if (functions.isEmpty()) {
       return rows;
     }
     Map<FieldId, Column> columns = new TreeMap<>(rows.columns());
     for (TextFunction function : functions) {
       if (!columns.containsKey(function.output().id())) {
-        columns.put(function.output().id(), function.apply(rows, 0, rows.rows()));
+        columns.put(function.output().id(), applyInSteps(function, rows, reserve));
       }
     }
     return new ColumnBatch(rows.rows(), columns);
+  }
+
+  private static Column applyInSteps(
+      TextFunction function, ColumnBatch rows, LongConsumer reserve) {
+    List<Column> parts = new ArrayList<>();
+    int from = 0;
+    do {
+      Column part = function.apply(rows, from, Math.min(rows.rows(), from + STEP_ROWS));
+      reserve.accept(2 * part.sizeBytes() + Columns.OVERHEAD_BYTES);
+      parts.add(Columns.concat(List.of(part), Columns.HEAP)); // Drops the builder's spare capacity.
+      from += STEP_ROWS;
+    } while (from < rows.rows());
+    return Columns.concat(parts, Columns.HEAP);
   }
 }

@@ -72,8 +72,11 @@ final class DeleteTask {
     if (keys.size() == 0) {
       return parts.timestamps().next(write.context()).thenApply(now -> reply(collection, 0, now));
     }
-    return write
-        .append(RowRouter.deletes(collection, partition, keys))
+    return parts
+        .withMemory(
+            write.context(),
+            WriteFootprint.ofDelete(keys),
+            () -> write.append(RowRouter.deletes(collection, partition, keys)))
         .thenApply(tick -> reply(collection, keys.size(), tick));
   }
 

@@ -156,19 +156,31 @@ final class InsertTask {
         });
   }
 
-  /// The rows with what functions make of them, here or at the services of models.
+  /// Reserves the memory for completing and routing the rows, then fills in defaults and the
+  /// outputs of functions.
   static CompletableFuture<ColumnBatch> computed(
       Parts parts, CallContext context, CachedCollection collection, RowAssembly rows) {
+    rows.checkComplete();
+    rows.checkRows();
+    WriteFootprint footprint = WriteFootprint.of(collection, rows);
     return parts
-        .models()
-        .embeddings()
-        .complete(collection.schema(), rows.build(), context.deadline())
+        .withMemory(
+            context,
+            footprint.totalBytes(),
+            () ->
+                parts
+                    .models()
+                    .embeddings()
+                    .complete(collection.schema(), rows.build(), context.deadline()))
         .thenCompose(complete ->
             parts.onFittingThread(
                 collection,
                 0,
                 () ->
-                    CompletableFuture.completedFuture(collection.functions().complete(complete))));
+                    CompletableFuture.completedFuture(
+                        collection
+                            .functions()
+                            .complete(complete, footprint.functionMeter(context)))));
   }
 
   static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {
@@ -177,6 +189,7 @@ final class InsertTask {
 
   /// A column of generated keys.
   static CompletableFuture<Column> keys(WalWriter.Write write, int count, FieldSchema key) {
+    write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
     return write.ids(count).thenApply(range -> RowGroups.automaticKeys(key, range.first(), count));
   }
 

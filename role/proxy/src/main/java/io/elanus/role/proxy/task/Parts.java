@@ -69,6 +69,15 @@ record Parts(
     return CompletableFuture.supplyAsync(work, heavyWork).thenCompose(Function.identity());
   }
 
+  /// Runs `work` once the request has reserved the `bytes` that it allocates.
+  <T> CompletableFuture<T> withMemory(
+      CallContext context, long bytes, Supplier<CompletableFuture<T>> work) {
+    CompletableFuture<Void> reserved = context.reserve(bytes);
+    return reserved.isDone() && bytes <= INLINE_BYTES
+        ? reserved.thenCompose(_ -> work.get())
+        : reserved.thenComposeAsync(_ -> work.get(), heavyWork);
+  }
+
   /// Marks errors about a name that the caller gave as the caller's.
   static DbException named(Throwable failure) {
     DbException error = io.elanus.wire.status.WireStatus.classify(failure);

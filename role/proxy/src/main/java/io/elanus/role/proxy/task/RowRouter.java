@@ -19,8 +19,7 @@ import java.util.TreeMap;
 ///
 /// Thread-safe: stateless.
 final class RowRouter {
-  static final long MAX_MESSAGE_BYTES = 16L << 20;
-  private static final int MAX_KEYS = 1 << 19;
+  static final long MAX_MESSAGE_BYTES = 4L << 20;
 
   private RowRouter() {}
 
@@ -41,28 +40,32 @@ final class RowRouter {
       PartitionId partition,
       ColumnBatch rows) {
     List<Message> out = messages.computeIfAbsent(channel, c -> new ArrayList<>());
-    long bytes = rows.sizeBytes();
-    int parts = (int) Math.min(rows.rows(), 1 + bytes / MAX_MESSAGE_BYTES);
-    int each = (rows.rows() + parts - 1) / parts;
-    for (int from = 0; from < rows.rows(); from += each) {
-      int to = Math.min(rows.rows(), from + each);
-      ColumnBatch part = parts == 1 ? rows : rows.take(range(from, to));
-      out.add(
-          new Message.Insert(
-              collection.id(),
-              partition,
-              Message.Insert.UNASSIGNED,
-              collection.schema().version(),
-              part));
+    if (rows.sizeBytes() > MAX_MESSAGE_BYTES && rows.rows() > 1) {
+      int half = rows.rows() / 2;
+      addInserts(messages, channel, collection, partition, rows.slice(0, half));
+      addInserts(messages, channel, collection, partition, rows.slice(half, rows.rows()));
+      return;
     }
+    out.add(
+        new Message.Insert(
+            collection.id(),
+            partition,
+            Message.Insert.UNASSIGNED,
+            collection.schema().version(),
+            rows));
   }
 
-  private static int[] range(int from, int to) {
-    int[] indexes = new int[to - from];
-    for (int i = 0; i < indexes.length; i++) {
-      indexes[i] = from + i;
+  /// Returns where the delete message that starts at `indexes[from]` ends.
+  private static int endOfMessage(PrimaryKeys keys, int[] indexes, int from) {
+    int to = from;
+    for (long bytes = 0; to < indexes.length && bytes < MAX_MESSAGE_BYTES; to++) {
+      bytes +=
+          Long.BYTES
+              + (keys instanceof PrimaryKeys.Texts(String[] values)
+                  ? 3L * values[indexes[to]].length()
+                  : 0);
     }
-    return indexes;
+    return to;
   }
 
   /// The messages that delete `keys` in `partition` (or in all of them).
@@ -80,8 +83,9 @@ final class RowRouter {
     Map<VChannel, List<Message>> messages = new TreeMap<>();
     for (int shard = 0; shard < channels.size(); shard++) {
       int[] indexes = perShard.get(shard).toArray();
-      for (int from = 0; from < indexes.length; from += MAX_KEYS) {
-        int to = Math.min(indexes.length, from + MAX_KEYS);
+      int to;
+      for (int from = 0; from < indexes.length; from = to) {
+        to = endOfMessage(keys, indexes, from);
         PrimaryKeys part =
             to - from == keys.size() ? keys : keys.take(Arrays.copyOfRange(indexes, from, to));
         messages

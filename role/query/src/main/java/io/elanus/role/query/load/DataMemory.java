@@ -2,39 +2,42 @@ package io.elanus.role.query.load;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
 import io.elanus.role.query.QueryMetrics;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.LongSupplier;
 
-/// What the loaded data of a process takes: bytes of mapped files, and bytes held in memory, which
-/// have a limit.
+/// Accounts for the loaded data of a process. Data held in memory is reserved in the budget; mapped
+/// files are only counted, because the operating system can reclaim their pages.
 ///
-/// Thread-safe: atomic counts.
+/// Thread-safe.
 public final class DataMemory {
-  private final LongSupplier limitBytes;
-  private final AtomicLong held = new AtomicLong();
+  private final Reservation held;
   private final AtomicLong mapped = new AtomicLong();
 
-  /// `limitBytes` is asked when something is to be held.
-  public DataMemory(LongSupplier limitBytes, QueryMetrics metrics) {
-    this.limitBytes = limitBytes;
-    metrics.gauge("loaded_held_bytes", held, AtomicLong::get);
+  public DataMemory(MemoryBudget budget, QueryMetrics metrics) {
+    this.held = budget.pool(MemoryUse.SEGMENTS).open("loaded data");
+    metrics.gauge("loaded_held_bytes", held, Reservation::bytes);
     metrics.gauge("loaded_mapped_bytes", mapped, AtomicLong::get);
   }
 
-  /// Error 3 when so many bytes more don't fit.
+  /// Reserves `bytes`, or fails with error 3.
   void hold(long bytes) {
-    long limit = limitBytes.getAsLong();
-    long after = held.addAndGet(bytes);
-    if (after > limit) {
-      held.addAndGet(-bytes);
+    if (!held.tryGrow(bytes)) {
+      long reserved = held.pool().reservedBytes();
       throw DbException.withFields(
-          ErrorCode.MEMORY_LIMIT_EXCEEDED, "predict(MB)", after >> 20, "limit(MB)", limit >> 20);
+              ErrorCode.MEMORY_LIMIT_EXCEEDED,
+              "predict(MB)",
+              (reserved + bytes) >> 20,
+              "limit(MB)",
+              (reserved + held.pool().availableBytes()) >> 20)
+          .inContext("enable mmap or raise " + MemoryBudget.SETTING);
     }
   }
 
   void letGo(long bytes) {
-    held.addAndGet(-bytes);
+    held.shrink(bytes);
   }
 
   void mapped(long change) {

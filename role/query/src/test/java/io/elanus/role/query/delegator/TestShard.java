@@ -17,6 +17,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
@@ -131,7 +132,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
         new SegmentLoader(
             store,
             LoadDefaults.bind(Settings.EMPTY),
-            new DataMemory(() -> Long.MAX_VALUE, metrics));
+            new DataMemory(MemoryBudget.unlimited(), metrics));
     this.nodeMaker = () -> new QueryNode(loader, threads, pool, filters, metrics);
     this.node = nodeMaker.get();
     nodes.put(NODE, node);

@@ -13,6 +13,10 @@ import io.elanus.base.id.IndexId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -75,7 +79,7 @@ final class TwoIndexes {
             new SegmentLoader(
                 store,
                 LoadDefaults.bind(Settings.EMPTY),
-                new DataMemory(() -> memoryLimitBytes, metrics)),
+                new DataMemory(budgetWithRoomFor(memoryLimitBytes), metrics)),
             threads,
             new ReadPool(threads.pool("query/read", 2, 100)),
             new FilterCache(10),
@@ -171,5 +175,20 @@ final class TwoIndexes {
       assertThat(nearest(UP, key)).isEqualTo(key);
       assertThat(nearest(DOWN, ROWS - key)).isEqualTo(key);
     }
+  }
+
+  private static MemoryBudget budgetWithRoomFor(long bytes) {
+    MemoryBudget budget = MemoryBudget.unlimited();
+    MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
+    if (bytes < pool.limitBytes()) {
+      Reservation others = pool.open("other data");
+      others.grow(pool.limitBytes());
+      // Small reservations have headroom of their own.
+      for (long step = pool.limitBytes(); step > 0; ) {
+        step = pool.open("small data").tryGrow(step) ? step : step / 2;
+      }
+      others.shrink(bytes);
+    }
+    return budget;
   }
 }

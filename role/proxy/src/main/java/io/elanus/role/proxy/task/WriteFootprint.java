@@ -1,0 +1,90 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.column.Columns;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.rows.RowAssembly;
+import io.elanus.wire.service.CallContext;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+
+/// Estimates the heap that a write allocates in the proxy in addition to its parsed request.
+///
+/// @param bytes for defaults, nulls, embeddings, keys, and the copies made by routing
+/// @param functionBytes for BM25 and MinHash outputs, which reserve more if they turn out larger
+record WriteFootprint(long bytes, long functionBytes) {
+  /// The shard, partition and index of a row, in lists that grow by doubling.
+  private static final int ROUTING_BYTES = 20;
+
+  private static final int STRING_BYTES = 48;
+
+  /// A model's vectors exist as floats, as bytes and as a column.
+  private static final int EMBEDDING_COPIES = 3;
+
+  static WriteFootprint of(CachedCollection collection, RowAssembly rows) {
+    CollectionSchema schema = collection.schema();
+    long count = rows.rows();
+    long groups =
+        (long) collection.meta().vchannels().size()
+            * (collection.partitionKey() == null ? 1 : collection.hashedPartitions().size());
+    int routingCopies = groups > 1 ? 1 : 0;
+    // Each message is described twice: here, and as a view of its encoded form.
+    long bytes =
+        ROUTING_BYTES * count
+            + 2L * Columns.OVERHEAD_BYTES * Math.min(groups, count) * (2 + schema.fields().size());
+    long functionBytes = 0;
+    for (FieldSchema field : schema.fields()) {
+      FunctionSchema function = rows.has(field) ? null : schema.functionOf(field);
+      if (function == null) {
+        long size = rows.completeBytes(field);
+        bytes += size * (routingCopies + (rows.isFilledIn(field) ? 1 : 0));
+        if (field.isPrimaryKey() || field.flags().partitionKey()) {
+          bytes +=
+              (1 + routingCopies)
+                  * (size + (field.type().isVariableWidth() ? STRING_BYTES * count : 0));
+        }
+        continue;
+      }
+      long input =
+          rows.completeBytes(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
+      long output =
+          field.type().isVariableWidth() ? input : count * field.type().widthBytes(field.dim());
+      if (function.type() == FunctionType.TEXT_EMBEDDING) {
+        bytes += EMBEDDING_COPIES * (input + output);
+      } else {
+        functionBytes += 2 * output;
+      }
+    }
+    return new WriteFootprint(bytes, functionBytes);
+  }
+
+  /// Returns the bytes needed to route a delete of `keys`.
+  static long ofDelete(PrimaryKeys keys) {
+    return (long) (ROUTING_BYTES + Long.BYTES) * keys.size();
+  }
+
+  /// Returns the bytes needed to generate `count` primary keys.
+  static long ofGeneratedKeys(FieldSchema key, int count) {
+    return (long) count * (key.type().isVariableWidth() ? STRING_BYTES : Long.BYTES);
+  }
+
+  long totalBytes() {
+    return bytes + functionBytes;
+  }
+
+  /// Returns a callback that uses up `functionBytes`, then grows the request's reservation.
+  LongConsumer functionMeter(CallContext context) {
+    long[] prepaid = {functionBytes};
+    return needed -> {
+      context.cancellation().check();
+      if (needed > prepaid[0]) {
+        context.memory().grow(needed - prepaid[0]);
+      }
+      prepaid[0] = Math.max(0, prepaid[0] - needed);
+    };
+  }
+}
