@@ -1,6 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.server.node.DataFolder;
+import io.elanus.server.node.PrivateDirectory;
 import io.elanus.server.node.StartupException;
 import java.io.IOException;
 import java.nio.file.FileVisitOption;
@@ -54,7 +55,8 @@ final class Backup {
         throw new IOException("the files of " + data + " can't be listed");
       }
       refuseOwned();
-      Files.createDirectories(files);
+      PrivateDirectory.create(folder);
+      PrivateDirectory.create(files);
       write(unfinished, Map.of());
       Files.deleteIfExists(sums);
       Map<String, String> now = new TreeMap<>();
@@ -87,6 +89,7 @@ final class Backup {
     }
     Map<String, String> all = read(sums);
     refuseOthers(data, all.keySet());
+    PrivateDirectory.create(data);
     List<String> names = new ArrayList<>(all.keySet());
     names.remove(FORMAT);
     names.add(FORMAT); // Last: without it no server starts on the folder.

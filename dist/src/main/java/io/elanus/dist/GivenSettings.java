@@ -80,9 +80,7 @@ record GivenSettings(Settings settings, Set<String> ignored) {
   /// Says so when others than this machine can reach the port of `key` without a login.
   void warnWhenOpen(String key) {
     String address = settings.get(key);
-    boolean guarded =
-        key.equals("proxy.bind")
-            && Boolean.parseBoolean(settings.get("common.security.authorizationEnabled"));
+    boolean guarded = Boolean.parseBoolean(settings.get("common.security.authorizationEnabled"));
     if (address == null || guarded) {
       return;
     }
@@ -91,8 +89,10 @@ record GivenSettings(Settings settings, Set<String> ignored) {
         Main.say(
             "warning: listening on "
                 + address
-                + ", where nobody has to log in: whoever reaches this port can read and change"
-                + " everything");
+                + ", where nobody has to log in: whoever reaches this port can "
+                + (key.equals("proxy.bind")
+                    ? "read and change everything"
+                    : "list and probe all collections"));
       }
     } catch (UnknownHostException e) {
       return; // The start refuses it and says why.

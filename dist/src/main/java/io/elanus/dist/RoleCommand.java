@@ -45,7 +45,7 @@ final class RoleCommand {
   private static ClusterNode start(ServerKind kind, ServerOptions options) throws StartupException {
     Logging.toConsoleFully();
     GivenSettings given = GivenSettings.read(options, ClusterEngines.RECORDS);
-    given.warnWhenOpen("elanus.cluster.bind");
+    given.warnWhenOpen("elanus.management.bind");
     if (kind.hasClients()) {
       given.warnWhenOpen("proxy.bind");
     }
@@ -61,7 +61,7 @@ final class RoleCommand {
         + kind.command()
         + " ready: "
         + clients
-        + Main.managementPort(node.address(), node.managementPort())
+        + Main.managementPort(node.managementAddress(), node.managementPort())
         + ", others reach it at "
         + node.internalAddress()
         + ", "

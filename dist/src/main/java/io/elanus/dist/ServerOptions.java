@@ -26,9 +26,14 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
   /// Options that are short for a setting.
   private static final Map<String, String> SHORTHANDS =
       Map.of(
-          "port", "proxy.port",
-          "management-port", "common.http.managementPort",
-          "bind", "proxy.bind");
+          "port",
+          "proxy.port",
+          "management-port",
+          "common.http.managementPort",
+          "management-bind",
+          "elanus.management.bind",
+          "bind",
+          "proxy.bind");
 
   ServerOptions {
     set = Map.copyOf(set);
@@ -50,7 +55,12 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
                 "management-port",
                 "N",
                 "Health, metrics and status page (default: 9091; 0: a free one; -1: none)."))
-        .addOption(option("bind", "ADDRESS", "Address to listen on (default: 127.0.0.1)."))
+        .addOption(option("bind", "ADDRESS", "Address of the client port (default: 127.0.0.1)."))
+        .addOption(
+            option(
+                "management-bind",
+                "ADDRESS",
+                "Address of the management port (default: 127.0.0.1)."))
         .addOption(
             option(
                 "config",

@@ -43,6 +43,7 @@ final class StandaloneCommand {
         () -> {
           Logging.toFile(options.data());
           given.warnWhenOpen("proxy.bind");
+          given.warnWhenOpen("elanus.management.bind");
           given.logIgnored();
         });
   }
@@ -51,7 +52,7 @@ final class StandaloneCommand {
     return "elanus ready: "
         + node.uri()
         + " (gRPC and REST), "
-        + Main.managementPort(node.address(), node.managementPort())
+        + Main.managementPort(node.managementAddress(), node.managementPort())
         + ", data in "
         + node.dataFolder()
         + ", "

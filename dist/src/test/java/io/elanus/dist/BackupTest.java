@@ -7,6 +7,8 @@ import io.elanus.server.node.DataFolder;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -154,5 +156,18 @@ class BackupTest {
         .hasMessageContaining("within");
     assertThatThrownBy(() -> backup().restore(temp.resolve("x")))
         .hasMessageContaining("is no backup");
+  }
+
+  @Test
+  void dataDirectoriesAndBackupsArePrivate() throws Exception {
+    Path restored = temp.resolve("restored");
+    backup().take(data);
+    backup().restore(restored);
+
+    for (Path directory : List.of(data, copy, copy.resolve("files"), restored)) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
+          .as("%s", directory)
+          .isEqualTo("rwx------");
+    }
   }
 }

@@ -13,6 +13,8 @@ import io.elanus.server.cluster.AliveOnly;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.rpc.GrpcConnector;
+import io.elanus.server.rpc.InternalAuth;
+import io.elanus.server.rpc.InternalAuthConfig;
 import io.elanus.server.rpc.InternalServer;
 import io.elanus.server.rpc.PortConfig;
 import io.elanus.server.rpc.PortServer;
@@ -83,6 +85,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private void start(String stores, EngineOpener opener) throws StartupException {
     ClusterConfig cluster = settings.edge().cluster();
+    InternalAuth auth = internalAuth(cluster);
     checkAddresses(cluster);
     SystemThreads threads = frame.threads();
     EngineSource engines = frame.keep(opener.open(threads));
@@ -90,7 +93,7 @@ public final class ClusterNode implements AutoCloseable {
     NodeId id = await(Session.newNodeId(engines.meta()), "the metadata store");
     GrpcConnector connector =
         frame.keep(
-            new GrpcConnector(id, frame.loops(), threads.clock(), cluster.maxMessageBytes()));
+            new GrpcConnector(id, frame.loops(), threads.clock(), cluster.maxMessageBytes(), auth));
     ClusterProcess process =
         frame.keep(
             new ClusterProcess(
@@ -109,7 +112,7 @@ public final class ClusterNode implements AutoCloseable {
                 cluster.sessionTtl()));
     this.process = process;
     connector.serveSelf(process.services());
-    int port = openInternal(cluster, threads, process);
+    int port = openInternal(cluster, auth, threads, process);
     internalAddress = cluster.advertisedHost() + ":" + port;
     frame.keep(process::leave);
     process.lost().whenComplete((_, why) -> lost.completeExceptionally(why));
@@ -132,7 +135,8 @@ public final class ClusterNode implements AutoCloseable {
             new NodeStatus.Subject(frame, id, roles, stores),
             threads.clock(),
             process.coordinatorOrNull(),
-            process::leads));
+            process::leads),
+        proxy == null ? frame.keep(process.newAuthenticator()) : proxy.access());
   }
 
   /// Whoever leads by now has no time for it, nor a need.
@@ -156,13 +160,35 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
+  private InternalAuth internalAuth(ClusterConfig cluster) throws StartupException {
+    InternalAuthConfig config = settings.edge().security().internal();
+    if (!config.isEnabled() && !internal(cluster).isLoopback()) {
+      throw new StartupException(
+          "elanus.cluster.bind is "
+              + cluster.bind()
+              + ", but internal RPC is not authenticated: set the same elanus.cluster.secret in"
+              + " all processes, or enable mutual TLS with common.security.internaltlsEnabled",
+          null);
+    }
+    try {
+      return InternalAuth.load(config);
+    } catch (IOException e) {
+      throw new StartupException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
   private static ListenAddress internal(ClusterConfig cluster) {
     return new ListenAddress(
-        "cluster", cluster.bind(), cluster.port(), "--set elanus.cluster.port=N");
+        "cluster",
+        cluster.bind(),
+        cluster.port(),
+        "--set elanus.cluster.port=N",
+        "--set elanus.cluster.bind=ADDRESS");
   }
 
   /// The port for the other processes.
-  private int openInternal(ClusterConfig cluster, SystemThreads threads, ClusterProcess process)
+  private int openInternal(
+      ClusterConfig cluster, InternalAuth auth, SystemThreads threads, ClusterProcess process)
       throws StartupException {
     PortConfig clients = settings.edge().port();
     PortConfig config =
@@ -178,9 +204,11 @@ public final class ClusterNode implements AutoCloseable {
           frame.keep(
               new PortServer(
                   config,
-                  null,
+                  auth.serverTls(),
                   frame.loops(),
-                  new InternalServer(threads.clock(), frame.tracer()).serveAll(process.services()),
+                  auth.protect(
+                      new InternalServer(threads.clock(), frame.tracer())
+                          .serveAll(process.services())),
                   _ -> CompletableFuture.completedFuture(nothing),
                   threads.clock(),
                   frame.rng()));
@@ -220,7 +248,7 @@ public final class ClusterNode implements AutoCloseable {
     return frame.uri();
   }
 
-  /// The address that clients and operators reach.
+  /// The address that clients reach.
   public String address() {
     return frame.address();
   }
@@ -228,6 +256,11 @@ public final class ClusterNode implements AutoCloseable {
   /// The client port, -1 without the proxy's role.
   public int port() {
     return frame.port();
+  }
+
+  /// The address that the management port listens on.
+  public String managementAddress() {
+    return settings.edge().server().managementBind();
   }
 
   /// The management port, -1 when there is none.

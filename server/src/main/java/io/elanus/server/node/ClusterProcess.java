@@ -12,6 +12,7 @@ import io.elanus.engine.text.file.TextFiles;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.part.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
+import io.elanus.role.proxy.access.PollingAuthenticator;
 import io.elanus.role.proxy.model.Models;
 import io.elanus.role.proxy.task.ProxyNode;
 import io.elanus.role.proxy.task.ProxyServices;
@@ -265,6 +266,15 @@ public final class ClusterProcess implements AutoCloseable {
   /// The client's side; null without the role.
   public @Nullable ProxyNode proxyNode() {
     return proxy;
+  }
+
+  /// Creates an authenticator for a process without a proxy. The caller closes it.
+  PollingAuthenticator newAuthenticator() {
+    return new PollingAuthenticator(
+        leader.client(CatalogService.class),
+        host.threads(),
+        host.metrics(),
+        settings.edge().proxy().access());
   }
 
   /// The coordinator, active or standing by; null without the role.

@@ -1,6 +1,5 @@
 package io.elanus.server.node;
 
-import io.elanus.engine.log.DiskFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -38,7 +37,7 @@ public final class DataFolder implements AutoCloseable {
   /// Makes the folder when it is missing, takes its lock and checks its format.
   public static DataFolder open(Path root) throws StartupException {
     try {
-      DiskFiles.at(root);
+      PrivateDirectory.create(root);
     } catch (FileAlreadyExistsException e) {
       throw new StartupException(
           root + " is a file, not a folder; choose another folder with --data", e);

@@ -15,10 +15,11 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 ///
 /// @param purpose `client` or `management`
-/// @param host as `proxy.bind` gives it
+/// @param host a name or an address
 /// @param port 0 for a free one
 /// @param option the command line's option that changes the port
-record ListenAddress(String purpose, String host, int port, String option) {
+/// @param hostOption the option that changes the host
+record ListenAddress(String purpose, String host, int port, String option, String hostOption) {
 
   /// Opens and closes the port. Another process may still take it before the server does.
   ///
@@ -32,6 +33,10 @@ record ListenAddress(String purpose, String host, int port, String option) {
     } catch (IOException e) {
       throw refused(e);
     }
+  }
+
+  boolean isLoopback() throws StartupException {
+    return resolve().isLoopbackAddress();
   }
 
   private InetAddress resolve() throws StartupException {
@@ -49,8 +54,9 @@ record ListenAddress(String purpose, String host, int port, String option) {
     return new StartupException(
         "can't listen on '"
             + host
-            + "': not an address or a known host name; give one of this machine with --bind, for"
-            + " example 127.0.0.1",
+            + "': not an address or a known host name; give one of this machine with "
+            + hostOption
+            + ", for example 127.0.0.1",
         cause);
   }
 
@@ -60,7 +66,10 @@ record ListenAddress(String purpose, String host, int port, String option) {
     String message = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
     if (message.contains("cannot assign")) {
       return new StartupException(
-          "can't listen on " + host + ": not an address of this machine; give another with --bind",
+          "can't listen on "
+              + host
+              + ": not an address of this machine; give another with "
+              + hostOption,
           cause);
     }
     if (message.contains("permission denied")) {

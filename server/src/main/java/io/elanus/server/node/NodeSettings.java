@@ -22,6 +22,8 @@ import io.elanus.role.query.load.DataMemory;
 import io.elanus.role.query.load.LoadDefaults;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.streaming.StreamingConfig;
+import io.elanus.server.rpc.BrowserConfig;
+import io.elanus.server.rpc.InternalAuthConfig;
 import io.elanus.server.rpc.PortConfig;
 import io.elanus.server.rpc.TlsConfig;
 import java.util.ArrayList;
@@ -38,7 +40,10 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
       TlsConfig tls,
       AccessLogConfig accessLog,
       ClusterConfig cluster,
+      Security security,
       ProxyConfig proxy) {}
+
+  public record Security(BrowserConfig browsers, InternalAuthConfig internal) {}
 
   public record Coord(
       CoordConfig coord, SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
@@ -65,6 +70,8 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
     records.add(AccessLogConfig.Files.class);
     records.add(AccessLogConfig.Formats.class);
     records.add(ClusterConfig.class);
+    records.add(BrowserConfig.class);
+    records.add(InternalAuthConfig.class);
     records.add(ProxyConfig.Schema.class);
     records.add(ProxyConfig.Requests.class);
     records.add(ProxyConfig.Times.class);
@@ -102,6 +109,9 @@ public record NodeSettings(Edge edge, Coord coord, Workers workers, MemoryConfig
                 ConfigBinder.bind(AccessLogConfig.Files.class, settings),
                 ConfigBinder.bind(AccessLogConfig.Formats.class, settings)),
             ConfigBinder.bind(ClusterConfig.class, settings),
+            new Security(
+                ConfigBinder.bind(BrowserConfig.class, settings),
+                ConfigBinder.bind(InternalAuthConfig.class, settings)),
             new ProxyConfig(
                 ConfigBinder.bind(ProxyConfig.Schema.class, settings),
                 ConfigBinder.bind(ProxyConfig.Requests.class, settings),

@@ -14,6 +14,11 @@ public record ServerConfig(
             doc = "Port of health, metrics and the status page; 0 takes a free one, -1 opens none.")
         int managementPort,
     @Key(
+            value = "elanus.management.bind",
+            defaultValue = "127.0.0.1",
+            doc = "Address that the management port listens on.")
+        String managementBind,
+    @Key(
             value = "wal.segmentSize",
             max = "1024",
             defaultValue = "64",

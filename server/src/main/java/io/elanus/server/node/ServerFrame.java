@@ -9,6 +9,7 @@ import io.elanus.engine.log.WalBackend;
 import io.elanus.role.proxy.accesslog.AccessLog;
 import io.elanus.role.proxy.accesslog.AccessLogConfig;
 import io.elanus.role.proxy.accesslog.LogFile;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.grpc.AccessLogInterceptor;
 import io.elanus.role.proxy.grpc.CallContextInterceptor;
@@ -18,12 +19,15 @@ import io.elanus.role.proxy.grpc.NodeFacts;
 import io.elanus.role.proxy.grpc.PrivilegeInterceptor;
 import io.elanus.role.proxy.grpc.RequestGuard;
 import io.elanus.role.proxy.rest.RestHandler;
+import io.elanus.server.health.ManagementAuthentication;
 import io.elanus.server.health.ManagementHandler;
+import io.elanus.server.rpc.BrowserGuard;
 import io.elanus.server.rpc.EventLoops;
 import io.elanus.server.rpc.HttpPort;
 import io.elanus.server.rpc.PortConfig;
 import io.elanus.server.rpc.PortServer;
 import io.elanus.server.rpc.TlsIdentity;
+import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
@@ -90,13 +94,14 @@ final class ServerFrame implements AutoCloseable {
     this.memory = settings.memory().newBudget();
     MemoryMetrics.register(settings.memory(), memory, metrics);
     PortConfig config = settings.edge().port();
-    this.clients = new ListenAddress("client", config.bind(), config.port(), "--port");
+    this.clients = new ListenAddress("client", config.bind(), config.port(), "--port", "--bind");
     this.management =
         new ListenAddress(
             "management",
-            config.bind(),
+            settings.edge().server().managementBind(),
             settings.edge().server().managementPort(),
-            "--management-port");
+            "--management-port",
+            "--management-bind");
   }
 
   /// Refuses addresses that can't be had and certificates that can't be shown, before anything is
@@ -245,7 +250,7 @@ final class ServerFrame implements AutoCloseable {
                   identity,
                   network,
                   List.of(milvus, health.getHealthService().bindService()),
-                  restCalls,
+                  guarded(clients, restCalls),
                   threads().clock(),
                   rng));
       port = server.port();
@@ -255,13 +260,15 @@ final class ServerFrame implements AutoCloseable {
   }
 
   /// Opens the management port unless the settings want none; after that for clients, if any.
-  void openManagement(ManagementHandler.Sources sources) throws StartupException {
+  void openManagement(ManagementHandler.Sources sources, Authenticator authenticator)
+      throws StartupException {
     if (management.port() < 0) {
       return;
     }
     EventLoops network = loops();
-    ManagementHandler handler =
+    ManagementHandler pages =
         new ManagementHandler(sources, rest, metrics, threads().blocking("server/management"));
+    HttpHandler handler = guarded(management, new ManagementAuthentication(authenticator, pages));
     try {
       HttpPort http =
           keep(
@@ -271,6 +278,11 @@ final class ServerFrame implements AutoCloseable {
     } catch (IOException e) {
       throw management.refused(e);
     }
+  }
+
+  private HttpHandler guarded(ListenAddress address, HttpHandler handler) throws StartupException {
+    return new BrowserGuard(
+        settings.edge().security().browsers(), address.host(), address.isLoopback(), handler);
   }
 
   void onFault(String component, Throwable thrown) {
@@ -297,7 +309,7 @@ final class ServerFrame implements AutoCloseable {
         : new NodeFacts.Health(false, List.of(String.valueOf(found.getMessage())));
   }
 
-  /// The address that clients and operators reach.
+  /// The address that clients reach.
   String address() {
     return settings.edge().port().bind();
   }

@@ -74,6 +74,9 @@ public final class StandaloneNode implements AutoCloseable {
       throw e;
     }
     startedInMs = (SystemClock.INSTANCE.nanoTime() - began) / 1_000_000;
+    if (path != null) {
+      PrivateDirectory.warnIfPublic(path);
+    }
     frame.serving(data, startedInMs);
   }
 
@@ -106,7 +109,8 @@ public final class StandaloneNode implements AutoCloseable {
             new NodeStatus.Subject(frame, Roles.NODE, List.of(Role.values()), data),
             threads.clock(),
             roles.coordinator(),
-            () -> true));
+            () -> true),
+        roles.proxy().access());
   }
 
   private static void await(Roles roles) throws StartupException {
@@ -137,6 +141,11 @@ public final class StandaloneNode implements AutoCloseable {
   /// The client port.
   public int port() {
     return frame.port();
+  }
+
+  /// The address that the management port listens on.
+  public String managementAddress() {
+    return settings.edge().server().managementBind();
   }
 
   /// The management port, -1 when there is none.

@@ -46,7 +46,8 @@ public final class TrainingRun {
         client.send(request, HttpResponse.BodyHandlers.ofString());
       }
       URI metrics =
-          URI.create("http://" + node.address() + ":" + node.managementPort() + "/metrics");
+          URI.create(
+              "http://" + node.managementAddress() + ":" + node.managementPort() + "/metrics");
       client.send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofString());
     }
     callOverGrpc(node);

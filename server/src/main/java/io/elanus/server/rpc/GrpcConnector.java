@@ -17,11 +17,14 @@ public final class GrpcConnector implements Connector, AutoCloseable {
   private final EventLoops loops;
   private final Clock clock;
   private final int maxReceiveBytes;
+  private final InternalAuth auth;
   private final ConcurrentHashMap<NodeId, RemoteLink> links = new ConcurrentHashMap<>();
   private volatile Map<Class<?>, Object> own = Map.of();
 
   /// @param maxReceiveBytes largest reply that is accepted
-  public GrpcConnector(NodeId self, EventLoops loops, Clock clock, int maxReceiveBytes) {
+  public GrpcConnector(
+      NodeId self, EventLoops loops, Clock clock, int maxReceiveBytes, InternalAuth auth) {
+    this.auth = auth;
     this.self = self;
     this.loops = loops;
     this.clock = clock;
@@ -46,7 +49,7 @@ public final class GrpcConnector implements Connector, AutoCloseable {
     int colon = address.lastIndexOf(':');
     String host = address.substring(0, colon);
     int port = Integer.parseInt(address.substring(colon + 1));
-    return new RemoteLink(host, port, loops, clock, maxReceiveBytes);
+    return new RemoteLink(host, port, loops, clock, maxReceiveBytes, auth);
   }
 
   @Override

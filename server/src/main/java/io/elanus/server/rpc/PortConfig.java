@@ -10,7 +10,7 @@ public record PortConfig(
     @Key(
             value = "proxy.bind",
             defaultValue = "127.0.0.1",
-            doc = "Address that the client and the management port listen on.")
+            doc = "Address that the client port listens on.")
         String bind,
     @Key(
             value = "proxy.port",

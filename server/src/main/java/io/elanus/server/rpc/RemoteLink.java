@@ -12,7 +12,6 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import java.lang.reflect.Proxy;
 import java.net.ConnectException;
@@ -33,11 +32,16 @@ public final class RemoteLink implements AutoCloseable {
   private final ManagedChannel channel;
   private final Clock clock;
 
-  public RemoteLink(String host, int port, EventLoops loops, Clock clock, int maxReceiveBytes) {
+  public RemoteLink(
+      String host,
+      int port,
+      EventLoops loops,
+      Clock clock,
+      int maxReceiveBytes,
+      InternalAuth auth) {
     this.clock = clock;
     this.channel =
-        NettyChannelBuilder.forAddress(host, port)
-            .usePlaintext()
+        auth.channel(host, port)
             .directExecutor()
             .eventLoopGroup(loops.group())
             .channelType(NioSocketChannel.class)

@@ -31,11 +31,13 @@ public record TlsConfig(
             doc = "Authorities whose certificates clients may show, as PEM; for mode 2.")
         String authorities) {
 
+  static final int MUTUAL = 2;
+
   public boolean isOn() {
     return mode > 0;
   }
 
   boolean areClientsKnown() {
-    return mode == 2;
+    return mode == MUTUAL;
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.server.rpc;
 
+import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
 import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
@@ -16,6 +17,7 @@ import java.security.PublicKey;
 import java.security.Signature;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,12 +43,18 @@ public final class TlsIdentity {
 
   private record Loaded(Files files, SslContext context) {}
 
+  private final String settingPrefix;
   private final TlsConfig config;
   private volatile Loaded current;
   private volatile String lastProblem = "";
 
   /// Reads the files; the message of an [IOException] names the setting and what is wrong.
   public TlsIdentity(TlsConfig config) throws IOException {
+    this("tls", config);
+  }
+
+  TlsIdentity(String settingPrefix, TlsConfig config) throws IOException {
+    this.settingPrefix = settingPrefix;
     this.config = config;
     Files files = read();
     current = new Loaded(files, context(files));
@@ -54,6 +62,15 @@ public final class TlsIdentity {
 
   SslContext context() {
     return current.context();
+  }
+
+  /// Returns a context that presents the same certificate as a gRPC client. Requires mutual TLS.
+  SslContext clientContext() throws IOException {
+    Files files = current.files();
+    return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+        .keyManager(files.key().privateKey(), files.certificate().certificates())
+        .trustManager(Objects.requireNonNull(files.authorities()).certificates())
+        .build();
   }
 
   /// Takes other files into use if they are whole and belong together; else the earlier ones stay,
@@ -77,9 +94,11 @@ public final class TlsIdentity {
 
   private Files read() throws IOException {
     return new Files(
-        PemFile.read("tls.serverPemPath", config.certificate()),
-        PemFile.read("tls.serverKeyPath", config.key()),
-        config.areClientsKnown() ? PemFile.read("tls.caPemPath", config.authorities()) : null);
+        PemFile.read(settingPrefix + ".serverPemPath", config.certificate()),
+        PemFile.read(settingPrefix + ".serverKeyPath", config.key()),
+        config.areClientsKnown()
+            ? PemFile.read(settingPrefix + ".caPemPath", config.authorities())
+            : null);
   }
 
   private static SslContext context(Files files) throws IOException {

@@ -21,6 +21,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.health.NodeState.Channel;
+import io.elanus.server.rpc.Loopback;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -57,10 +58,16 @@ class ClusterNodeIT {
   /// Small segments get an index too.
   private static final Map<String, String> SETTINGS =
       Map.of(
-          "indexCoord.segment.minSegmentNumRowsToEnableIndex", "100",
-          "proxy.port", "0",
-          "common.http.managementPort", "-1",
-          "common.session.ttl", "2s");
+          "indexCoord.segment.minSegmentNumRowsToEnableIndex",
+          "100",
+          "proxy.port",
+          "0",
+          "elanus.cluster.secret",
+          "0123456789abcdef",
+          "common.http.managementPort",
+          "-1",
+          "common.session.ttl",
+          "2s");
 
   private final List<AutoCloseable> open = new ArrayList<>();
   private final HttpClient client = HttpClient.newHttpClient();
@@ -431,5 +438,50 @@ class ClusterNodeIT {
     other.process().leave();
 
     assertThat(post("collections/list", "{}").get("code").asInt()).isEqualTo(905);
+  }
+
+  @Test
+  void authenticatesInternalRpcAndTheManagementPortOfEveryRole() throws Exception {
+    Settings secured =
+        Settings.of(SETTINGS)
+            .with(
+                Map.of(
+                    "common.http.managementPort",
+                    "0",
+                    "common.security.authorizationEnabled",
+                    "true"));
+    ClusterNode node =
+        keep(
+            ClusterNode.start(
+                List.of(Role.DATA_NODE), secured, traces, "memory", _ -> new Shared(wal)));
+    HttpRequest.Builder page =
+        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + node.managementPort()));
+    for (String password : List.of("wrong", "Milvus")) {
+      HttpRequest request = page.setHeader("Authorization", "Bearer root:" + password).build();
+      assertThat(client.send(request, HttpResponse.BodyHandlers.discarding()).statusCode())
+          .isEqualTo(password.equals("wrong") ? 401 : 200);
+    }
+
+    int port = URI.create("//" + started().internalAddress()).getPort();
+    CatalogService stranger =
+        keep(new Loopback("stranger")).link(port).client(CatalogService.class);
+    assertThatThrownBy(() ->
+            stranger.access(CallContext.background("test"), new CatalogService.FindAccess()).join())
+        .hasMessageContaining("elanus.cluster.secret");
+
+    Settings exposed =
+        secured.with(
+            Map.of(
+                "elanus.cluster.secret",
+                "",
+                "elanus.cluster.bind",
+                "0.0.0.0",
+                "elanus.cluster.address",
+                "127.0.0.1"));
+    assertThatThrownBy(() ->
+            keep(
+                ClusterNode.start(
+                    List.of(Role.DATA_NODE), exposed, traces, "memory", _ -> new Shared(wal))))
+        .hasMessageContaining("internal RPC is not authenticated");
   }
 }

@@ -22,10 +22,16 @@ public final class Loopback implements AutoCloseable {
   private static final int MAX_RECEIVE_BYTES = 64 << 20;
 
   private final EventLoops loops;
+  private final InternalAuth auth;
   private final List<PortServer> servers = new ArrayList<>();
   private final List<RemoteLink> links = new ArrayList<>();
 
   public Loopback(String node) {
+    this(node, InternalAuth.NONE);
+  }
+
+  Loopback(String node, InternalAuth auth) {
+    this.auth = auth;
     loops = new EventLoops(node, 1);
   }
 
@@ -57,7 +63,13 @@ public final class Loopback implements AutoCloseable {
     try {
       PortServer server =
           new PortServer(
-              config, null, loops, List.of(services), rest, SystemClock.INSTANCE, new Rng(1));
+              config,
+              auth.serverTls(),
+              loops,
+              auth.protect(List.of(services)),
+              rest,
+              SystemClock.INSTANCE,
+              new Rng(1));
       servers.add(server);
       return server;
     } catch (IOException e) {
@@ -71,7 +83,8 @@ public final class Loopback implements AutoCloseable {
   }
 
   RemoteLink link(int port, int maxReceiveBytes) {
-    RemoteLink link = new RemoteLink(HOST, port, loops, SystemClock.INSTANCE, maxReceiveBytes);
+    RemoteLink link =
+        new RemoteLink(HOST, port, loops, SystemClock.INSTANCE, maxReceiveBytes, auth);
     links.add(link);
     return link;
   }

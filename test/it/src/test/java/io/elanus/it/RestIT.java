@@ -292,7 +292,7 @@ class RestIT {
       // it.
       String body = i % 2 == 0 ? "{\"collectionName\":\"none_" + i + "\"}" : "{}";
       requests
-          .append("POST /v2/vectordb/collections/describe HTTP/1.1\r\nHost: test\r\n")
+          .append("POST /v2/vectordb/collections/describe HTTP/1.1\r\nHost: localhost\r\n")
           .append("Content-Type: application/json\r\nContent-Length: ")
           .append(body.length())
           .append("\r\n\r\n")

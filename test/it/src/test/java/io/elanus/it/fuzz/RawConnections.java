@@ -12,7 +12,8 @@ import java.nio.charset.StandardCharsets;
 /// Confined to the caller.
 final class RawConnections {
   private static final int ANSWER_MS = 200;
-  private static final String POST = "POST /v2/vectordb/collections/list HTTP/1.1\r\nHost: x\r\n";
+  private static final String POST =
+      "POST /v2/vectordb/collections/list HTTP/1.1\r\nHost: localhost\r\n";
 
   private final String host;
   private final int port;

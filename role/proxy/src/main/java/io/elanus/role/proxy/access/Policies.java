@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.access;
 
 import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.UserMeta;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
@@ -25,5 +26,10 @@ final class Policies {
   Rights rightsOf(String name) {
     UserMeta user = user(name);
     return user == null ? Rights.NONE : rights.computeIfAbsent(name, _ -> Rights.of(user, access));
+  }
+
+  boolean seesEverything(String name, AccessConfig config) {
+    return (name.equals(UserMeta.ROOT) && !config.rootShouldBindRole())
+        || rightsOf(name).seesCollection(GrantMeta.ANY, GrantMeta.ANY);
   }
 }

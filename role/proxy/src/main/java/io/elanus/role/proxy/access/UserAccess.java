@@ -203,4 +203,9 @@ public final class UserAccess implements AccessApi, AutoCloseable {
   public void close() {
     passwords.close();
   }
+
+  @Override
+  public CompletableFuture<Boolean> seesEverything(CallContext context, String user) {
+    return users.get(context).thenApply(policies -> policies.seesEverything(user, config));
+  }
 }

@@ -13,13 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// Logins, what who has logged in may do, and what of users needs their passwords.
 ///
 /// Thread-safe. No method blocks the calling thread.
-public interface AccessApi {
-  /// Whether clients must log in. Otherwise what they send as credentials means nothing.
-  boolean isLoginRequired();
-
-  /// Whether the password is the user's. Completed at once for one that has logged in before. Fails
-  /// with the retriable error 8 after too many failed attempts for the user or from `peer`.
-  CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer);
+public interface AccessApi extends Authenticator {
 
   /// Why `user` may not make a call; empty when the user may. Completed at once for most.
   CompletableFuture<Optional<String>> refusal(CallContext context, String user, Need need);

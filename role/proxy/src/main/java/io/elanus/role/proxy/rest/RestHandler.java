@@ -49,14 +49,7 @@ public final class RestHandler implements HttpHandler {
   private static final int HEAP_SHARE = 6;
 
   private static final Map<String, String> FIXED_HEADERS =
-      Map.of(
-          "Access-Control-Allow-Origin", "*",
-          "Access-Control-Allow-Credentials", "true",
-          "Access-Control-Allow-Headers",
-              "Content-Type, Authorization, Accept, Request-Timeout, DB-Name,"
-                  + " Accept-Type-Allow-Int64",
-          "Access-Control-Allow-Methods", "POST, GET, OPTIONS",
-          "X-Content-Type-Options", "nosniff");
+      Map.of("X-Content-Type-Options", "nosniff");
 
   /// Answers the members of the reply next to `code`: `data`, and `cost` for reads and writes.
   @FunctionalInterface

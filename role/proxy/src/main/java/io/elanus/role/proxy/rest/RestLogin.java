@@ -2,7 +2,7 @@ package io.elanus.role.proxy.rest;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.http.HttpCall;
@@ -15,15 +15,15 @@ import org.jspecify.annotations.Nullable;
 /// Basic.
 ///
 /// Thread-safe: stateless.
-final class RestLogin {
-  private final AccessApi access;
+public final class RestLogin {
+  private final Authenticator access;
 
-  RestLogin(AccessApi access) {
+  public RestLogin(Authenticator access) {
     this.access = access;
   }
 
   /// Empty when logins are not required; error 1800 for a wrong one.
-  CompletableFuture<String> user(HttpCall call) {
+  public CompletableFuture<String> user(HttpCall call) {
     if (!access.isLoginRequired()) {
       return CompletableFuture.completedFuture("");
     }

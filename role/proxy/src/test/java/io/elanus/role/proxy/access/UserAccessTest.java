@@ -9,6 +9,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.AccessApi.UserUpdate;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Need;
 import io.elanus.role.proxy.api.Peer;
@@ -150,6 +151,24 @@ class UserAccessTest {
 
     assertThat(threads.await(early)).isTrue();
     assertThat(threads.await(late)).isFalse();
+  }
+
+  @Test
+  void processWithoutAProxyNoticesAChangedPassword() {
+    Authenticator polling =
+        new PollingAuthenticator(
+            new Catalog(),
+            threads,
+            new SimpleMeterRegistry(),
+            ConfigBinder.defaults(AccessConfig.class));
+    for (String stored : List.of("secret", "changed")) {
+      CompletableFuture<Boolean> login =
+          polling.logIn(CONTEXT, new Credentials("ann", "secret"), new Peer("10.0.0.1", "1"));
+      asked.getLast().complete(ann(stored));
+
+      assertThat(threads.await(login)).isEqualTo(stored.equals("secret"));
+      threads.advance(Duration.ofSeconds(1));
+    }
   }
 
   @Test

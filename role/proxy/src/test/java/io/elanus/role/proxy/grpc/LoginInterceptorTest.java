@@ -44,6 +44,11 @@ class LoginInterceptorTest {
         }
 
         @Override
+        public CompletableFuture<Boolean> seesEverything(CallContext context, String user) {
+          throw new AssertionError();
+        }
+
+        @Override
         public CompletableFuture<Optional<String>> refusal(
             CallContext context, String user, Need need) {
           throw new AssertionError();

@@ -1,0 +1,68 @@
+package io.elanus.role.proxy.access;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/// The [Authenticator] of a process without a proxy. The coordinator notifies only proxies of
+/// changed users, so this one reloads them when its copy is more than a second old.
+///
+/// Thread-safe.
+public final class PollingAuthenticator implements Authenticator, AutoCloseable {
+  private static final Duration MAX_AGE = Duration.ofSeconds(1);
+
+  private final AccessConfig config;
+  private final AccessCache users;
+  private final Passwords passwords;
+  private final Clock clock;
+
+  @GuardedBy("this")
+  private Deadline expiry;
+
+  public PollingAuthenticator(
+      CatalogService catalog, Threads threads, MeterRegistry metrics, AccessConfig config) {
+    this.config = config;
+    this.clock = threads.clock();
+    this.users = new AccessCache(catalog, clock);
+    this.passwords = new Passwords(threads, metrics);
+    this.expiry = Deadline.after(clock, Duration.ZERO);
+  }
+
+  @Override
+  public boolean isLoginRequired() {
+    return config.authorizationEnabled();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer) {
+    return policies(context)
+        .thenCompose(policies -> passwords.verify(given, policies.user(given.user()), peer));
+  }
+
+  @Override
+  public CompletableFuture<Boolean> seesEverything(CallContext context, String user) {
+    return policies(context).thenApply(policies -> policies.seesEverything(user, config));
+  }
+
+  private synchronized CompletableFuture<Policies> policies(CallContext context) {
+    if (expiry.hasPassed(clock)) {
+      users.clear();
+      expiry = Deadline.after(clock, MAX_AGE);
+    }
+    return users.get(context);
+  }
+
+  @Override
+  public void close() {
+    passwords.close();
+  }
+}

@@ -1,0 +1,52 @@
+package io.elanus.server.node;
+
+import io.elanus.engine.log.DiskFiles;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Creates directories that only their owner can access, for rows and password hashes.
+///
+/// Thread-safe.
+public final class PrivateDirectory {
+  private static final Logger log = LoggerFactory.getLogger(PrivateDirectory.class);
+
+  private PrivateDirectory() {}
+
+  /// Durably creates `directory` if it is missing, and sets mode 700 if it is empty. A directory in
+  /// use keeps its mode, which an operator may have chosen. File systems without POSIX permissions
+  /// keep their defaults.
+  public static void create(Path directory) throws IOException {
+    DiskFiles.at(directory);
+    if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+      return;
+    }
+    try (Stream<Path> entries = Files.list(directory)) {
+      if (entries.findAny().isEmpty() && Files.isWritable(directory)) {
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+      }
+    } catch (FileSystemException e) {
+      // A mounted volume may be writable but belong to another user.
+      log.atDebug().setCause(e).log("cannot restrict the directory's permissions");
+    }
+  }
+
+  /// Logs a warning if every user of the machine can access `directory`.
+  public static void warnIfPublic(Path directory) {
+    try {
+      if (Files.getPosixFilePermissions(directory).contains(PosixFilePermission.OTHERS_EXECUTE)) {
+        log.atWarn()
+            .addKeyValue("directory", directory)
+            .log("the data directory is accessible to all users; restrict it with chmod 700");
+      }
+    } catch (IOException | UnsupportedOperationException e) {
+      log.atDebug().setCause(e).log("cannot read the directory's permissions");
+    }
+  }
+}

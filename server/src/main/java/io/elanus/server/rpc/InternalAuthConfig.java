@@ -1,0 +1,61 @@
+package io.elanus.server.rpc;
+
+import io.elanus.base.config.Key;
+import io.elanus.base.error.DbException;
+
+/// How the processes of a cluster authenticate each other.
+///
+/// Immutable.
+public record InternalAuthConfig(
+    @Key(
+            value = "elanus.cluster.secret",
+            defaultValue = "",
+            doc =
+                "Secret of at least 16 characters that all processes of a cluster share. This or"
+                    + " mutual TLS is required unless `elanus.cluster.bind` is a loopback address.")
+        String secret,
+    @Key(
+            value = "common.security.internaltlsEnabled",
+            defaultValue = "false",
+            doc = "Whether the processes of a cluster use mutual TLS with each other.")
+        boolean tlsEnabled,
+    @Key(
+            value = "internaltls.serverPemPath",
+            defaultValue = "configs/cert/server.pem",
+            doc = "This process's certificate chain as PEM, used as both server and client.")
+        String certificate,
+    @Key(
+            value = "internaltls.serverKeyPath",
+            defaultValue = "configs/cert/server.key",
+            doc = "The private key of that certificate, as unencrypted PEM.")
+        String key,
+    @Key(
+            value = "internaltls.caPemPath",
+            defaultValue = "configs/cert/ca.pem",
+            doc = "Certificate authorities of the cluster's processes, as PEM.")
+        String authorities,
+    @Key(
+            value = "internaltls.sni",
+            defaultValue = "",
+            doc =
+                "Name expected in other processes' certificates; empty: their advertised address.")
+        String serverName) {
+  private static final int MIN_SECRET_CHARS = 16;
+
+  public InternalAuthConfig {
+    if (!secret.isEmpty() && secret.length() < MIN_SECRET_CHARS) {
+      throw DbException.invalid(
+          "setting elanus.cluster.secret must have at least " + MIN_SECRET_CHARS + " characters");
+    }
+  }
+
+  /// Whether peers are authenticated in either way.
+  public boolean isEnabled() {
+    return tlsEnabled || !secret.isEmpty();
+  }
+
+  @Override
+  public String toString() {
+    return "InternalAuthConfig[tlsEnabled=" + tlsEnabled + "]"; // Keeps the secret out of logs.
+  }
+}

@@ -1,0 +1,94 @@
+package io.elanus.server.rpc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.testkit.Certificates;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.TsoService.AllocId;
+import io.elanus.wire.service.TsoService.AllocTimestamp;
+import io.elanus.wire.service.TsoService.IdRange;
+import io.elanus.wire.service.TsoService.TimestampRange;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(60)
+class InternalAuthTest {
+  private static final String SECRET = "0123456789abcdef";
+
+  private static final class Ids implements TsoService {
+    private volatile boolean reached;
+
+    @Override
+    public CompletableFuture<TimestampRange> allocTimestamp(
+        CallContext context, AllocTimestamp request) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<IdRange> allocId(CallContext context, AllocId request) {
+      reached = true;
+      return CompletableFuture.completedFuture(new IdRange(1, 1));
+    }
+  }
+
+  private static boolean isServed(InternalAuth server, InternalAuth client) {
+    try (Loopback serving = new Loopback("serving", server);
+        Loopback calling = new Loopback("calling", client)) {
+      Ids ids = new Ids();
+      int port = serving.listen(serving.services().serve(TsoService.class, ids)).port();
+      boolean succeeded =
+          calling
+              .link(port)
+              .client(TsoService.class)
+              .allocId(CallContext.background("test"), new TsoService.AllocId(1))
+              .handle((_, failure) -> failure == null)
+              .join();
+      assertThat(ids.reached).isEqualTo(succeeded);
+      return succeeded;
+    }
+  }
+
+  private static InternalAuth secret(String secret) throws IOException {
+    return InternalAuth.load(new InternalAuthConfig(secret, false, "", "", "", ""));
+  }
+
+  private static InternalAuth tls(Certificates.Pair own, Certificates trusted, String name)
+      throws IOException {
+    return InternalAuth.load(
+        new InternalAuthConfig(
+            "",
+            true,
+            own.certificate().toString(),
+            own.key().toString(),
+            trusted.authority().toString(),
+            name));
+  }
+
+  @Test
+  void servesOnlyCallersWithTheSecret() throws IOException {
+    assertThat(isServed(secret(SECRET), secret(SECRET))).isTrue();
+    assertThat(isServed(secret(SECRET), secret(SECRET + "x"))).isFalse();
+    assertThat(isServed(secret(SECRET), InternalAuth.NONE)).isFalse();
+    assertThatThrownBy(() -> secret("short")).hasMessageContaining("at least 16");
+  }
+
+  @Test
+  void mutualTlsVerifiesBothSides(@TempDir Path first, @TempDir Path second) throws IOException {
+    Certificates ours = new Certificates(first);
+    Certificates.Pair pair = ours.issue("member", "EC");
+    InternalAuth member = tls(pair, ours, "");
+    InternalAuth stranger = tls(new Certificates(second).issue("stranger", "EC"), ours, "");
+
+    assertThat(isServed(member, member)).isTrue();
+    assertThat(isServed(member, stranger)).isFalse();
+    assertThat(isServed(stranger, member)).isFalse();
+    assertThat(isServed(member, InternalAuth.NONE)).isFalse();
+    assertThat(isServed(member, tls(pair, ours, "other.example"))).isFalse();
+  }
+}
