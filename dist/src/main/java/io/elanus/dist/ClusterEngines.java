@@ -8,6 +8,8 @@ import io.elanus.adapter.s3.S3Config;
 import io.elanus.adapter.s3.S3ObjectStore;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
@@ -15,6 +17,8 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.node.EngineSource;
+import io.elanus.server.node.PrivateDirectory;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
@@ -47,6 +51,17 @@ final class ClusterEngines {
     return etcd + ", " + kafka + ", " + (stores.isRemote() ? s3 : "folder " + stores.localPath());
   }
 
+  private Path localDirectory() {
+    Path directory = Path.of(stores.localPath());
+    try {
+      PrivateDirectory.create(directory);
+    } catch (IOException e) {
+      throw DbException.described(ErrorCode.IO_FAILED, "cannot create " + directory + ": " + e)
+          .causedBy(e);
+    }
+    return directory;
+  }
+
   EngineSource open(Threads threads) {
     return new Opened(threads);
   }
@@ -64,7 +79,7 @@ final class ClusterEngines {
 
     @Override
     public Optional<Path> spillDirectory() {
-      return Optional.of(Path.of(stores.localPath(), "spill"));
+      return Optional.of(localDirectory().resolve("spill"));
     }
 
     @Override
@@ -92,7 +107,7 @@ final class ClusterEngines {
     public ObjectStore objects() {
       ObjectStore open = objects;
       if (open == null) {
-        Path folder = Path.of(stores.localPath());
+        Path folder = localDirectory();
         open =
             stores.isRemote()
                 ? S3ObjectStore.open(s3, folder.resolve("tmp"))
