@@ -67,6 +67,15 @@ public final class ChannelRoutes implements StreamingService, AutoCloseable {
   }
 
   @Override
+  public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    try {
+      return owner(request.vchannel().pchannel()).unlockKeys(context, request);
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  @Override
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     TreeMap<PChannel, List<VChannel>> parts = new TreeMap<>();
     for (VChannel vchannel : request.vchannels()) {

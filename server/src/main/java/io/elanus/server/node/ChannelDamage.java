@@ -61,6 +61,11 @@ final class ChannelDamage implements StreamingService {
   }
 
   @Override
+  public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    return node.unlockKeys(context, request);
+  }
+
+  @Override
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     return node.forgetBroadcast(context, request);
   }

@@ -48,6 +48,11 @@ final class ForwardingStreaming implements StreamingService {
   }
 
   @Override
+  public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    return target().unlockKeys(context, request);
+  }
+
+  @Override
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     return target().forgetBroadcast(context, request);
   }

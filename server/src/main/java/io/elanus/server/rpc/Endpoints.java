@@ -166,6 +166,11 @@ final class Endpoints {
               StreamingService.AppendReply.class,
               StreamingService::append),
           new Endpoint<>(
+              "StreamingService/unlockKeys",
+              StreamingService.UnlockKeys.class,
+              Done.class,
+              StreamingService::unlockKeys),
+          new Endpoint<>(
               "StreamingService/forgetBroadcast",
               StreamingService.ForgetBroadcast.class,
               Done.class,

@@ -202,6 +202,11 @@ public final class FakeStreamingNodes implements StreamingService, NodeLinks<Str
   }
 
   @Override
+  public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    throw new AssertionError("a coordinator locks no keys");
+  }
+
+  @Override
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     forgotten.add(request.broadcastId());
     return CompletableFuture.completedFuture(Done.INSTANCE);

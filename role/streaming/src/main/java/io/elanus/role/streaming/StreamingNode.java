@@ -212,6 +212,11 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   }
 
   @Override
+  public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    return onChannel(request.vchannel(), sequencer -> sequencer.unlockKeys(request.write()));
+  }
+
+  @Override
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     Map<PChannel, List<VChannel>> byPChannel = new LinkedHashMap<>();
     for (VChannel vchannel : request.vchannels()) {

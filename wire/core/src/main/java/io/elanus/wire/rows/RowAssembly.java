@@ -36,6 +36,7 @@ public final class RowAssembly {
   private final CollectionSchema schema;
   private final int rows;
   private final Map<String, Column> given = new HashMap<>();
+  private boolean storedDynamicKeys;
 
   /// Looks columns up; error 1100 for unknown, doubled or misplaced ones. `rows` is what the client
   /// claims.
@@ -87,6 +88,39 @@ public final class RowAssembly {
         throw DbException.invalid("duplicated field " + name + " found");
       }
     }
+  }
+
+  private RowAssembly(CollectionSchema schema, int rows) {
+    this.schema = schema;
+    this.rows = rows;
+  }
+
+  /// Returns an independent assembly of the rows at the ascending `indexes`. Call [#checkRows]
+  /// first.
+  public RowAssembly take(int[] indexes) {
+    RowAssembly taken = new RowAssembly(schema, indexes.length);
+    taken.given.putAll(given);
+    if (indexes.length < rows) {
+      taken.given.replaceAll((_, column) -> {
+        ColumnBuilder builder = new ColumnBuilder(column.type(), column.dim(), indexes.length);
+        for (int row : indexes) {
+          builder.addFrom(column, row);
+        }
+        return builder.build();
+      });
+    }
+    return taken;
+  }
+
+  /// Validates the client's dynamic keys now, so that stored ones can be merged in afterwards: a
+  /// stored key may have the name of a field that was added later.
+  public void allowStoredDynamicKeys() {
+    FieldSchema field = schema.field(CollectionSchema.DYNAMIC_FIELD);
+    Column column = field == null ? null : column(field);
+    if (field != null && column != null) {
+      Values.check(field, column, schema);
+    }
+    storedDynamicKeys = true;
   }
 
   private static void checkAllowed(@Nullable FunctionSchema function, Rules rules) {
@@ -192,7 +226,11 @@ public final class RowAssembly {
       throw DbException.invalid(
           "the length of valid_data of field(" + field.name() + ") is wrong", 0, rows);
     }
-    Values.check(field, column, schema);
+    if (field.isDynamic() && storedDynamicKeys) {
+      Values.jsonLengths(field, column);
+    } else {
+      Values.check(field, column, schema);
+    }
     return column;
   }
 

@@ -108,7 +108,7 @@ public final class Values {
     }
   }
 
-  private static void json(FieldSchema field, Column column, CollectionSchema schema) {
+  static void jsonLengths(FieldSchema field, Column column) {
     for (int i = 0; i < column.rows(); i++) {
       if (column.isNull(i)) {
         continue;
@@ -128,6 +128,15 @@ public final class Values {
                     + ") exceeds max length (65536)",
                 "valid length json string",
                 "length exceeds max length");
+      }
+    }
+  }
+
+  private static void json(FieldSchema field, Column column, CollectionSchema schema) {
+    jsonLengths(field, column);
+    for (int i = 0; i < column.rows(); i++) {
+      if (column.isNull(i)) {
+        continue;
       }
       byte[] json = column.bytesAt(i);
       String fault =

@@ -7,8 +7,10 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.message.WriteHeader;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// The WAL of the PChannels that a StreamingNode owns. In front of several nodes stands a router
 /// with the same interface.
@@ -30,8 +32,13 @@ public interface StreamingService {
   /// (rule B-12); so is the first result of a client's write that has a name (rule W-12). Errors:
   /// 503 channel not owned here (retriable), 100 the collection is not (any more) on this channel,
   /// 109 the insert's schema version is not the channel's, 4 when the sequencer's queue is full,
-  /// 1001 when the log can't be written, 10000 when the write was settled before it came.
+  /// 1001 when the log can't be written, 10000 when the write was settled before it came, 2200 when
+  /// its [Precondition] does not hold.
   CompletableFuture<AppendReply> append(CallContext context, AppendRequest request);
+
+  /// Releases the keys that a failed [Precondition] locked for a write that will not be retried.
+  /// Idempotent.
+  CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request);
 
   /// The broadcast became a tombstone: its append positions may be forgotten.
   CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request);
@@ -53,7 +60,23 @@ public interface StreamingService {
 
   record CloseChannel(PChannel pchannel, long term) {}
 
-  record AppendRequest(VChannel vchannel, List<WalMessage> messages, boolean atomic) {
+  /// Requires that no key of an append was written after `readTs` (rule W-13). Otherwise the append
+  /// is rejected, and its keys are locked for up to `leaseMs` so that a retry under the same
+  /// [WriteHeader] succeeds.
+  record Precondition(HybridTs readTs, long leaseMs) {}
+
+  record UnlockKeys(VChannel vchannel, WriteHeader write) {}
+
+  record AppendRequest(
+      VChannel vchannel,
+      List<WalMessage> messages,
+      boolean atomic,
+      @Nullable Precondition precondition) {
+    /// Creates an unconditional append.
+    public AppendRequest(VChannel vchannel, List<WalMessage> messages, boolean atomic) {
+      this(vchannel, messages, atomic, null);
+    }
+
     public AppendRequest {
       messages = List.copyOf(messages);
     }

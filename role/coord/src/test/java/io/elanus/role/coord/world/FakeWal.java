@@ -51,6 +51,11 @@ public final class FakeWal implements StreamingService {
   }
 
   @Override
+  public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
+    return notUsed();
+  }
+
+  @Override
   public CompletableFuture<Done> forgetBroadcast(CallContext context, ForgetBroadcast request) {
     return notUsed();
   }

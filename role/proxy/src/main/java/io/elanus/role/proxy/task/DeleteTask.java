@@ -11,10 +11,8 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.plan.FilterPlan;
-import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Deletes rows. A filter that only names keys goes straight to the log, loaded or not; any other
@@ -51,20 +49,10 @@ final class DeleteTask {
     if (lookup != null && lookup.isWhole()) {
       return append(write, collection, partition, lookup.keys());
     }
-    PartitionId target = partition;
-    return find(write.context(), collection, partition, filter)
-        .thenCompose(keys -> append(write, collection, target, keys));
-  }
-
-  private CompletableFuture<PrimaryKeys> find(
-      CallContext context, CachedCollection collection, PartitionId partition, FilterPlan filter) {
-    List<PartitionId> partitions =
-        partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
-    return reads
-        .now(context, collection)
-        .thenCompose(guarantee ->
-            reads.rows(context, collection, partitions, guarantee, filter.text(), List.of()))
-        .thenApply(Ranked::keys);
+    FilteredDelete delete = new FilteredDelete(parts, reads, write);
+    return delete
+        .run(collection, partition, filter.text())
+        .thenApply(tick -> reply(collection, delete.deleted(), tick));
   }
 
   private CompletableFuture<WriteReply> append(

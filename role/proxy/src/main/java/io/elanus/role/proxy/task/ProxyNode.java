@@ -112,7 +112,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             new UserAccess.Surroundings(this::ddl, parts::realName));
     this.ddl = new DdlTask(parts);
     this.insert = new InsertTask(parts, writer);
-    this.upsert = new UpsertTask(parts, writer, new StoredRows(reads));
+    this.upsert = new UpsertTask(parts, writer, reads);
     this.delete = new DeleteTask(parts, reads, writer);
     this.search = new SearchTask(parts, reads, plans);
     this.hybrid = new HybridTask(parts, reads, search, plans);
@@ -528,7 +528,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
                 admitted(
                     context,
                     write(RateClass.DML_INSERT, request, InsertTask.sizeBytes(request.columns())),
-                    () -> retry.whileOutdated(() -> upsert.run(context, request))))
+                    () -> upsert.run(context, request)))
         .thenApply(reply -> counted("upsert_vectors_count", reply.upserted(), reply));
   }
 
@@ -542,7 +542,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
                 admitted(
                     context,
                     write(RateClass.DML_DELETE, request, request.expression().length()),
-                    () -> retry.whileOutdated(() -> delete.run(context, request))))
+                    () -> delete.run(context, request)))
         .thenApply(reply -> counted("delete_vectors_count", reply.deleted(), reply));
   }
 

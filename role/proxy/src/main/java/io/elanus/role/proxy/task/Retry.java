@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Clock;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
@@ -28,6 +29,10 @@ final class Retry {
   Retry(Threads threads, Executor executor) {
     this.threads = threads;
     this.executor = executor;
+  }
+
+  Clock clock() {
+    return threads.clock();
   }
 
   /// Whether an error means "not here (any more), ask again who has it".

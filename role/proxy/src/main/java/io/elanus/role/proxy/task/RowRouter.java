@@ -12,7 +12,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /// Splits rows and keys into the messages of their VChannels: one insert a partition, cut so that
 /// no message grows too large for the log.
@@ -66,6 +70,38 @@ final class RowRouter {
                   : 0);
     }
     return to;
+  }
+
+  /// Returns the messages that replace the rows of `oldKeys` with `batch`.
+  static Map<VChannel, List<Message>> upserts(
+      CachedCollection collection, PartitionId partition, PrimaryKeys oldKeys, ColumnBatch batch) {
+    PartitionId deleteFrom =
+        collection.partitionKey() == null ? partition : Message.Delete.ALL_PARTITIONS;
+    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    deletes(collection, deleteFrom, oldKeys)
+        .forEach((channel, deletes) -> messages.put(channel, new ArrayList<>(deletes)));
+    inserts(collection, partition, batch)
+        .forEach((channel, inserts) ->
+            messages.computeIfAbsent(channel, c -> new ArrayList<>()).addAll(inserts));
+    return messages;
+  }
+
+  /// Returns the shards that hold any of `keys`.
+  static Set<VChannel> shardsOf(CachedCollection collection, PrimaryKeys keys) {
+    List<VChannel> channels = collection.meta().vchannels();
+    return Arrays.stream(Hashing.buckets(keys, channels.size()))
+        .distinct()
+        .mapToObj(channels::get)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /// Returns the indexes of the keys that belong to one of `shards`, in ascending order.
+  static int[] indexesIn(CachedCollection collection, PrimaryKeys keys, Set<VChannel> shards) {
+    List<VChannel> channels = collection.meta().vchannels();
+    int[] buckets = Hashing.buckets(keys, channels.size());
+    return IntStream.range(0, buckets.length)
+        .filter(i -> shards.contains(channels.get(buckets[i])))
+        .toArray();
   }
 
   /// The messages that delete `keys` in `partition` (or in all of them).

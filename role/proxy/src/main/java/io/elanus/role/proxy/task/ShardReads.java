@@ -22,9 +22,11 @@ import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 
 /// Reads of all shards of a collection: who serves them, at what time, again when one has moved.
 ///
@@ -70,14 +72,16 @@ final class ShardReads {
       BiFunction<Route, QueryCoordService.Shard, ReadRequest> request) {
     return parts
         .retry()
-        .whileMovedOrLoading(context, () -> readOnce(context, collection, partitions, request));
+        .whileMovedOrLoading(
+            context, () -> readOnce(context, collection, partitions, _ -> true, request));
   }
 
-  /// All rows that pass a filter, by key, with the fields `outputs`. What is written for them
-  /// follows at once: this waits for no load, after which they may be others.
+  /// All rows of `shards` that pass a filter, by key, with the fields `outputs`. What is written
+  /// for them follows at once: this waits for no load, after which they may be others.
   CompletableFuture<Ranked> rows(
       CallContext context,
       CachedCollection collection,
+      Set<VChannel> shards,
       List<PartitionId> partitions,
       ReadRequest.Guarantee guarantee,
       String filter,
@@ -92,7 +96,8 @@ final class ShardReads {
                 -1);
     return parts
         .retry()
-        .whileMoved(context, () -> readOnce(context, collection, partitions, request))
+        .whileMoved(
+            context, () -> readOnce(context, collection, partitions, shards::contains, request))
         .thenApply(replies -> merged(replies, 0, -1));
   }
 
@@ -114,10 +119,11 @@ final class ShardReads {
       CallContext context,
       CachedCollection collection,
       List<PartitionId> partitions,
+      Predicate<VChannel> wanted,
       BiFunction<Route, QueryCoordService.Shard, ReadRequest> request) {
     return route(context, collection, partitions)
         .thenCompose(route -> {
-          CompletableFuture<List<ReadReply>> replies = ask(context, route, request);
+          CompletableFuture<List<ReadReply>> replies = ask(context, route, wanted, request);
           return replies.whenComplete((answer, failure) -> {
             if (failure != null && Retry.isMoved(failure)) {
               parts.caches().routes().forget(collection.id(), route);
@@ -160,11 +166,14 @@ final class ShardReads {
   private CompletableFuture<List<ReadReply>> ask(
       CallContext context,
       Route route,
+      Predicate<VChannel> wanted,
       BiFunction<Route, QueryCoordService.Shard, ReadRequest> request) {
     List<QueryCoordService.Shard> shards = route.shards();
     List<CompletableFuture<ReadReply>> reads = new ArrayList<>(shards.size());
     for (QueryCoordService.Shard shard : shards) {
-      reads.add(ask(context, shard, request.apply(route, shard)));
+      if (wanted.test(shard.vchannel())) {
+        reads.add(ask(context, shard, request.apply(route, shard)));
+      }
     }
     if (reads.size() == 1) {
       return reads.get(0).thenApply(List::of);

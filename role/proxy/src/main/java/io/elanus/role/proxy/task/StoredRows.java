@@ -20,6 +20,7 @@ import io.elanus.role.proxy.reduce.DynamicKeys;
 import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -28,9 +29,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/// Completes partial updates: reads the rows that exist when the write begins, and fills in what
-/// the client left out. Dynamic keys are merged one by one, arrays as the client asks; a key that
-/// is new needs every required field.
+/// Completes partial updates: reads the rows as of a timestamp, and fills in what the client left
+/// out. Dynamic keys are merged one by one, arrays as the client asks; a key that is new needs
+/// every required field.
 ///
 /// Thread-safe.
 final class StoredRows {
@@ -41,13 +42,14 @@ final class StoredRows {
   }
 
   CompletableFuture<Void> complete(
-      WalWriter.Write write,
+      CallContext context,
+      ReadRequest.Guarantee at,
       CachedCollection collection,
       PartitionId partition,
       RowAssembly rows,
       PrimaryKeys keys,
       Map<String, ArrayOp> ops) {
-    CallContext context = write.context();
+
     List<PartitionId> partitions =
         collection.partitionKey() == null ? List.of(partition) : List.of();
     List<FieldId> outputs = new ArrayList<>();
@@ -61,10 +63,15 @@ final class StoredRows {
       }
     }
     String filter = KeyFilter.text(collection.primaryKey(), keys);
-    return write
-        .moment(() -> reads.now(context, collection))
-        .thenCompose(
-            guarantee -> reads.rows(context, collection, partitions, guarantee, filter, outputs))
+    return reads
+        .rows(
+            context,
+            collection,
+            RowRouter.shardsOf(collection, keys),
+            partitions,
+            at,
+            filter,
+            outputs)
         .exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 WireStatus.classify(failure).inContext("failed to query")))
@@ -86,6 +93,7 @@ final class StoredRows {
       PrimaryKeys keys,
       Map<String, ArrayOp> ops,
       Ranked stored) {
+    rows.allowStoredDynamicKeys();
     Map<Object, Integer> rowOf = new HashMap<>();
     for (int i = 0; i < stored.keys().size(); i++) {
       rowOf.put(stored.keys().keyAt(i), i);

@@ -5,7 +5,6 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
-import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.ArrayOp;
@@ -13,15 +12,11 @@ import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
-import java.util.ArrayList;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -32,32 +27,42 @@ import org.jspecify.annotations.Nullable;
 final class UpsertTask {
   private final Parts parts;
   private final WalWriter writer;
-  private final StoredRows stored;
+  private final ShardReads reads;
 
-  UpsertTask(Parts parts, WalWriter writer, StoredRows stored) {
+  UpsertTask(Parts parts, WalWriter writer, ShardReads reads) {
     this.parts = parts;
     this.writer = writer;
-    this.stored = stored;
+    this.reads = reads;
   }
 
   CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Upsert request) {
     Names.collection(request.collection());
     InsertTask.checkSize(parts.config(), request.columns());
     WalWriter.Write write = writer.begin(context);
-    return InsertTask.withFreshSchema(
-        parts,
-        write,
-        request,
-        request.options().schemaTimestamp(),
-        collection ->
-            parts.onFittingThread(
-                collection,
-                InsertTask.sizeBytes(request.columns()),
-                () -> upsert(write, collection, request)));
+    PartialUpsert partial =
+        request.options().partial() ? new PartialUpsert(parts, reads, write, request) : null;
+    CompletableFuture<WriteReply> reply =
+        InsertTask.withFreshSchema(
+            parts,
+            write,
+            request,
+            request.options().schemaTimestamp(),
+            collection ->
+                parts.onFittingThread(
+                    collection,
+                    InsertTask.sizeBytes(request.columns()),
+                    () -> upsert(write, collection, request, partial)));
+    return partial == null
+        ? reply
+        : reply.exceptionallyCompose(
+            failure -> CompletableFuture.failedFuture(partial.errorOf(failure)));
   }
 
   private CompletableFuture<WriteReply> upsert(
-      WalWriter.Write write, CachedCollection collection, WriteRequest.Upsert request) {
+      WalWriter.Write write,
+      CachedCollection collection,
+      WriteRequest.Upsert request,
+      @Nullable PartialUpsert partial) {
     InsertTask.checkNamed(collection, request.partition());
     RowAssembly rows = new RowAssembly(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
@@ -72,18 +77,16 @@ final class UpsertTask {
     PartitionId partition = InsertTask.partition(collection, request.partition());
     Map<String, ArrayOp> ops = request.options().arrayOps();
     ops.forEach((name, op) -> checkOp(collection.schema().field(name), name, op, rows));
-    CompletableFuture<Void> merged =
-        request.options().partial()
-            ? stored.complete(write, collection, partition, rows, keys, ops)
-            : CompletableFuture.completedFuture(null);
-    return merged.thenCompose(done ->
-        key.isAutoId()
-            ? InsertTask.keys(write, keys.size(), key)
-                .thenCompose(fresh -> {
-                  rows.put(key, fresh);
-                  return append(write, collection, partition, rows, keys);
-                })
-            : append(write, collection, partition, rows, keys));
+    if (partial != null) {
+      return partial.run(new PartialUpsert.Input(collection, partition, rows, keys));
+    }
+    return key.isAutoId()
+        ? InsertTask.keys(write, keys.size(), key)
+            .thenCompose(fresh -> {
+              rows.put(key, fresh);
+              return append(write, collection, partition, rows, keys);
+            })
+        : append(write, collection, partition, rows, keys);
   }
 
   private static void checkOp(
@@ -131,18 +134,10 @@ final class UpsertTask {
       PartitionId partition,
       ColumnBatch batch,
       PrimaryKeys oldKeys) {
-    PartitionId deleteFrom =
-        collection.partitionKey() == null ? partition : Message.Delete.ALL_PARTITIONS;
-    Map<VChannel, List<Message>> messages = new TreeMap<>();
-    RowRouter.deletes(collection, deleteFrom, oldKeys)
-        .forEach((channel, deletes) -> messages.put(channel, new ArrayList<>(deletes)));
-    RowRouter.inserts(collection, partition, batch)
-        .forEach((channel, inserts) ->
-            messages.computeIfAbsent(channel, c -> new ArrayList<>()).addAll(inserts));
     PrimaryKeys keys = InsertTask.keysOf(collection, batch);
     int count = batch.rows();
     return write
-        .append(messages)
+        .append(RowRouter.upserts(collection, partition, oldKeys, batch))
         .thenApply(tick -> new WriteReply(keys, count, count, count, tick));
   }
 }

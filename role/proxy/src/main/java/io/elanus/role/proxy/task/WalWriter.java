@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
 import io.elanus.role.proxy.api.WriteReply;
@@ -11,14 +12,18 @@ import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.StreamingService.Precondition;
 import io.elanus.wire.service.TsoService;
+import io.elanus.wire.status.WireStatus;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +34,16 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class WalWriter {
+  private static final Duration UNLOCK_TIMEOUT = Duration.ofSeconds(5);
+
+  /// Transient errors with which a channel rejects an append before it has any effect.
+  private static final Set<ErrorCode> NOT_APPLIED =
+      Set.of(
+          ErrorCode.INCONSISTENT_REQUERY,
+          ErrorCode.COLLECTION_SCHEMA_MISMATCH,
+          ErrorCode.TOO_MANY_REQUESTS,
+          ErrorCode.RATE_LIMIT);
+
   private final StreamingService streaming;
   private final TsoService tso;
   private final WriteNumbers numbers;
@@ -51,9 +66,10 @@ final class WalWriter {
   /// Confined to its request: made again after the try before has ended.
   final class Write {
     private final CallContext context;
-    private final Map<VChannel, CompletableFuture<WriteHeader>> names = new TreeMap<>();
+    private final Map<VChannel, CompletableFuture<WriteHeader>> names =
+        new ConcurrentSkipListMap<>();
     private @Nullable CompletableFuture<TsoService.IdRange> ids;
-    private @Nullable CompletableFuture<ReadRequest.Guarantee> moment;
+    private volatile boolean uncertain;
     private volatile boolean taken;
 
     private Write(CallContext context) {
@@ -74,15 +90,19 @@ final class WalWriter {
       return known;
     }
 
-    /// As of when the write reads stored rows, the same moment each time: it may have deleted them.
-    CompletableFuture<ReadRequest.Guarantee> moment(
-        Supplier<CompletableFuture<ReadRequest.Guarantee>> now) {
-      CompletableFuture<ReadRequest.Guarantee> known = moment;
-      if (known == null) {
-        known = now.get();
-        moment = known;
-      }
-      return known;
+    /// Returns whether some VChannel has applied its part, or may have.
+    boolean mayBeApplied() {
+      return taken || uncertain;
+    }
+
+    /// Releases the keys that a failed precondition locked, without waiting: if the call is lost,
+    /// the lease expires. It is sent even if the request was cancelled.
+    void unlockKeys(VChannel channel) {
+      CallContext detached =
+          new CallContext(Deadline.after(retry.clock(), UNLOCK_TIMEOUT), context.requestId());
+      Objects.requireNonNull(names.get(channel))
+          .thenAccept(name ->
+              streaming.unlockKeys(detached, new StreamingService.UnlockKeys(channel, name)));
     }
 
     /// Whether some VChannel has its part: what is missing has to follow.
@@ -100,7 +120,7 @@ final class WalWriter {
     /// answered.
     CompletableFuture<HybridTs> append(Map<VChannel, ? extends List<Message>> messages) {
       List<CompletableFuture<HybridTs>> appends = new ArrayList<>(messages.size());
-      messages.forEach((channel, bodies) -> appends.add(appendTo(channel, bodies)));
+      messages.forEach((channel, bodies) -> appends.add(appendTo(channel, bodies, null)));
       if (appends.size() == 1) {
         return appends.get(0);
       }
@@ -114,7 +134,10 @@ final class WalWriter {
           });
     }
 
-    private CompletableFuture<HybridTs> appendTo(VChannel channel, List<Message> bodies) {
+    /// Appends one VChannel's part and returns its tick. All calls for a VChannel share one
+    /// [WriteHeader], so at most one takes effect. Calls for different VChannels may overlap.
+    CompletableFuture<HybridTs> appendTo(
+        VChannel channel, List<Message> bodies, @Nullable Precondition precondition) {
       Span span =
           context
               .span()
@@ -126,13 +149,23 @@ final class WalWriter {
                   .computeIfAbsent(channel, _ -> numbers.begin(traced, channel.pchannel()))
                   .thenCompose(name -> {
                     MessageHeader header = MessageHeader.of(channel).madeBy(span).ofWrite(name);
-                    StreamingService.AppendRequest request = request(header, bodies);
-                    return retry.whilePassing(
-                        traced, new Unsettled(), () -> streaming.append(traced, request));
+                    StreamingService.AppendRequest request = request(header, bodies, precondition);
+                    return retry.whilePassing(traced, new Unsettled(), () -> send(traced, request));
                   }))
           .thenApply(reply -> {
             taken = true;
             return lastTick(reply);
+          });
+    }
+
+    private CompletableFuture<StreamingService.AppendReply> send(
+        CallContext traced, StreamingService.AppendRequest request) {
+      return streaming
+          .append(traced, request)
+          .whenComplete((_, failure) -> {
+            if (failure != null && !NOT_APPLIED.contains(WireStatus.classify(failure).code())) {
+              uncertain = true;
+            }
           });
     }
 
@@ -159,12 +192,13 @@ final class WalWriter {
   }
 
   private static StreamingService.AppendRequest request(
-      MessageHeader header, List<Message> bodies) {
+      MessageHeader header, List<Message> bodies, @Nullable Precondition precondition) {
     List<WalMessage> messages = new ArrayList<>(bodies.size());
     for (Message body : bodies) {
       messages.add(new WalMessage(header, body));
     }
-    return new StreamingService.AppendRequest(header.vchannel(), messages, messages.size() > 1);
+    return new StreamingService.AppendRequest(
+        header.vchannel(), messages, messages.size() > 1, precondition);
   }
 
   private static HybridTs lastTick(StreamingService.AppendReply reply) {

@@ -36,6 +36,7 @@ import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadReply;
@@ -69,6 +70,7 @@ public final class FakeCluster {
   final List<WalMessage> appended = new ArrayList<>();
   final List<StreamingService.AppendRequest> appends = new ArrayList<>();
   final List<ReadRequest> reads = new ArrayList<>();
+  final List<VChannel> unlocked = new ArrayList<>();
   final List<DdlRequest> ddls = new ArrayList<>();
   final Map<FileResourceMeta, byte[]> files = new HashMap<>();
   final Deque<DbException> appendFailures = new ArrayDeque<>();
@@ -281,6 +283,10 @@ public final class FakeCluster {
         StreamingService.class,
         request ->
             switch (request) {
+              case StreamingService.UnlockKeys unlock -> {
+                unlocked.add(unlock.vchannel());
+                yield CompletableFuture.completedFuture(Done.INSTANCE);
+              }
               case StreamingService.AppendRequest append -> append(append);
               default -> throw new AssertionError(request);
             });

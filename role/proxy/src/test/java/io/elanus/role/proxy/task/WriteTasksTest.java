@@ -381,19 +381,6 @@ class WriteTasksTest {
   }
 
   @Test
-  void aPartialUpsertThatIsMadeAgainReadsTheRowAsItWas() {
-    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
-
-    cluster.threads.await(
-        cluster.proxy().upsert(CONTEXT, upsert(true, 1, ids(1), vectors(1))),
-        Duration.ofSeconds(5));
-
-    assertThat(cluster.reads).hasSize(2);
-    assertThat(cluster.reads.getFirst().guarantee()).isEqualTo(cluster.reads.getLast().guarantee());
-  }
-
-  @Test
   void aWriteThatIsTriedAgainStaysUnsettledOnItsChannel() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
     ProxyNode proxy = cluster.proxy();

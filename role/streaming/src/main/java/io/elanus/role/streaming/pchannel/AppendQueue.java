@@ -62,6 +62,11 @@ final class AppendQueue {
     return waiting.removeFirst();
   }
 
+  /// Puts back an append that was polled and is not completed yet.
+  void pushFront(PendingAppend append) {
+    waiting.addFirst(append);
+  }
+
   boolean isEmpty() {
     return peek() == null;
   }

@@ -21,7 +21,9 @@ import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.TsoService;
@@ -91,6 +93,7 @@ public final class PChannelSequencer {
   private ChannelState working;
   private final TickWatermark ticks;
   private final TickDemand demand = new TickDemand();
+  private final WriteConflicts conflicts;
   private final SegmentIds ids;
   private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
   private final List<Meter> gauges;
@@ -132,6 +135,10 @@ public final class PChannelSequencer {
     this.confirmed = deps.channel().recovered();
     this.working = confirmed.copy();
     this.ticks = new TickWatermark(confirmed.lastTick());
+    this.conflicts =
+        new WriteConflicts(
+            confirmed.lastTick(),
+            (delay, task) -> timers.after(delay, loop, guarded(() -> runAndPump(task))));
     this.ids = new SegmentIds(tso);
     this.gauges = metrics.watch(log.pchannel(), ticks);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
@@ -170,6 +177,11 @@ public final class PChannelSequencer {
     }
     requestPump();
     return reply;
+  }
+
+  /// See [io.elanus.wire.service.StreamingService#unlockKeys].
+  public CompletableFuture<Done> unlockKeys(WriteHeader write) {
+    return onLoop(() -> runAndPump(() -> conflicts.unlock(write)));
   }
 
   /// Transactions of several appends.
@@ -237,6 +249,12 @@ public final class PChannelSequencer {
     }
   }
 
+  private Done runAndPump(Runnable task) {
+    task.run();
+    pump();
+    return Done.INSTANCE;
+  }
+
   private void pump() {
     if (pumping) {
       pumpAgain = true; // A log or TSO that answers inline calls back from within the loop below.
@@ -264,6 +282,7 @@ public final class PChannelSequencer {
 
   /// Starts one batch or tick, if one can be started; true when there may be more to do right away.
   private boolean step() {
+    conflicts.requeue(queue);
     Throwable reason = closeReason;
     if (reason != null) {
       refuseAll(notHere(reason));
@@ -444,6 +463,7 @@ public final class PChannelSequencer {
           return;
         }
         stamper.stamp(head);
+        conflicts.stamped(head, working);
         if (batch.excludesAll()) {
           txns.failAll();
         } else if (batch.excludes(head.vchannel())) {
@@ -454,12 +474,13 @@ public final class PChannelSequencer {
     }
   }
 
+  /// Returns false if `append` was rejected, or set aside until its keys are unlocked.
   private boolean passesChecks(PendingAppend append) {
     try {
       for (WalMessage message : append.request().messages()) {
         AppendChecks.checkState(message, working);
       }
-      return true;
+      return conflicts.admit(append, working);
     } catch (DbException e) {
       refuse(append, e);
       return false;
@@ -649,6 +670,8 @@ public final class PChannelSequencer {
     metrics.unwatch(gauges);
     seals.leave();
     txns.close(notHere(reason));
+    conflicts.unlockAll();
+    conflicts.requeue(queue);
     refuseAll(notHere(reason));
     tail.close(reason);
     closed.complete(reason);

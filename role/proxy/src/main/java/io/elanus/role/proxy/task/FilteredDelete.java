@@ -1,0 +1,91 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.rows.Hashing;
+import io.elanus.wire.rows.RowGroups;
+import io.elanus.wire.service.CallContext;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.IntStream;
+
+/// One delete by filter: deletes the rows that match, unless they have changed since they were
+/// read.
+///
+/// A retry considers only the keys that matched before, which are the locked ones. For any other
+/// key the delete took effect at the earlier read.
+///
+/// Thread-safe.
+final class FilteredDelete {
+  private final ShardReads reads;
+  private final CallContext context;
+  private final ReadModifyWrite update;
+
+  /// The keys of each shard's latest attempt, in ascending order.
+  private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
+
+  FilteredDelete(Parts parts, ShardReads reads, WalWriter.Write write) {
+    this.reads = reads;
+    this.context = write.context();
+    this.update = new ReadModifyWrite(parts.retry(), reads, write);
+  }
+
+  /// Returns the largest tick of the delete.
+  CompletableFuture<HybridTs> run(
+      CachedCollection collection, PartitionId partition, String filter) {
+    List<PartitionId> partitions =
+        partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
+    return update.run(
+        collection,
+        collection.meta().vchannels(),
+        (shards, at) ->
+            reads
+                .rows(context, collection, shards, partitions, at, filter, List.of())
+                .thenApply(rows -> messages(collection, partition, shards, rows.keys())));
+  }
+
+  /// Returns the number of deleted keys, once [#run] has succeeded.
+  int deleted() {
+    return matched.values().stream().mapToInt(PrimaryKeys::size).sum();
+  }
+
+  private Map<VChannel, List<Message>> messages(
+      CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
+    List<VChannel> channels = collection.meta().vchannels();
+    int[] buckets = Hashing.buckets(found, channels.size());
+    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    for (VChannel shard : shards) {
+      int bucket = channels.indexOf(shard);
+      PrimaryKeys keys =
+          found.take(
+              IntStream.range(0, buckets.length).filter(i -> buckets[i] == bucket).toArray());
+      messages.putAll(
+          RowRouter.deletes(
+              collection, partition, matched.merge(shard, keys, FilteredDelete::intersection)));
+    }
+    return messages;
+  }
+
+  private static PrimaryKeys intersection(PrimaryKeys a, PrimaryKeys b) {
+    RowGroups.RowList common = new RowGroups.RowList();
+    int i = 0;
+    int j = 0;
+    while (i < a.size() && j < b.size()) {
+      int order = PrimaryKeys.compare(a, i, b, j);
+      if (order == 0) {
+        common.add(i);
+      }
+      i += order <= 0 ? 1 : 0;
+      j += order >= 0 ? 1 : 0;
+    }
+    return a.take(common.toArray());
+  }
+}

@@ -1,0 +1,105 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.proxy.api.ArrayOp;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.rows.RowAssembly;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.status.WireStatus;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// One partial upsert: merges the client's columns with the stored rows and replaces those, unless
+/// they have changed in between.
+///
+/// Confined to its request; [#run] is called again after a schema change.
+final class PartialUpsert {
+  private final Parts parts;
+  private final WalWriter.Write write;
+  private final WriteRequest.Upsert request;
+  private final StoredRows stored;
+  private final ReadModifyWrite update;
+  private @Nullable CompletableFuture<PrimaryKeys> newKeys;
+
+  /// The validated request under one version of the schema.
+  record Input(
+      CachedCollection collection, PartitionId partition, RowAssembly rows, PrimaryKeys keys) {}
+
+  PartialUpsert(Parts parts, ShardReads reads, WalWriter.Write write, WriteRequest.Upsert request) {
+    this.parts = parts;
+    this.write = write;
+    this.request = request;
+    this.stored = new StoredRows(reads);
+    this.update = new ReadModifyWrite(parts.retry(), reads, write);
+  }
+
+  CompletableFuture<WriteReply> run(Input input) {
+    CachedCollection collection = input.collection();
+    if (newKeys == null) {
+      newKeys =
+          collection.primaryKey().isAutoId()
+              ? new ColocatedKeys(collection, input.keys())
+                  .generate(write.context(), parts.services().tso())
+              : CompletableFuture.completedFuture(input.keys());
+    }
+    long bytes = InsertTask.sizeBytes(request.columns());
+    return newKeys.thenCompose(keys -> {
+      ReadModifyWrite.Step step =
+          (shards, at) ->
+              parts.onFittingThread(collection, bytes, () -> prepare(input, keys, shards, at));
+      return update
+          .run(collection, RowRouter.shardsOf(collection, keys), step)
+          .thenApply(tick -> new WriteReply(keys, keys.size(), keys.size(), keys.size(), tick));
+    });
+  }
+
+  private CompletableFuture<Map<VChannel, List<Message>>> prepare(
+      Input input, PrimaryKeys keys, Set<VChannel> shards, ReadRequest.Guarantee at) {
+    CachedCollection collection = input.collection();
+    CallContext context = write.context();
+    int[] indexes = RowRouter.indexesIn(collection, input.keys(), shards);
+    PrimaryKeys oldKeys = input.keys().take(indexes);
+    RowAssembly rows = input.rows().take(indexes);
+    FieldSchema keyField = collection.primaryKey();
+    if (keyField.isAutoId()) {
+      rows.put(keyField, KeyColumns.of(keyField, keys.take(indexes)));
+    }
+    return stored
+        .complete(
+            context, at, collection, input.partition(), rows, oldKeys, request.options().arrayOps())
+        .thenCompose(_ -> InsertTask.computed(parts, context, collection, rows))
+        .thenApply(batch -> RowRouter.upserts(collection, input.partition(), oldKeys, batch));
+  }
+
+  /// Returns the error for the client. SDKs resend a request after a retriable error, some by its
+  /// code alone, which must not happen once an array append may have been applied.
+  DbException errorOf(Throwable failure) {
+    DbException error = WireStatus.classify(failure);
+    boolean resent =
+        error.isRetriable()
+            || error.code().isRetriable()
+            || (error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH && write.isTaken());
+    if (resent
+        && write.mayBeApplied()
+        && request.options().arrayOps().containsValue(ArrayOp.APPEND)) {
+      return DbException.described(
+              ErrorCode.SERVICE_INTERNAL,
+              "the array append may have been applied to some rows, read them before retrying: "
+                  + error.getMessage())
+          .causedBy(error);
+    }
+    return error;
+  }
+}

@@ -1,0 +1,121 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.StreamingService.Precondition;
+import io.elanus.wire.status.WireStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/// One request that writes rows based on what it read, linearizable per key (rule W-13).
+///
+/// The first attempt prepares all shards together, so invalid input writes nothing. A shard that
+/// reports a conflict is then retried on its own: it never holds its lock while waiting for another
+/// shard, and a shard that has committed is never read or written again.
+///
+/// Thread-safe.
+final class ReadModifyWrite {
+  /// The second attempt holds a lock; more are needed only after a failover or an expired lease.
+  private static final int MAX_ATTEMPTS = 10;
+
+  private static final long MIN_LEASE_MS = 1000;
+  private static final long LEASE_PER_ATTEMPT_TIME = 4;
+
+  /// Reads some shards at a timestamp and returns the messages to append to them, if any. The
+  /// messages must write every key whose row they depend on.
+  interface Step {
+    CompletableFuture<Map<VChannel, List<Message>>> prepare(
+        Set<VChannel> shards, ReadRequest.Guarantee at);
+  }
+
+  private record Prepared(Map<VChannel, List<Message>> messages, HybridTs readTs) {}
+
+  private final Retry retry;
+  private final ShardReads reads;
+  private final WalWriter.Write write;
+  private final Map<VChannel, HybridTs> committed = new ConcurrentSkipListMap<>();
+
+  ReadModifyWrite(Retry retry, ShardReads reads, WalWriter.Write write) {
+    this.retry = retry;
+    this.reads = reads;
+    this.write = write;
+  }
+
+  /// Runs `step` for those of `shards` that no earlier call has committed, and returns the largest
+  /// tick of all. Fails only once every shard has finished.
+  CompletableFuture<HybridTs> run(
+      CachedCollection collection, Collection<VChannel> shards, Step step) {
+    Set<VChannel> pending = new TreeSet<>(shards);
+    pending.removeAll(committed.keySet());
+    return attempt(collection, pending, step, 1)
+        .thenApply(_ -> Collections.max(committed.values()));
+  }
+
+  private CompletableFuture<Void> attempt(
+      CachedCollection collection, Set<VChannel> shards, Step step, int attempt) {
+    long startNanos = retry.clock().nanoTime();
+    return retry
+        .whileOutdated(() -> prepare(collection, shards, step))
+        .thenCompose(prepared -> {
+          long tookMs = Duration.ofNanos(retry.clock().nanoTime() - startNanos).toMillis();
+          Precondition unchanged =
+              new Precondition(
+                  prepared.readTs(), attempt * (MIN_LEASE_MS + LEASE_PER_ATTEMPT_TIME * tookMs));
+          List<CompletableFuture<Void>> commits = new ArrayList<>();
+          for (VChannel shard : shards) {
+            List<Message> messages = prepared.messages().get(shard);
+            if (messages != null) {
+              commits.add(
+                  write
+                      .appendTo(shard, messages, unchanged)
+                      .thenAccept(tick -> committed.put(shard, tick))
+                      .exceptionallyCompose(
+                          failure -> afterFailure(collection, shard, step, attempt, failure)));
+            } else {
+              committed.put(shard, prepared.readTs());
+              if (attempt > 1) {
+                write.unlockKeys(shard);
+              }
+            }
+          }
+          return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
+        });
+  }
+
+  private CompletableFuture<Prepared> prepare(
+      CachedCollection collection, Set<VChannel> shards, Step step) {
+    return reads
+        .now(write.context(), collection)
+        .thenCompose(at ->
+            step.prepare(shards, at)
+                .thenApply(
+                    messages -> new Prepared(messages, Objects.requireNonNull(at.readTs()))));
+  }
+
+  private CompletableFuture<Void> afterFailure(
+      CachedCollection collection, VChannel shard, Step step, int attempt, Throwable failure) {
+    if (WireStatus.classify(failure).code() != ErrorCode.INCONSISTENT_REQUERY
+        || attempt == MAX_ATTEMPTS) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    return attempt(collection, Set.of(shard), step, attempt + 1)
+        .whenComplete((_, retryFailure) -> {
+          if (retryFailure != null && attempt == 1) {
+            write.unlockKeys(shard);
+          }
+        });
+  }
+}

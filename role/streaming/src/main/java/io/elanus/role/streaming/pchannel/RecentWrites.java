@@ -1,0 +1,60 @@
+package io.elanus.role.streaming.pchannel;
+
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+
+/// The keys of a PChannel's latest writes, in about 256 KiB. Any key counts as written at ticks
+/// that were evicted or that precede this owner of the channel.
+///
+/// Owned by: the sequencer's loop.
+final class RecentWrites {
+  /// Capacity in keys.
+  static final int CAPACITY = 1 << 15;
+
+  /// The size of an entry's objects, in keys.
+  private static final int ENTRY_OVERHEAD = 16;
+
+  private record Entry(VChannel vchannel, @Nullable KeyHashes keys, HybridTs tick) {
+    int weight() {
+      return ENTRY_OVERHEAD + (keys == null ? 0 : keys.size());
+    }
+  }
+
+  private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+  private HybridTs unknownUpTo;
+  private long weight;
+
+  RecentWrites(HybridTs recoveredTick) {
+    this.unknownUpTo = recoveredTick;
+  }
+
+  /// Records the next write; null `keys` stands for every key of the VChannel.
+  void add(VChannel vchannel, @Nullable KeyHashes keys, HybridTs tick) {
+    Entry entry = new Entry(vchannel, keys, tick);
+    entries.addLast(entry);
+    weight += entry.weight();
+    while (weight > CAPACITY) {
+      Entry evicted = entries.removeFirst();
+      weight -= evicted.weight();
+      unknownUpTo = evicted.tick();
+    }
+  }
+
+  boolean mayHaveChanged(KeyHashes keys, HybridTs since) {
+    if (unknownUpTo.isAfter(since)) {
+      return true;
+    }
+    for (Entry entry : entries.reversed()) {
+      if (!entry.tick().isAfter(since)) {
+        break;
+      }
+      KeyHashes written = entry.keys();
+      if (written == null ? entry.vchannel().equals(keys.vchannel()) : written.overlaps(keys)) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

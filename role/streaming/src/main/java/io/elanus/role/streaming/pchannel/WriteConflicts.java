@@ -1,0 +1,192 @@
+package io.elanus.role.streaming.pchannel;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.time.Timers;
+import io.elanus.role.streaming.shard.ChannelState;
+import io.elanus.role.streaming.shard.ShardState;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.service.StreamingService.Precondition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.WeakHashMap;
+
+/// Validates the preconditions of appends where they are ordered (rule W-13).
+///
+/// A first attempt is validated optimistically against [RecentWrites]. That alone would starve a
+/// write to a hot key, or one that takes longer than the history reaches back. So a rejected write
+/// gets a lock on its keys for its retry, and other writes to them wait in order of arrival. Locks
+/// only provide progress: a write whose lock has expired is validated like a first attempt.
+///
+/// Owned by: the sequencer's loop.
+final class WriteConflicts {
+  private static final long MAX_LEASE_MS = 30_000;
+  private static final int MAX_LOCKS = 1024;
+
+  /// A single lock may be larger.
+  private static final long MAX_LOCKED_KEYS = 1 << 20;
+
+  /// Runs a task on the sequencer's loop after a delay, and then looks at the queue again.
+  interface Scheduler {
+    Timers.Cancellable after(Duration delay, Runnable task);
+  }
+
+  private record Owner(long writer, long sequence) {
+    static Owner of(WriteHeader write) {
+      return new Owner(write.writer(), write.sequence());
+    }
+  }
+
+  /// None of `keys` was written after `since`.
+  private record KeyLock(KeyHashes keys, HybridTs since, Timers.Cancellable expiry) {}
+
+  private record Waiter(PendingAppend append, KeyHashes keys) {}
+
+  private final RecentWrites recent;
+  private final Scheduler scheduler;
+  private final Map<Owner, KeyLock> locks = new LinkedHashMap<>();
+
+  /// Bounded by the [AppendQueue], which counts an append until it is completed.
+  private final List<Waiter> waiters = new ArrayList<>();
+
+  /// By the identity of the reply. Saves hashing a large append each time it is requeued. Weak,
+  /// because the sequencer may reject a requeued append before it comes back here.
+  private final Map<Object, KeyHashes> requeuedKeys = new WeakHashMap<>();
+
+  private long lockedKeys;
+  private boolean unlocked;
+
+  WriteConflicts(HybridTs recoveredTick, Scheduler scheduler) {
+    this.recent = new RecentWrites(recoveredTick);
+    this.scheduler = scheduler;
+  }
+
+  /// Returns true if `append` may be stamped now, false if it waits here until [#requeue].
+  ///
+  /// @throws DbException 2200 if its precondition does not hold
+  @SuppressWarnings("UndefinedEquals") // The identity of the reply is what is meant.
+  boolean admit(PendingAppend append, ChannelState state) {
+    Precondition precondition = append.request().precondition();
+    if (precondition == null && locks.isEmpty() && waiters.isEmpty()) {
+      return true;
+    }
+    ShardState shard = state.shard(append.vchannel());
+    WriteHeader write = append.first().header().write();
+    if (shard == null || write == null) {
+      if (precondition != null) {
+        throw DbException.invalid("only a client's write can have a precondition");
+      }
+      return true;
+    }
+    KeyHashes cached = requeuedKeys.remove(append.reply());
+    KeyHashes keys = cached != null ? cached : KeyHashes.of(append, shard);
+    Owner owner = Owner.of(write);
+    KeyLock held = locks.get(owner);
+    if (held != null && precondition != null && held.keys().containsAll(keys)) {
+      if (held.since().isAfter(precondition.readTs())) {
+        throw conflict(append);
+      }
+      return true;
+    }
+    release(owner);
+    if (!isBlocked(keys)) {
+      if (precondition == null || !recent.mayHaveChanged(keys, precondition.readTs())) {
+        return true;
+      }
+      if (tryLock(owner, keys, state.lastTick(), precondition.leaseMs())) {
+        throw conflict(append);
+      }
+    }
+    waiters.add(new Waiter(append, keys));
+    return false;
+  }
+
+  /// Earlier waiters block too, or a batch could wait forever for its keys to be free at once.
+  private boolean isBlocked(KeyHashes keys) {
+    return locks.values().stream().anyMatch(lock -> lock.keys().overlaps(keys))
+        || waiters.stream().anyMatch(waiter -> waiter.keys().overlaps(keys));
+  }
+
+  private boolean tryLock(Owner owner, KeyHashes keys, HybridTs since, long leaseMs) {
+    if (locks.size() >= MAX_LOCKS
+        || (!locks.isEmpty() && lockedKeys + keys.size() > MAX_LOCKED_KEYS)) {
+      return false;
+    }
+    Duration lease = Duration.ofMillis(Math.clamp(leaseMs, 1, MAX_LEASE_MS));
+    locks.put(owner, new KeyLock(keys, since, scheduler.after(lease, () -> release(owner))));
+    lockedKeys += keys.size();
+    return true;
+  }
+
+  private static DbException conflict(PendingAppend append) {
+    return DbException.described(
+        ErrorCode.INCONSISTENT_REQUERY,
+        "rows of " + append.vchannel() + " were modified concurrently");
+  }
+
+  /// Records an append that was just applied to `state`, and releases its lock. If its batch fails
+  /// later, the record only causes a needless retry.
+  void stamped(PendingAppend append, ChannelState state) {
+    ShardState shard = state.shard(append.vchannel());
+    int count = KeyHashes.count(append);
+    if (shard == null || (count == 0 && !removesRows(append))) {
+      return;
+    }
+    boolean listed = count > 0 && count < RecentWrites.CAPACITY;
+    recent.add(append.vchannel(), listed ? KeyHashes.of(append, shard) : null, state.lastTick());
+    if (locks.isEmpty()) {
+      return;
+    }
+    WriteHeader write = append.first().header().write();
+    if (write != null) {
+      unlock(write);
+    } else {
+      // Only clients' writes wait for locks; this one may have changed locked keys.
+      locks.replaceAll((_, lock) ->
+          lock.keys().vchannel().equals(append.vchannel())
+              ? new KeyLock(lock.keys(), state.lastTick(), lock.expiry())
+              : lock);
+    }
+  }
+
+  private static boolean removesRows(PendingAppend append) {
+    return append.bodies().stream()
+        .anyMatch(body ->
+            body instanceof Message.TruncateCollection || body instanceof Message.DropPartition);
+  }
+
+  void unlock(WriteHeader write) {
+    release(Owner.of(write));
+  }
+
+  void unlockAll() {
+    List.copyOf(locks.keySet()).forEach(this::release);
+  }
+
+  private void release(Owner owner) {
+    KeyLock lock = locks.remove(owner);
+    if (lock != null) {
+      lock.expiry().cancel();
+      lockedKeys -= lock.keys().size();
+      unlocked = true;
+    }
+  }
+
+  /// Moves the waiters to the front of `queue`, in order, if a lock was released since the last
+  /// call.
+  void requeue(AppendQueue queue) {
+    if (unlocked) {
+      unlocked = false;
+      for (Waiter waiter : waiters.reversed()) {
+        requeuedKeys.put(waiter.append().reply(), waiter.keys());
+        queue.pushFront(waiter.append());
+      }
+      waiters.clear();
+    }
+  }
+}

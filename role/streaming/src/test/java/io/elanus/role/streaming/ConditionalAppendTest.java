@@ -1,0 +1,195 @@
+package io.elanus.role.streaming;
+
+import static io.elanus.role.streaming.Samples.delete;
+import static io.elanus.role.streaming.Samples.insert;
+import static io.elanus.role.streaming.Samples.vchannel;
+import static io.elanus.role.streaming.Samples.write;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.HybridTs;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.Precondition;
+import io.elanus.wire.service.StreamingService.UnlockKeys;
+import io.elanus.wire.status.WireStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Appends with a precondition, and the locks that guarantee their progress.
+final class ConditionalAppendTest {
+  private static final Duration LEASE = Duration.ofSeconds(2);
+
+  private final Harness h = new Harness();
+
+  @BeforeEach
+  void open() {
+    h.open().createCollection(1);
+  }
+
+  @AfterEach
+  void noFaults() {
+    h.close();
+  }
+
+  private static WriteHeader of(long writer) {
+    return new WriteHeader(writer, 1, 1);
+  }
+
+  private HybridTs read() {
+    return h.readAll(1).tick;
+  }
+
+  private CompletableFuture<AppendReply> update(
+      long writer, HybridTs readTs, long firstKey, int count) {
+    List<WalMessage> messages =
+        List.of(
+            write(of(writer), delete(1, LongStream.range(firstKey, firstKey + count).toArray())),
+            write(of(writer), insert(1, firstKey, count)));
+    CompletableFuture<AppendReply> reply =
+        h.node.append(
+            Harness.CALL,
+            new AppendRequest(
+                vchannel(1), messages, true, new Precondition(readTs, LEASE.toMillis())));
+    h.threads.pump();
+    return reply;
+  }
+
+  private CompletableFuture<AppendReply> plain(long writer, WalMessage message) {
+    CompletableFuture<AppendReply> reply = h.append(false, write(of(writer), message));
+    h.threads.pump();
+    return reply;
+  }
+
+  private static void assertConflict(CompletableFuture<AppendReply> reply) {
+    assertThat(reply).isCompletedExceptionally();
+    assertThat(WireStatus.classify(reply.exceptionNow()).code())
+        .isEqualTo(ErrorCode.INCONSISTENT_REQUERY);
+  }
+
+  private void lock(long writer, long key) {
+    HybridTs stale = read();
+    h.appendOne(delete(1, key));
+    assertConflict(update(writer, stale, key, 1));
+  }
+
+  @Test
+  void conflictsWithLaterWritesOfItsOwnKeysOnly() {
+    h.createCollection(2);
+    h.appendOne(insert(1, 3, 1));
+    HybridTs readTs = read();
+    h.appendOne(insert(1, 1, 1));
+    h.appendOne(delete(1, 2));
+    h.appendOne(insert(2, 3, 1));
+
+    assertConflict(update(1, readTs, 1, 1));
+    assertConflict(update(2, readTs, 2, 1));
+    assertThat(update(3, readTs, 3, 1)).isCompleted();
+    assertThat(h.readAll(1).insertedKeys()).containsExactly(3L, 1L, 3L);
+  }
+
+  @Test
+  void conflictsWithAWriteThatIsNotDurableYet() {
+    HybridTs readTs = read();
+    h.log.holdAnswers();
+    assertThat(plain(1, delete(1, 1))).isNotDone();
+
+    assertConflict(update(2, readTs, 1, 1));
+  }
+
+  @Test
+  void conflictsWithATruncationEvenUnderALock() {
+    lock(1, 1);
+    HybridTs readTs = read();
+    h.appendOne(Samples.truncate(9, vchannel(1), 1));
+
+    assertConflict(update(1, readTs, 1, 1));
+    assertConflict(update(2, readTs, 2, 1));
+    assertThat(update(1, read(), 1, 1)).isCompleted();
+  }
+
+  @Test
+  void theNextOwnerRejectsStaleReadsAndRecognizesAppliedWrites() {
+    HybridTs readTs = read();
+    AppendReply first = update(1, readTs, 1, 1).join();
+    h.crash();
+
+    assertConflict(update(2, readTs, 1, 1));
+    assertThat(update(1, readTs, 1, 1)).isCompletedWithValue(first);
+    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L);
+  }
+
+  @Test
+  void evictionRejectsAFirstAttemptButNotItsRetry() {
+    HybridTs first = read();
+    h.appendOne(delete(1, 1));
+    flood(100);
+    assertConflict(update(1, first, 1, 1));
+
+    HybridTs second = read();
+    flood(200);
+    assertThat(update(1, second, 1, 1)).isCompleted();
+  }
+
+  private void flood(long firstWriter) {
+    for (int i = 0; i < 4; i++) {
+      assertThat(plain(firstWriter + i, delete(1, LongStream.range(1000, 21_000).toArray())))
+          .isCompleted();
+    }
+  }
+
+  @Test
+  void writesOfLockedKeysWaitInOrderOfArrival() {
+    lock(1, 1);
+    CompletableFuture<AppendReply> batch = update(2, read(), 1, 2);
+    CompletableFuture<AppendReply> behindBatch = plain(3, insert(1, 2, 1));
+    assertThat(plain(4, insert(1, 9, 1))).isCompleted();
+    assertThat(batch).isNotDone();
+
+    assertThat(update(1, read(), 1, 1)).isCompleted();
+    assertConflict(batch);
+    assertThat(behindBatch).isNotDone();
+    assertThat(update(2, read(), 1, 2)).isCompleted();
+
+    assertThat(behindBatch).isCompleted();
+    assertThat(h.readAll(1).insertedKeys()).containsExactly(9L, 1L, 1L, 2L, 2L);
+  }
+
+  @Test
+  void anExpiredLockNeitherBlocksNorProtects() {
+    lock(1, 1);
+    HybridTs readTs = read();
+    CompletableFuture<AppendReply> waiting = plain(2, delete(1, 1));
+    assertThat(waiting).isNotDone();
+
+    h.threads.advance(LEASE.plusMillis(1));
+
+    assertThat(waiting).isCompleted();
+    assertConflict(update(1, readTs, 1, 1));
+  }
+
+  @Test
+  void unlockingAndClosingEndTheWait() {
+    lock(1, 1);
+    lock(2, 2);
+    CompletableFuture<AppendReply> first = plain(3, delete(1, 1));
+    CompletableFuture<AppendReply> second = plain(4, delete(1, 2));
+
+    h.threads.await(h.node.unlockKeys(Harness.CALL, new UnlockKeys(vchannel(1), of(1))));
+    h.threads.pump();
+    assertThat(first).isCompleted();
+    assertThat(second).isNotDone();
+
+    h.threads.await(
+        h.node.close(Harness.CALL, new StreamingService.CloseChannel(Samples.PCHANNEL, h.term)));
+    assertThat(second).isCompletedExceptionally();
+  }
+}
