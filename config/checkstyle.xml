@@ -25,6 +25,7 @@
     <module name="ParameterNumber">
       <property name="max" value="7"/>
       <property name="tokens" value="METHOD_DEF, CTOR_DEF"/>
+      <property name="ignoreOverriddenMethods" value="true"/>
     </module>
   </module>
 </module>

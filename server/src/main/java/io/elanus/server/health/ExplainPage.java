@@ -13,6 +13,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
@@ -55,9 +57,29 @@ final class ExplainPage {
     }
     return rest.handle(read(call))
         .thenApply(reply -> {
-          answer(html, JSON.readTree(reply.body()));
+          answer(html, summary(reply));
           return HttpReply.html(Html.end(html));
         });
+  }
+
+  /// Returns the response with its rows, which can be large, replaced by their count.
+  private static JsonNode summary(HttpReply reply) {
+    ObjectNode summary = JSON.createObjectNode();
+    try (JsonParser parser = JSON.createParser(reply.openBody())) {
+      parser.nextToken();
+      for (String name = parser.nextName(); name != null; name = parser.nextName()) {
+        if (parser.nextToken() == JsonToken.START_ARRAY && name.equals("data")) {
+          int rows = 0;
+          for (; parser.nextToken() != JsonToken.END_ARRAY; rows++) {
+            parser.skipChildren();
+          }
+          summary.put("rows", rows);
+        } else {
+          summary.set(name, parser.readValueAsTree());
+        }
+      }
+    }
+    return summary;
   }
 
   private static String asked(HttpCall call, String name) {
@@ -129,7 +151,7 @@ final class ExplainPage {
     }
     long wholeUs = Math.max(1, number(steps, "us"));
     html.append("<h2>")
-        .append(reply.path("data").size())
+        .append(reply.path("rows").asInt(0))
         .append(" rows in ")
         .append(milliseconds(wholeUs))
         .append("</h2>\n<div><table>\n")

@@ -210,8 +210,8 @@ public final class ClusterNode implements AutoCloseable {
                       new InternalServer(threads.clock(), frame.tracer())
                           .serveAll(process.services())),
                   _ -> CompletableFuture.completedFuture(nothing),
-                  threads.clock(),
-                  frame.rng()));
+                  frame.admission(Runnable::run),
+                  null));
       return server.port();
     } catch (IOException e) {
       throw internal(cluster).refused(e);

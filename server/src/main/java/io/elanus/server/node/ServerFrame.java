@@ -17,10 +17,10 @@ import io.elanus.role.proxy.grpc.LoginInterceptor;
 import io.elanus.role.proxy.grpc.MilvusServiceHandler;
 import io.elanus.role.proxy.grpc.NodeFacts;
 import io.elanus.role.proxy.grpc.PrivilegeInterceptor;
-import io.elanus.role.proxy.grpc.RequestGuard;
 import io.elanus.role.proxy.rest.RestHandler;
 import io.elanus.server.health.ManagementAuthentication;
 import io.elanus.server.health.ManagementHandler;
+import io.elanus.server.rpc.Admission;
 import io.elanus.server.rpc.BrowserGuard;
 import io.elanus.server.rpc.EventLoops;
 import io.elanus.server.rpc.HttpPort;
@@ -170,6 +170,10 @@ final class ServerFrame implements AutoCloseable {
     return memory;
   }
 
+  Admission admission(Executor large) {
+    return new Admission(threads().clock(), rng, memory, large);
+  }
+
   Rng rng() {
     return rng;
   }
@@ -220,8 +224,7 @@ final class ServerFrame implements AutoCloseable {
     AccessLog accessLog = accessLog();
     ServerServiceDefinition milvus =
         ServerInterceptors.interceptForward(
-            new MilvusServiceHandler(proxy, large, facts),
-            new RequestGuard(),
+            new MilvusServiceHandler(proxy, facts),
             new CallContextInterceptor(
                 threads().clock(), rng, tracer, settings.edge().proxy().times().defaultTimeout()),
             new AccessLogInterceptor(accessLog, threads().clock()),
@@ -251,8 +254,8 @@ final class ServerFrame implements AutoCloseable {
                   network,
                   List.of(milvus, health.getHealthService().bindService()),
                   guarded(clients, restCalls),
-                  threads().clock(),
-                  rng));
+                  admission(large),
+                  settings.edge().proxy().times().defaultTimeout()));
       port = server.port();
     } catch (IOException e) {
       throw clients.refused(e);
@@ -273,7 +276,11 @@ final class ServerFrame implements AutoCloseable {
       HttpPort http =
           keep(
               new HttpPort(
-                  management.host(), management.port(), network, handler, threads().clock(), rng));
+                  management.host(),
+                  management.port(),
+                  network,
+                  handler,
+                  admission(Runnable::run)));
       managementPort = http.port();
     } catch (IOException e) {
       throw management.refused(e);

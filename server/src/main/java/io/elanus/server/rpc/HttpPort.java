@@ -1,7 +1,5 @@
 package io.elanus.server.rpc;
 
-import io.elanus.base.random.Rng;
-import io.elanus.base.time.Clock;
 import io.elanus.wire.http.HttpHandler;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -22,12 +20,11 @@ public final class HttpPort implements AutoCloseable {
   private final Channel channel;
 
   /// Listens at once. Throws [java.io.IOException] when the port can't be had.
-  public HttpPort(
-      String bind, int port, EventLoops loops, HttpHandler handler, Clock clock, Rng rng)
+  public HttpPort(String bind, int port, EventLoops loops, HttpHandler handler, Admission admission)
       throws IOException {
     HttpConnection.Shared shared =
-        new HttpConnection.Shared(
-            handler, clock, rng, Duration.ofSeconds(30), BodyAggregator.Limits.of(MAX_BODY_BYTES));
+        new HttpConnection.Shared(handler, admission, Duration.ofSeconds(30), MAX_BODY_BYTES);
+    ConnectionLimiter connections = new ConnectionLimiter(admission.budget());
     ChannelFuture bound =
         new ServerBootstrap()
             .group(loops.group())
@@ -36,6 +33,7 @@ public final class HttpPort implements AutoCloseable {
                 new ChannelInitializer<SocketChannel>() {
                   @Override
                   protected void initChannel(SocketChannel connection) {
+                    connections.admit(connection);
                     HttpConnection.install(connection.pipeline(), shared);
                   }
                 })

@@ -1,7 +1,5 @@
 package io.elanus.server.rpc;
 
-import io.elanus.base.random.Rng;
-import io.elanus.base.time.Clock;
 import io.elanus.wire.http.HttpHandler;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
@@ -9,6 +7,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -26,22 +25,20 @@ public final class PortServer implements AutoCloseable {
   /// Listens at once. Throws [java.io.IOException] when the port can't be had.
   ///
   /// @param tls null for plain text
+  /// @param callTimeout bounds gRPC calls without a deadline; null for an internal port, whose
+  ///   calls were admitted by the process that sends them
   public PortServer(
       PortConfig config,
       @Nullable TlsIdentity tls,
       EventLoops loops,
       List<ServerServiceDefinition> services,
       HttpHandler rest,
-      Clock clock,
-      Rng rng)
+      Admission admission,
+      @Nullable Duration callTimeout)
       throws IOException {
     HttpConnection.Shared http =
-        new HttpConnection.Shared(
-            rest,
-            clock,
-            rng,
-            config.httpTimeout(),
-            BodyAggregator.Limits.of(config.maxReceiveBytes()));
+        new HttpConnection.Shared(rest, admission, config.httpTimeout(), config.maxReceiveBytes());
+    ConnectionLimiter connections = new ConnectionLimiter(admission.budget());
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(config.bind(), config.port()))
             .bossEventLoopGroup(loops.group())
@@ -57,7 +54,17 @@ public final class PortServer implements AutoCloseable {
             .keepAliveTimeout(10, TimeUnit.SECONDS)
             .handshakeTimeout(NO_HANDSHAKE_LIMIT_DAYS, TimeUnit.DAYS)
             .protocolNegotiator(
-                new SniffingNegotiator(pipeline -> HttpConnection.install(pipeline, http), tls));
+                new SniffingNegotiator(
+                    connections,
+                    callTimeout == null ? _ -> {} : GrpcConnection::install,
+                    pipeline -> HttpConnection.install(pipeline, http),
+                    tls));
+    if (callTimeout != null) {
+      builder
+          .flowControlWindow(GrpcConnection.STREAM_WINDOW_BYTES)
+          .maxConcurrentCallsPerConnection(GrpcConnection.MAX_STREAMS)
+          .intercept(GrpcConnection.interceptor(admission, callTimeout, config.maxReceiveBytes()));
+    }
     services.forEach(builder::addService);
     server = builder.build().start();
   }

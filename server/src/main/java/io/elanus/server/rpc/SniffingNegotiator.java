@@ -26,11 +26,19 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
 
   private final InternalProtocolNegotiator.ProtocolNegotiator plaintext =
       InternalProtocolNegotiators.serverPlaintext();
+  private final ConnectionLimiter connections;
+  private final Consumer<GrpcHttp2ConnectionHandler> prepareGrpc;
   private final Consumer<ChannelPipeline> http;
   private final @Nullable TlsIdentity tls;
 
   /// `http` adds the HTTP handlers to a pipeline; without `tls` everything is in plain text.
-  SniffingNegotiator(Consumer<ChannelPipeline> http, @Nullable TlsIdentity tls) {
+  SniffingNegotiator(
+      ConnectionLimiter connections,
+      Consumer<GrpcHttp2ConnectionHandler> prepareGrpc,
+      Consumer<ChannelPipeline> http,
+      @Nullable TlsIdentity tls) {
+    this.connections = connections;
+    this.prepareGrpc = prepareGrpc;
     this.http = http;
     this.tls = tls;
   }
@@ -61,6 +69,7 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
+      connections.admit(context.channel());
       if (tls != null) {
         context.pipeline().addFirst(tls.context().newHandler(context.alloc()));
       }
@@ -94,6 +103,7 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
           in.getByte(at) == 'P' && in.getByte(at + 1) == 'R' && in.getByte(at + 2) == 'I';
       ChannelPipeline pipeline = context.pipeline();
       if (http2) {
+        prepareGrpc.accept(grpc);
         pipeline.addAfter(context.name(), null, plaintext.newHandler(grpc));
         context.fireUserEventTriggered(event);
       } else {

@@ -1,12 +1,19 @@
 package io.elanus.server.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
-import io.elanus.base.time.SystemClock;
+import io.elanus.testkit.ManualClock;
+import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,9 +21,10 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -49,23 +57,34 @@ class HttpConnectionTest {
   private static final class Port {
     private static final int BODY_BYTES = 1 << 20;
 
-    final Semaphore room = new Semaphore(BODY_BYTES);
+    final MemoryBudget budget = new MemoryBudget(2 << 20, 8 << 20);
+    final ManualClock clock = new ManualClock();
+    final List<HttpCall> calls = new ArrayList<>();
     final List<CompletableFuture<HttpReply>> replies = new ArrayList<>();
     private final HttpConnection.Shared shared =
         new HttpConnection.Shared(
-            _ -> {
+            call -> {
+              calls.add(call);
               replies.add(new CompletableFuture<>());
               return replies.getLast();
             },
-            SystemClock.INSTANCE,
-            new Rng(1),
-            Duration.ofSeconds(10),
-            new BodyAggregator.Limits(BODY_BYTES, room));
+            new Admission(clock, new Rng(1), budget, Runnable::run),
+            Duration.ofSeconds(30),
+            BODY_BYTES);
 
     EmbeddedChannel connect() {
       EmbeddedChannel connection = new EmbeddedChannel();
+      connection.freezeTime();
       HttpConnection.install(connection.pipeline(), shared);
       return connection;
+    }
+
+    void elapse(EmbeddedChannel connection, int seconds) {
+      for (int i = 0; i < seconds; i++) {
+        clock.advance(Duration.ofSeconds(1));
+        connection.advanceTimeBy(1, TimeUnit.SECONDS);
+        connection.runPendingTasks();
+      }
     }
 
     void answerLast() {
@@ -94,44 +113,77 @@ class HttpConnectionTest {
   }
 
   @Test
-  void largeBodiesOfAllConnectionsShareTheRoomUntilTheirAnswers() {
+  void aLargeBodyWaitsInTheSocketWhileSmallOnesAreServed() {
     Port port = new Port();
-    EmbeddedChannel slow = port.connect();
-    EmbeddedChannel other = port.connect();
-    begin(slow, 900_000);
-    send(slow, 800_000);
+    EmbeddedChannel first = port.connect();
+    EmbeddedChannel second = port.connect();
+    EmbeddedChannel small = port.connect();
+    begin(first, 900_000);
+    send(first, 800_000);
 
-    begin(other, 900_000);
-    send(other, 500_000);
-    assertThat(answered(other)).contains(" 503 ", "too many large requests");
-    send(other, 400_000);
-    begin(other, 10);
-    send(other, 10);
+    begin(second, 900_000);
+    send(second, 64_000);
+    assertThat(second.config().isAutoRead()).isFalse();
+    begin(small, 10);
+    send(small, 10);
     port.answerLast();
-    assertThat(answered(other)).contains(" 200 ").doesNotContain(" 503 ");
+    assertThat(answered(small)).contains(" 200 ", "fine");
 
-    send(slow, 100_000);
-    begin(other, 900_000);
-    send(other, 900_000);
-    assertThat(answered(other)).contains(" 503 ");
+    send(first, 100_000);
     port.answerLast();
-    assertThat(answered(slow)).contains(" 200 ");
-
-    begin(other, 900_000);
-    send(other, 900_000);
+    assertThat(answered(first)).contains("fine");
+    second.runPendingTasks();
+    assertThat(second.config().isAutoRead()).isTrue();
+    send(second, 836_000);
+    assertThat(port.calls.getLast().body()).hasSize(900_000);
     port.answerLast();
-    assertThat(answered(other)).contains(" 200 ");
-    assertThat(port.room.availablePermits()).isEqualTo(Port.BODY_BYTES);
+    assertThat(answered(second)).contains("fine");
+    assertThat(port.budget.reservedBytes()).isZero();
   }
 
   @Test
-  void bodiesThatNeverEndOrAreTooLargeGiveTheirRoomBack() {
+  void aWaitForMemoryEndsWithARetriableErrorBeforeTheDeadline() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    port.budget.pool(MemoryUse.REQUESTS).open("others").grow(1_000_000);
+    begin(connection, 900_000);
+    send(connection, 64_000);
+
+    port.elapse(connection, 29);
+    send(connection, 836_000);
+
+    assertThat(answered(connection)).contains("\"code\":8", "retry later");
+    assertThat(port.calls).isEmpty();
+  }
+
+  @Test
+  void aStalledUploadIsAbortedOnlyWhenItsMemoryIsNeeded() {
+    Port port = new Port();
+    EmbeddedChannel stalled = port.connect();
+    begin(stalled, 900_000);
+    send(stalled, 64_000);
+    port.elapse(stalled, 15);
+    assertThat(stalled.isOpen()).isTrue();
+
+    CompletableFuture<Void> other =
+        port.budget
+            .pool(MemoryUse.REQUESTS)
+            .open("others")
+            .growWhenFree(900_000, Cancellation.NONE);
+    port.elapse(stalled, 5);
+
+    assertThat(stalled.isOpen()).isFalse();
+    assertThat(other).isCompleted();
+  }
+
+  @Test
+  void abandonedAndOversizedBodiesReleaseTheirMemory() {
     Port port = new Port();
     EmbeddedChannel closed = port.connect();
     begin(closed, 900_000);
     send(closed, 800_000);
     closed.close();
-    assertThat(port.room.availablePermits()).isEqualTo(Port.BODY_BYTES);
+    assertThat(port.budget.reservedBytes()).isZero();
 
     EmbeddedChannel endless = port.connect();
     endless.writeInbound(
@@ -139,23 +191,67 @@ class HttpConnectionTest {
             "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n200000\r\n",
             StandardCharsets.US_ASCII));
     send(endless, 1_000_000);
-    assertThat(port.room.availablePermits()).isLessThan(300_000);
+    assertThat(port.budget.reservedBytes()).isGreaterThanOrEqualTo(1_000_000);
     send(endless, 1_000_000);
     assertThat(answered(endless)).contains(" 413 ");
-    assertThat(port.room.availablePermits()).isEqualTo(Port.BODY_BYTES);
+    assertThat(port.budget.reservedBytes()).isZero();
   }
 
   @Test
-  void aRequestWhoseClientLeftKeepsItsRoomWhileItIsHandled() {
+  void aDisconnectCancelsTheRequestWhichKeepsItsMemoryWhileItIsHandled() {
     Port port = new Port();
     EmbeddedChannel connection = port.connect();
     begin(connection, 900_000);
     send(connection, 900_000);
     connection.close();
-    assertThat(port.room.availablePermits()).isLessThan(300_000);
+    assertThat(port.calls.getLast().context().cancellation().isCancelled()).isTrue();
+    assertThat(port.budget.reservedBytes()).isEqualTo(900_000);
 
     port.answerLast();
     connection.runPendingTasks();
-    assertThat(port.room.availablePermits()).isEqualTo(Port.BODY_BYTES);
+    assertThat(port.budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void theDeadlineCancelsTheRequest() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    begin(connection, 0);
+    Cancellation cancellation = port.calls.getLast().context().cancellation();
+
+    port.elapse(connection, 29);
+    assertThat(cancellation.isCancelled()).isFalse();
+    port.elapse(connection, 1);
+    assertThatThrownBy(cancellation::check).hasMessage("deadline exceeded");
+  }
+
+  @Test
+  void producesNothingWhileTheClientDoesNotRead() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    connection
+        .pipeline()
+        .addFirst(
+            "blocked",
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void flush(ChannelHandlerContext context) {}
+            });
+    begin(connection, 0);
+    begin(connection, 0);
+    Iterator<byte[]> more = List.of(new byte[] {'b'}).iterator();
+    port.replies
+        .getLast()
+        .complete(new HttpReply(200, "text/plain", Map.of(), new byte[] {'a'}, more));
+
+    assertThat(answered(connection)).isEmpty();
+    assertThat(more).hasNext();
+    assertThat(port.calls).hasSize(1);
+    assertThat(connection.config().isAutoRead()).isFalse();
+
+    connection.pipeline().remove("blocked");
+    connection.flush();
+    assertThat(answered(connection)).contains("chunked").endsWith("1\r\na\r\n1\r\nb\r\n0\r\n\r\n");
+    assertThat(port.calls).hasSize(2);
   }
 }

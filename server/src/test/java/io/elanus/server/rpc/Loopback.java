@@ -1,5 +1,6 @@
 package io.elanus.server.rpc;
 
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
@@ -68,8 +69,9 @@ public final class Loopback implements AutoCloseable {
               loops,
               auth.protect(List.of(services)),
               rest,
-              SystemClock.INSTANCE,
-              new Rng(1));
+              new Admission(
+                  SystemClock.INSTANCE, new Rng(1), MemoryBudget.unlimited(), Runnable::run),
+              null);
       servers.add(server);
       return server;
     } catch (IOException e) {

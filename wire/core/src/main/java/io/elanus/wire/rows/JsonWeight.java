@@ -24,9 +24,19 @@ public final class JsonWeight {
             case ':' -> MEMBER_BYTES;
             case '[' -> ARRAY_BYTES;
             case '{' -> OBJECT_BYTES;
+            case '\\' -> isAsciiEscape(json, i, offset + length) ? OBJECT_BYTES : 1;
             default -> 1;
           };
     }
     return bytes;
+  }
+
+  /// A string that is parsed again may hide its braces and brackets in escapes.
+  private static boolean isAsciiEscape(byte[] json, int at, int end) {
+    return at + 4 < end
+        && json[at + 1] == 'u'
+        && json[at + 2] == '0'
+        && json[at + 3] == '0'
+        && (json[at + 4] == '5' || json[at + 4] == '7');
   }
 }

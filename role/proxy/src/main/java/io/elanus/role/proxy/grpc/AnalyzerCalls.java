@@ -41,6 +41,7 @@ final class AnalyzerCalls {
                     request.getFieldName(),
                     request.getAnalyzerNamesList(),
                     texts(request.getPlaceholderList()))),
+        ResponseWeight::ofTokens,
         results -> response(request, results),
         status -> RunAnalyzerResponse.newBuilder().setStatus(status).build());
   }
@@ -61,9 +62,9 @@ final class AnalyzerCalls {
     RunAnalyzerResponse.Builder out =
         RunAnalyzerResponse.newBuilder().setStatus(WireStatus.success());
     for (List<Token> tokens : results) {
-      AnalyzerResult.Builder result = out.addResultsBuilder();
+      AnalyzerResult.Builder result = AnalyzerResult.newBuilder();
       for (Token token : tokens) {
-        AnalyzerToken.Builder shown = result.addTokensBuilder().setToken(token.term());
+        AnalyzerToken.Builder shown = AnalyzerToken.newBuilder().setToken(token.term());
         if (request.getWithDetail()) {
           shown
               .setStartOffset(token.start())
@@ -74,7 +75,9 @@ final class AnalyzerCalls {
         if (request.getWithHash()) {
           shown.setHash((int) TermId.of(token.term()));
         }
+        result.addTokens(shown);
       }
+      out.addResults(result);
     }
     return out.build();
   }

@@ -1,14 +1,15 @@
 package io.elanus.role.proxy.grpc;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Message;
 import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.foreign.MemorySegment;
@@ -66,7 +67,7 @@ final class BulkMarshaller<T extends Message>
       return new BulkRequest<>(parser.parseFrom(bytes), List.of(), bytes.length);
     }
     List<@Nullable MemorySegment> floats = new ArrayList<>();
-    byte[] rest = withoutFloats(bytes, floats);
+    ByteString rest = withoutFloats(bytes, floats);
     return rest == null
         ? new BulkRequest<>(parser.parseFrom(bytes), List.of(), bytes.length)
         : new BulkRequest<>(parser.parseFrom(rest), floats, bytes.length);
@@ -74,15 +75,15 @@ final class BulkMarshaller<T extends Message>
 
   /// The request without its packed floats, which are added to `floats`; null when it has another
   /// form.
-  private static byte @Nullable [] withoutFloats(byte[] bytes, List<@Nullable MemorySegment> floats)
-      throws IOException {
+  private static @Nullable ByteString withoutFloats(
+      byte[] bytes, List<@Nullable MemorySegment> floats) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes);
     Rest rest = new Rest(bytes);
     while (true) {
       int start = in.getTotalBytesRead();
       int tag = in.readTag();
       if (tag == 0) {
-        return rest.toByteArray();
+        return rest.out;
       }
       if (tag != delimited(FIELDS_DATA)) {
         in.skipField(tag);
@@ -93,7 +94,7 @@ final class BulkMarshaller<T extends Message>
       int from = in.getTotalBytesRead();
       in.skipRawBytes(length); // Fails when the request ends too early.
       Cut cut = new Cut();
-      byte[] field = withoutFloats(bytes, from, from + length, VECTORS, cut);
+      ByteString field = withoutFloats(bytes, from, from + length, VECTORS, cut);
       if (field == null) {
         return null;
       }
@@ -108,7 +109,7 @@ final class BulkMarshaller<T extends Message>
   }
 
   /// The message in `[from, to)` with the message under `number` replaced by one without floats.
-  private static byte @Nullable [] withoutFloats(
+  private static @Nullable ByteString withoutFloats(
       byte[] bytes, int from, int to, int number, Cut cut) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes, from, to - from);
     Rest rest = new Rest(bytes);
@@ -116,7 +117,7 @@ final class BulkMarshaller<T extends Message>
       int start = from + in.getTotalBytesRead();
       int tag = in.readTag();
       if (tag == 0) {
-        return rest.toByteArray();
+        return rest.out;
       }
       if (tag != delimited(number)) {
         if (number == DATA && WireFormat.getTagFieldNumber(tag) == DATA) {
@@ -136,7 +137,7 @@ final class BulkMarshaller<T extends Message>
         cut.floats = MemorySegment.ofArray(bytes).asSlice(inner, length).asReadOnly();
         continue;
       }
-      byte[] message =
+      ByteString message =
           withoutFloats(bytes, inner, inner + length, number == VECTORS ? FLOAT_VECTOR : DATA, cut);
       if (message == null) {
         return null;
@@ -152,27 +153,22 @@ final class BulkMarshaller<T extends Message>
   /// What stays of a message.
   private static final class Rest {
     private final byte[] bytes;
-    private final ByteArrayOutputStream out = new ByteArrayOutputStream(256);
+    private ByteString out = ByteString.EMPTY;
 
     Rest(byte[] bytes) {
       this.bytes = bytes;
     }
 
     void copy(int from, int to) {
-      out.write(bytes, from, to - from);
+      out = out.concat(UnsafeByteOperations.unsafeWrap(bytes, from, to - from));
     }
 
-    void message(int number, byte[] message) throws IOException {
+    void message(int number, ByteString message) throws IOException {
       byte[] head = new byte[10];
       CodedOutputStream coded = CodedOutputStream.newInstance(head);
       coded.writeUInt32NoTag(delimited(number));
-      coded.writeUInt32NoTag(message.length);
-      out.write(head, 0, coded.getTotalBytesWritten());
-      out.write(message, 0, message.length);
-    }
-
-    byte[] toByteArray() {
-      return out.toByteArray();
+      coded.writeUInt32NoTag(message.size());
+      out = out.concat(ByteString.copyFrom(head, 0, coded.getTotalBytesWritten())).concat(message);
     }
   }
 }

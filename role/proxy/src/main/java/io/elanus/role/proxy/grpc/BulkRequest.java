@@ -11,8 +11,11 @@ import org.jspecify.annotations.Nullable;
 /// Immutable: nobody writes the bytes any more.
 record BulkRequest<T>(T message, List<@Nullable MemorySegment> floats, int sizeBytes) {
 
-  /// How many of the rows that the client claims can be in the request at all.
+  private static final int MAX_LISTED_ROWS = 1 << 16;
+
+  /// Returns how many of the claimed rows an error response lists. The list is bounded because the
+  /// error may be that there is no memory for the request.
   int rowsOf(int claimed) {
-    return Math.min(claimed, sizeBytes);
+    return Math.min(claimed, Math.min(sizeBytes, MAX_LISTED_ROWS));
   }
 }

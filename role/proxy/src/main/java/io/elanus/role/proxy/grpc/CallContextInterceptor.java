@@ -53,11 +53,8 @@ public final class CallContextInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     Context current = Context.current();
-    io.grpc.@Nullable Deadline given = current.getDeadline();
-    Duration left =
-        given == null
-            ? defaultTimeout
-            : Duration.ofNanos(given.timeRemaining(TimeUnit.NANOSECONDS));
+    Duration left = timeout(defaultTimeout);
+    CallResources resources = CallResources.current();
     String requestId = headers.get(REQUEST_ID);
     if (requestId == null || requestId.isEmpty()) {
       requestId = Long.toHexString(rng.nextLong());
@@ -71,7 +68,12 @@ public final class CallContextInterceptor implements ServerInterceptor {
                 headers.get(TRACE_PARENT));
     CallContext made =
         new CallContext(
-            Deadline.after(clock, left), requestId, key == null ? "" : key.strip(), span);
+            Deadline.after(clock, left),
+            requestId,
+            key == null ? "" : key.strip(),
+            span,
+            resources.cancellation(),
+            resources.heap());
     String database = headers.get(DB_NAME);
     Context context =
         current
@@ -81,6 +83,13 @@ public final class CallContextInterceptor implements ServerInterceptor {
                 database == null || database.isEmpty() ? DatabaseMeta.DEFAULT_NAME : database);
     ServerCall.Listener<Q> listener = Contexts.interceptCall(context, call, headers, next);
     return span.equals(Span.NONE) ? listener : new Traced<>(listener, span);
+  }
+
+  /// Returns the time left until the client's deadline of the current call, or `otherwise` without
+  /// one.
+  public static Duration timeout(Duration otherwise) {
+    io.grpc.@Nullable Deadline given = Context.current().getDeadline();
+    return given == null ? otherwise : Duration.ofNanos(given.timeRemaining(TimeUnit.NANOSECONDS));
   }
 
   /// Ends the call's first step with the call.

@@ -45,30 +45,16 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.function.Supplier;
 
 /// Insert, upsert, delete, search, query.
 ///
 /// Thread-safe: stateless.
 final class DataCalls {
-  /// Requests larger than this are converted off the event loop.
-  private static final int INLINE_BYTES = 512 * 1024;
 
   private final ProxyApi proxy;
-  private final Executor large;
 
-  DataCalls(ProxyApi proxy, Executor large) {
+  DataCalls(ProxyApi proxy) {
     this.proxy = proxy;
-    this.large = large;
-  }
-
-  private <R> Supplier<CompletableFuture<R>> sized(int bytes, Supplier<CompletableFuture<R>> work) {
-    if (bytes <= INLINE_BYTES) {
-      return work;
-    }
-    return () -> CompletableFuture.supplyAsync(work, large).thenCompose(future -> future);
   }
 
   /// A namespace separates tenants: what ignores it would mix their rows.
@@ -85,20 +71,18 @@ final class DataCalls {
     int rows = request.getNumRows();
     Replies.answer(
         observer,
-        sized(
-            bulk.sizeBytes(),
-            () -> {
-              refuseNamespace(request.hasNamespace(), request.getNamespace());
-              return proxy.insert(
-                  context,
-                  new WriteRequest.Insert(
-                      database,
-                      request.getCollectionName(),
-                      request.getPartitionName(),
-                      columns(request.getFieldsDataList(), bulk, rows),
-                      rows,
-                      request.getSchemaTimestamp()));
-            }),
+        () -> {
+          refuseNamespace(request.hasNamespace(), request.getNamespace());
+          return proxy.insert(
+              context,
+              new WriteRequest.Insert(
+                  database,
+                  request.getCollectionName(),
+                  request.getPartitionName(),
+                  columns(request.getFieldsDataList(), bulk, rows),
+                  rows,
+                  request.getSchemaTimestamp()));
+        },
         reply -> written(reply, rows),
         status -> unwritten(status, bulk.rowsOf(rows)));
   }
@@ -118,24 +102,22 @@ final class DataCalls {
     int rows = request.getNumRows();
     Replies.answer(
         observer,
-        sized(
-            bulk.sizeBytes(),
-            () -> {
-              refuseNamespace(request.hasNamespace(), request.getNamespace());
-              Map<String, ArrayOp> ops = ArrayData.ops(request.getFieldOpsList());
-              return proxy.upsert(
-                  context,
-                  new WriteRequest.Upsert(
-                      database,
-                      request.getCollectionName(),
-                      request.getPartitionName(),
-                      columns(request.getFieldsDataList(), bulk, rows),
-                      rows,
-                      new WriteRequest.Upsert.Options(
-                          request.getSchemaTimestamp(),
-                          request.getPartialUpdate() || !ops.isEmpty(),
-                          ops)));
-            }),
+        () -> {
+          refuseNamespace(request.hasNamespace(), request.getNamespace());
+          Map<String, ArrayOp> ops = ArrayData.ops(request.getFieldOpsList());
+          return proxy.upsert(
+              context,
+              new WriteRequest.Upsert(
+                  database,
+                  request.getCollectionName(),
+                  request.getPartitionName(),
+                  columns(request.getFieldsDataList(), bulk, rows),
+                  rows,
+                  new WriteRequest.Upsert.Options(
+                      request.getSchemaTimestamp(),
+                      request.getPartialUpdate() || !ops.isEmpty(),
+                      ops)));
+        },
         reply -> written(reply, rows),
         status -> unwritten(status, bulk.rowsOf(rows)));
   }
@@ -196,6 +178,7 @@ final class DataCalls {
           refuseUnsupported(request);
           return proxy.search(context, searchRequest(request, database));
         },
+        ResponseWeight::of,
         DataCalls::found,
         status -> SearchResults.newBuilder().setStatus(status).build());
   }
@@ -337,6 +320,7 @@ final class DataCalls {
                       request.getGuaranteeTimestamp()),
                   functionScore(request.getFunctionScore())));
         },
+        ResponseWeight::of,
         DataCalls::found,
         status -> SearchResults.newBuilder().setStatus(status).build());
   }
@@ -432,6 +416,7 @@ final class DataCalls {
                       ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
                       request.getGuaranteeTimestamp())));
         },
+        ResponseWeight::of,
         DataCalls::rows,
         status -> QueryResults.newBuilder().setStatus(status).build());
   }

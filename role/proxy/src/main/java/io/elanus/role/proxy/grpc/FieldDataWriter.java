@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.grpc;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
@@ -20,6 +21,7 @@ import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
 import io.elanus.wire.proto.schema.VectorField;
 import io.elanus.wire.rows.NamedColumn;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
@@ -33,6 +35,8 @@ import java.util.Objects;
 final class FieldDataWriter {
   private static final ValueLayout.OfFloat FLOAT =
       ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private static final int IN_PLACE_BYTES = 16 * 1024;
 
   private FieldDataWriter() {}
 
@@ -58,13 +62,35 @@ final class FieldDataWriter {
     return out.build();
   }
 
+  /// Returns whether the message refers to the column's bytes instead of copying them.
+  static boolean isSentInPlace(Column column) {
+    MemorySegment data = column.data();
+    boolean inByteArray = !data.isNative() && data.maxByteAlignment() == 1;
+    return column.type() == DataType.FLOAT_VECTOR
+        && inByteArray
+        && data.byteSize() > IN_PLACE_BYTES;
+  }
+
   static VectorField vectors(Column column) {
     return switch (column.type()) {
       case FLOAT_VECTOR -> {
         FloatArray.Builder data = FloatArray.newBuilder();
         long values = (long) column.placeAt(column.rows()) * column.dim();
-        for (long i = 0; i < values; i++) {
-          data.addData(column.data().get(FLOAT, 4 * i));
+        if (isSentInPlace(column)) {
+          // Packed floats are the column's own bytes. An unknown field is the only way to give them
+          // to protobuf without a copy.
+          ByteString packed =
+              UnsafeByteOperations.unsafeWrap(column.data().asSlice(0, 4 * values).asByteBuffer());
+          data.setUnknownFields(
+              UnknownFieldSet.newBuilder()
+                  .addField(
+                      FloatArray.DATA_FIELD_NUMBER,
+                      UnknownFieldSet.Field.newBuilder().addLengthDelimited(packed).build())
+                  .build());
+        } else {
+          for (long i = 0; i < values; i++) {
+            data.addData(column.data().get(FLOAT, 4 * i));
+          }
         }
         yield VectorField.newBuilder().setDim(column.dim()).setFloatVector(data).build();
       }

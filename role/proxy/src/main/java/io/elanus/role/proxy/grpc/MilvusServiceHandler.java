@@ -15,11 +15,10 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.stub.ServerCalls;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 
-/// The Milvus service, ready to be bound to a gRPC server behind [RequestGuard] and
-/// [CallContextInterceptor]: the generated service with inserts and upserts read by
-/// [BulkMarshaller], and with what newer clients call.
+/// The Milvus service, ready to be bound to a gRPC server behind [CallContextInterceptor]: the
+/// generated service with inserts and upserts read by [BulkMarshaller], and with what newer clients
+/// call.
 ///
 /// Thread-safe: stateless. Runs on event loops and never blocks them.
 public final class MilvusServiceHandler implements BindableService {
@@ -27,9 +26,8 @@ public final class MilvusServiceHandler implements BindableService {
   private final List<BindableService> newer;
   private final DataCalls data;
 
-  /// `large` converts requests that are too big for an event loop.
-  public MilvusServiceHandler(ProxyApi proxy, Executor large, NodeFacts facts) {
-    this.data = new DataCalls(proxy, large);
+  public MilvusServiceHandler(ProxyApi proxy, NodeFacts facts) {
+    this.data = new DataCalls(proxy);
     this.calls = new MilvusCalls(proxy, data, facts);
     this.newer = List.of(new SchemaCalls(proxy), new SnapshotCalls(proxy));
   }
@@ -56,7 +54,7 @@ public final class MilvusServiceHandler implements BindableService {
     ServiceDescriptor.Builder descriptor =
         ServiceDescriptor.newBuilder(generated.getServiceDescriptor().getName())
             .setSchemaDescriptor(generated.getServiceDescriptor().getSchemaDescriptor());
-    methods.replaceAll(RequestGuard::guarded);
+
     methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
     ServerServiceDefinition.Builder definition =
         ServerServiceDefinition.builder(descriptor.build());

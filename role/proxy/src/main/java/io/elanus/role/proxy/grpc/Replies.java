@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.grpc;
 
+import com.google.protobuf.MessageLite;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -7,6 +8,7 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,6 +28,7 @@ final class Replies {
       Function<R, T> answered,
       Function<Status, T> failed) {
     CallContext context = CallContextInterceptor.call();
+    CallResources resources = CallResources.current();
     CompletableFuture<R> future;
     try {
       future = work.get();
@@ -43,9 +46,39 @@ final class Replies {
       } else {
         message = failed.apply(failure(fault, context));
       }
-      observer.onNext(message);
-      observer.onCompleted();
+      if (message instanceof MessageLite sized) {
+        // Forced, because the call may have had its effect: it is too late to reject it.
+        resources
+            .network()
+            .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
+      }
+      send(observer, message);
     });
+  }
+
+  /// Responds to a read, whose response can be large: memory is reserved first for the message,
+  /// then for its serialized form.
+  ///
+  /// @param weight estimates the heap that `answered` allocates, in bytes
+  static <R, T extends MessageLite> void answer(
+      StreamObserver<T> observer,
+      Supplier<CompletableFuture<R>> work,
+      ToLongFunction<R> weight,
+      Function<R, T> answered,
+      Function<Status, T> failed) {
+    CallResources resources = CallResources.current();
+    answer(
+        observer,
+        () ->
+            work.get()
+                .thenCompose(result ->
+                    resources.reserveThen(
+                        resources.heap(), weight.applyAsLong(result), () -> answered.apply(result)))
+                .thenCompose(message ->
+                    resources.reserveThen(
+                        resources.network(), message.getSerializedSize(), () -> message)),
+        message -> message,
+        failed);
   }
 
   /// The same for calls that answer a bare status.

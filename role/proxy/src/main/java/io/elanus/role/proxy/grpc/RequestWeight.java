@@ -5,15 +5,21 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.milvus.AddCollectionFieldRequest;
 import io.elanus.wire.proto.milvus.CreateCollectionRequest;
+import io.elanus.wire.proto.milvus.DummyRequest;
+import io.elanus.wire.proto.milvus.GetMetricsRequest;
+import io.elanus.wire.proto.milvus.RunAnalyzerRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.newer.SearchRequestPart;
 import io.elanus.wire.proto.schema.CollectionSchema;
 import io.elanus.wire.proto.schema.FieldSchema;
+import io.elanus.wire.rows.JsonWeight;
 import java.io.IOException;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// What a request takes in memory as parsed messages, estimated from its bytes before it is parsed:
@@ -44,27 +50,35 @@ final class RequestWeight {
           field(SearchRequest.getDescriptor(), "placeholder_group"),
           PlaceholderGroup.getDescriptor());
 
-  private final long maxBytes;
+  /// Strings that may be parsed as JSON later.
+  private static final Set<FieldDescriptor> JSON_STRINGS =
+      Set.of(
+          field(KeyValuePair.getDescriptor(), "value"),
+          field(RunAnalyzerRequest.getDescriptor(), "analyzer_params"),
+          field(GetMetricsRequest.getDescriptor(), "request"),
+          field(DummyRequest.getDescriptor(), "request_type"));
+
+  private final byte[] request;
   private long bytes;
 
-  private RequestWeight(long maxBytes) {
-    this.maxBytes = maxBytes;
+  private RequestWeight(byte[] request) {
+    this.request = request;
   }
 
   private static FieldDescriptor field(Descriptor message, String name) {
     return message.findFieldByName(name);
   }
 
-  /// Whether `request`, a message of `type`, takes more than `maxBytes`. What is no such message
-  /// counts up to where its parser gives up.
-  static boolean isAbove(long maxBytes, byte[] request, Descriptor type) {
-    RequestWeight weight = new RequestWeight(maxBytes);
+  /// Returns the estimated bytes of `request`, a message of `type`. A malformed message counts up
+  /// to where its parser gives up.
+  static long of(byte[] request, Descriptor type) {
+    RequestWeight weight = new RequestWeight(request);
     try {
       weight.add(CodedInputStream.newInstance(request), type, 0);
     } catch (IOException e) {
-      return weight.bytes > maxBytes; // The parser says what is wrong.
+      return weight.bytes; // The parser says what is wrong.
     }
-    return weight.bytes > maxBytes;
+    return weight.bytes;
   }
 
   /// Adds the rest of a message, up to the limit of `in` or the end of a group.
@@ -74,8 +88,8 @@ final class RequestWeight {
     if (depth > MAX_DEPTH) {
       throw new InvalidProtocolBufferException("too deep");
     }
-    bytes += type == null ? UNKNOWN_BYTES : MESSAGE_BYTES + FIELD_BYTES * type.getFields().size();
-    while (bytes <= maxBytes) {
+    bytes += type == null ? UNKNOWN_BYTES : MESSAGE_BYTES + FIELD_BYTES * type.getFieldCount();
+    while (true) {
       int tag = in.readTag();
       int form = WireFormat.getTagWireType(tag);
       if (tag == 0 || form == WireFormat.WIRETYPE_END_GROUP) {
@@ -104,6 +118,9 @@ final class RequestWeight {
   private void addDelimited(CodedInputStream in, @Nullable FieldDescriptor field, int depth)
       throws IOException {
     int length = in.readRawVarint32();
+    if (length < 0 || length > request.length - in.getTotalBytesRead()) {
+      throw new InvalidProtocolBufferException("truncated");
+    }
     if (field == null) {
       bytes += UNKNOWN_BYTES + length;
       in.skipRawBytes(length);
@@ -116,6 +133,11 @@ final class RequestWeight {
         Descriptor embedded = EMBEDDED.get(field);
         if (embedded == null) {
           in.skipRawBytes(length);
+          // The content is copied once more, into a column or a query, or parsed as JSON.
+          bytes +=
+              JSON_STRINGS.contains(field)
+                  ? JsonWeight.of(request, in.getTotalBytesRead() - length, length) + length
+                  : length;
         } else {
           addMessage(in, length, embedded, depth);
         }
@@ -141,7 +163,7 @@ final class RequestWeight {
     }
     for (int i = 0; i < length; i++) {
       if (in.readRawByte() >= 0) { // The last byte of a number.
-        bytes += NUMBER_BYTES;
+        bytes += 3 * NUMBER_BYTES; // In a list that grows by copying, then in a column.
       }
     }
   }

@@ -9,7 +9,7 @@ import io.elanus.role.proxy.api.ProxyApi;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// `/common/run_analyzer` (rest-v2.md).
@@ -42,16 +42,23 @@ final class AnalyzerRoute {
         .runAnalyzer(call.context(), request)
         .thenApply(results -> {
           ObjectNode data = NODES.objectNode();
-          ArrayNode out = data.putArray("results");
-          for (List<Token> tokens : results) {
-            ArrayNode shown = out.addObject().putArray("tokens");
-            tokens.forEach(token -> show(shown.addObject(), token, detail, hash));
-          }
+          data.set(
+              "results",
+              JsonChunks.lazyArray(results.size(), i -> result(results.get(i), detail, hash)));
           return RestHandler.data(data);
         });
   }
 
-  private static void show(ObjectNode out, Token token, boolean detail, boolean hash) {
+  private static JsonNode result(List<Token> tokens, boolean detail, boolean hash) {
+    return NODES
+        .objectNode()
+        .set(
+            "tokens",
+            JsonChunks.lazyArray(tokens.size(), i -> toJson(tokens.get(i), detail, hash)));
+  }
+
+  private static JsonNode toJson(Token token, boolean detail, boolean hash) {
+    ObjectNode out = NODES.objectNode();
     out.put("token", token.term());
     if (detail) {
       out.put("startOffset", token.start());
@@ -62,5 +69,6 @@ final class AnalyzerRoute {
     if (hash) {
       out.put("hash", TermId.of(token.term()));
     }
+    return out;
   }
 }

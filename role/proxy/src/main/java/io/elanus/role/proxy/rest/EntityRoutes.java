@@ -135,23 +135,9 @@ final class EntityRoutes {
       boolean numbers, WriteReply reply, String countKey, long count, String idsKey) {
     ObjectNode data = NODES.objectNode();
     data.put(countKey, count);
-    ArrayNode ids = data.putArray(idsKey);
-    switch (reply.keys()) {
-      case PrimaryKeys.Longs longs -> {
-        for (long key : longs.values()) {
-          if (numbers) {
-            ids.add(key);
-          } else {
-            ids.add(Long.toString(key));
-          }
-        }
-      }
-      case PrimaryKeys.Texts texts -> {
-        for (String key : texts.values()) {
-          ids.add(key);
-        }
-      }
-    }
+    data.set(
+        idsKey,
+        JsonChunks.lazyArray(reply.keys().size(), i -> RowWriter.key(reply.keys(), i, numbers)));
     return withCost(data);
   }
 
@@ -269,11 +255,8 @@ final class EntityRoutes {
         .query(call.context(), request)
         .thenApply(reply -> {
           RowWriter writer = new RowWriter(reply.columns(), call.longsAsNumbers());
-          ArrayNode rows = NODES.arrayNode();
-          for (int i = 0; i < writer.rows(); i++) {
-            rows.add(writer.row(i));
-          }
-          return withCost(rows);
+          call.context().memory().grow(writer.largestRowBytes());
+          return withCost(JsonChunks.lazyArray(writer.rows(), writer::row));
         });
   }
 
@@ -428,13 +411,18 @@ final class EntityRoutes {
   /// One flat list of rows over all queries, and how many each has.
   private static ObjectNode hits(RestCall call, SearchReply reply) {
     RowWriter writer = new RowWriter(reply.fields().columns(), call.longsAsNumbers());
-    ArrayNode rows = NODES.arrayNode();
-    for (int i = 0; i < reply.scores().length; i++) {
-      ObjectNode row = writer.row(i);
-      row.set(reply.fields().primaryField(), RowWriter.key(reply.keys(), i, call.longsAsNumbers()));
-      row.put("distance", reply.scores()[i]);
-      rows.add(row);
-    }
+    call.context().memory().grow(writer.largestRowBytes());
+    JsonNode rows =
+        JsonChunks.lazyArray(
+            reply.scores().length,
+            i -> {
+              ObjectNode row = writer.row(i);
+              row.set(
+                  reply.fields().primaryField(),
+                  RowWriter.key(reply.keys(), i, call.longsAsNumbers()));
+              row.put("distance", reply.scores()[i]);
+              return row;
+            });
     ObjectNode members = withCost(rows);
     ArrayNode counts = members.putArray("topks");
     for (int count : reply.counts()) {

@@ -43,10 +43,8 @@ public final class RestHandler implements HttpHandler {
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
   private static final String PREFIX = "/v2/vectordb";
   private static final String DOCUMENT = "/openapi.json";
+  private static final String CONTENT_TYPE = "application/json; charset=utf-8";
   private static final int INLINE_BYTES = 64 * 1024;
-
-  /// A parsed body takes at most this part of the heap; two are parsed at a time.
-  private static final int HEAP_SHARE = 6;
 
   private static final Map<String, String> FIXED_HEADERS =
       Map.of("X-Content-Type-Options", "nosniff");
@@ -175,10 +173,25 @@ public final class RestHandler implements HttpHandler {
   }
 
   private CompletableFuture<ObjectNode> run(Route route, HttpCall call, String user, Visit visit) {
-    return call.body().length <= INLINE_BYTES
-        ? route.handle(visit.parsed(parse(call, user)))
-        : CompletableFuture.supplyAsync(() -> route.handle(visit.parsed(parse(call, user))), large)
-            .thenCompose(members -> members);
+    Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : large;
+    return CompletableFuture.supplyAsync(
+            () -> call.context().reserve(parsedBytes(call.body())), executor)
+        .thenCompose(granted ->
+            granted.thenComposeAsync(
+                _ -> route.handle(visit.parsed(parse(call, user))),
+                granted.isDone() ? executor : large));
+  }
+
+  /// Estimates the heap taken by the tree of a body, the parser's buffers and the columns read from
+  /// it.
+  private static long parsedBytes(byte[] body) {
+    return JsonWeight.of(body, 0, body.length) + 2L * body.length;
+  }
+
+  /// Returns the response to a request that was not admitted.
+  public static HttpReply rejection(DbException error) {
+    return reply(
+        NODES.objectNode().put("code", error.code().number()).put("message", error.getMessage()));
   }
 
   private static HttpReply reply(ObjectNode body) {
@@ -187,11 +200,12 @@ public final class RestHandler implements HttpHandler {
         code == ErrorCode.DEADLINE_EXCEEDED.number()
             ? 408
             : code == ErrorCode.NEED_AUTHENTICATE.number() ? 401 : 200;
-    return json(status, JSON.writeValueAsBytes(body));
+    JsonChunks chunks = new JsonChunks(body);
+    return new HttpReply(status, CONTENT_TYPE, FIXED_HEADERS, chunks.next(), chunks);
   }
 
   private static HttpReply json(int status, byte[] body) {
-    return new HttpReply(status, "application/json; charset=utf-8", FIXED_HEADERS, body);
+    return new HttpReply(status, CONTENT_TYPE, FIXED_HEADERS, body);
   }
 
   private static ObjectNode success(ObjectNode members) {
@@ -250,7 +264,7 @@ public final class RestHandler implements HttpHandler {
     if (text.length == 0) {
       throw notJson("the request body should be nil, however {} is valid");
     }
-    JsonNode body = tree(text, Runtime.getRuntime().maxMemory() / HEAP_SHARE);
+    JsonNode body = tree(text);
     if (body.isNull()) {
       return NODES.objectNode();
     }
@@ -260,20 +274,7 @@ public final class RestHandler implements HttpHandler {
     return body;
   }
 
-  /// The parsed body; error 1102 when it would take more than `maxBytes` of memory.
-  static JsonNode tree(byte[] body, long maxBytes) {
-    if (body.length > INLINE_BYTES) {
-      long bytes = JsonWeight.of(body, 0, body.length);
-      if (bytes > maxBytes) {
-        throw DbException.of(
-            ErrorCode.PARAMETER_TOO_LARGE,
-            "the request would take "
-                + bytes
-                + " bytes of memory, the server has "
-                + maxBytes
-                + " for it; send it in parts");
-      }
-    }
+  private static JsonNode tree(byte[] body) {
     try {
       return JSON.readTree(body);
     } catch (JacksonException e) {

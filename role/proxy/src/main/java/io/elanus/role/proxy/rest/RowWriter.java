@@ -23,6 +23,12 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Confined to the caller.
 final class RowWriter {
+  /// A four-byte number becomes a node and a reference to it.
+  private static final int VALUE_EXPANSION = 6;
+
+  /// Dynamic fields are parsed, and may consist of empty objects.
+  private static final int DYNAMIC_EXPANSION = 32;
+
   private final List<NamedColumn> columns;
   private final boolean longsAsNumbers;
 
@@ -33,6 +39,20 @@ final class RowWriter {
 
   int rows() {
     return columns.isEmpty() ? 0 : columns.getFirst().column().rows();
+  }
+
+  /// Estimates the heap that the largest row takes as a tree.
+  long largestRowBytes() {
+    long bytes = 0;
+    for (NamedColumn named : columns) {
+      Column column = named.column();
+      long widest = (long) Float.BYTES * column.dim();
+      for (int row = 0; column.offsets() != null && row < column.rows(); row++) {
+        widest = Math.max(widest, column.lengthBytesAt(row));
+      }
+      bytes += widest * (named.dynamic() ? DYNAMIC_EXPANSION : VALUE_EXPANSION);
+    }
+    return bytes;
   }
 
   ObjectNode row(int row) {

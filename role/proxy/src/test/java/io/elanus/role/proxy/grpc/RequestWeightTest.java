@@ -10,7 +10,7 @@ import io.elanus.wire.proto.common.PlaceholderValue;
 import io.elanus.wire.proto.milvus.CreateCollectionRequest;
 import io.elanus.wire.proto.milvus.HybridSearchRequest;
 import io.elanus.wire.proto.milvus.InsertRequest;
-import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.RunAnalyzerRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.newer.OrderSpec;
 import io.elanus.wire.proto.newer.SearchAggregationSpec;
@@ -22,10 +22,6 @@ import io.elanus.wire.proto.schema.FloatArray;
 import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.VectorField;
-import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.ServerMethodDefinition;
-import java.io.ByteArrayInputStream;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
@@ -34,8 +30,7 @@ class RequestWeightTest {
 
   private static boolean isAbove(double factor, Message request) {
     byte[] bytes = request.toByteArray();
-    return RequestWeight.isAbove(
-        (long) (factor * bytes.length), bytes, request.getDescriptorForType());
+    return RequestWeight.of(bytes, request.getDescriptorForType()) > factor * bytes.length;
   }
 
   private static HybridSearchRequest emptySearches(int count) {
@@ -119,19 +114,10 @@ class RequestWeightTest {
   }
 
   @Test
-  void aRequestThatTakesTooMuchMemoryIsNotParsed() {
-    MethodDescriptor<?, ?> method =
-        RequestGuard.guarded(
-                ServerMethodDefinition.create(
-                    MilvusServiceGrpc.getHybridSearchMethod(),
-                    (_, _) -> new ServerCall.Listener<>() {}))
-            .getMethodDescriptor();
-    int tooMany = (int) Math.min(1 << 25, Runtime.getRuntime().maxMemory() / 600);
-
-    assertThat(method.parseRequest(new ByteArrayInputStream(emptySearches(MANY).toByteArray())))
-        .isEqualTo(emptySearches(MANY));
-    assertThat(method.parseRequest(new ByteArrayInputStream(emptySearches(tooMany).toByteArray())))
-        .asString()
-        .contains("RESOURCE_EXHAUSTED", "bytes of memory that the server has for it");
+  void parametersCountAsTheJsonTreesTheyBecome() {
+    assertThat(
+            isAbove(
+                40, RunAnalyzerRequest.newBuilder().setAnalyzerParams("{},".repeat(MANY)).build()))
+        .isTrue();
   }
 }

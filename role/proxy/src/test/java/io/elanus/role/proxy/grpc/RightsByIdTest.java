@@ -163,7 +163,7 @@ class RightsByIdTest {
 
   @Test
   void aProbeQueriesForThoseWhoMayQuery() {
-    DummyCalls probe = new DummyCalls(proxy, new DataCalls(proxy, Runnable::run));
+    DummyCalls probe = new DummyCalls(proxy, new DataCalls(proxy));
     DummyRequest request =
         DummyRequest.newBuilder()
             .setRequestType("{\"request_type\": \"query\", \"collection_name\": \"c\"}")

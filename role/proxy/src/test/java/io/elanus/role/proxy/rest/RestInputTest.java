@@ -58,17 +58,6 @@ class RestInputTest {
   }
 
   @Test
-  void bodiesThatMemoryCannotHoldAreRefusedBeforeTheyAreParsed() {
-    byte[] body = ("[" + "{},".repeat(30_000) + "{}]").getBytes(StandardCharsets.UTF_8);
-
-    refused(
-        () -> RestHandler.tree(body, 1 << 20),
-        ErrorCode.PARAMETER_TOO_LARGE,
-        "the request would take");
-    assertThat(RestHandler.tree(body, 10 << 20)).hasSize(30_001);
-  }
-
-  @Test
   void aBodyIsAnObjectOrNothing() {
     assertThat(RestHandler.object("null".getBytes(StandardCharsets.UTF_8))).isEmpty();
     refused(

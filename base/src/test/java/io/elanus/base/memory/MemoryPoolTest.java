@@ -1,0 +1,122 @@
+package io.elanus.base.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class MemoryPoolTest {
+  private static final long MB = 1 << 20;
+
+  private final MemoryBudget budget = new MemoryBudget(100 * MB, 100 * MB);
+
+  /// Guaranteed 30 MB, of which 5 MB are headroom; 45 MB more can be borrowed.
+  private final MemoryPool requests = budget.pool(MemoryUse.REQUESTS);
+
+  private Reservation holding(long megabytes) {
+    Reservation reservation = requests.open("the request");
+    reservation.grow(megabytes * MB);
+    return reservation;
+  }
+
+  private static CompletableFuture<Void> await(Reservation reservation, long megabytes) {
+    return reservation.growWhenFree(megabytes * MB, Cancellation.NONE);
+  }
+
+  private static DbException errorOf(CompletableFuture<Void> failed) {
+    return (DbException) failed.exceptionNow();
+  }
+
+  @Test
+  void rejectsWhatCanNeverFitAndNamesTheSetting() {
+    DbException error = errorOf(await(holding(1), 70));
+
+    assertThat(error.isRetriable()).isFalse();
+    assertThat(error).hasMessageContaining("elanus.memory.budgetMb");
+    assertThat(holding(1).tryGrow(Long.MAX_VALUE)).isFalse();
+  }
+
+  @Test
+  void servesWaitersOldestFirstAndSmallRequestsAtOnce() {
+    Reservation running = holding(50);
+    Reservation large = holding(0);
+    CompletableFuture<Void> first = await(large, 65);
+    CompletableFuture<Void> second = await(holding(0), 10);
+
+    assertThat(second).isNotDone();
+    assertThat(holding(0).growWhenFree(1000, Cancellation.NONE)).isCompleted();
+    running.close();
+    assertThat(first).isCompleted();
+    assertThat(second).isNotDone();
+    large.close();
+    assertThat(second).isCompleted();
+  }
+
+  @Test
+  void anExhaustedPoolLeavesHeadroomAndTheOtherGuarantees() {
+    holding(70);
+
+    assertThat(holding(0).tryGrow(MB)).isFalse();
+    assertThat(holding(0).tryGrow(1000)).isTrue();
+    assertThat(budget.pool(MemoryUse.WAL).open("a flush").tryGrow(8 * MB)).isTrue();
+  }
+
+  @Test
+  void failsTheYoungerOfTwoReservationsThatWaitForEachOther() {
+    Reservation older = holding(30);
+    Reservation younger = holding(30);
+    CompletableFuture<Void> victim = await(younger, 30);
+    CompletableFuture<Void> survivor = await(older, 30);
+
+    assertThat(errorOf(victim).isRetriable()).isTrue();
+    younger.close();
+    assertThat(survivor).isCompleted();
+  }
+
+  @Test
+  void resolvesDeadlocksAcrossPools() {
+    Reservation request = holding(50);
+    Reservation task = budget.pool(MemoryUse.TASKS).open("a task");
+    task.grow(28 * MB);
+
+    assertThat(List.of(await(request, 20), await(task, 20)))
+        .filteredOn(CompletableFuture::isCompletedExceptionally)
+        .hasSize(1);
+  }
+
+  @Test
+  void waitingForAnotherPoolDoesNotBlockThisOne() {
+    MemoryPool tasks = budget.pool(MemoryUse.TASKS);
+    Reservation task = tasks.open("a task");
+    task.grow(50 * MB);
+    CompletableFuture<Void> large = await(holding(0), 60);
+
+    assertThat(await(holding(0), 5)).isCompleted();
+    assertThat(tasks.isUnderPressure()).isTrue();
+    task.close();
+    assertThat(large).isCompleted();
+  }
+
+  @Test
+  void endedWaitsAndClosedReservationsHoldNothing() {
+    Reservation running = holding(70);
+    Cancellation cancellation = new Cancellation();
+    CompletableFuture<Void> cancelled = holding(0).growWhenFree(MB, cancellation);
+    Reservation late = holding(0);
+    CompletableFuture<Void> timedOut = await(late, 1);
+
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+    late.stopWaiting();
+    running.close();
+    running.force(MB);
+
+    assertThat(errorOf(cancelled).code()).isEqualTo(ErrorCode.CANCELED);
+    assertThat(errorOf(timedOut).isRetriable()).isTrue();
+    assertThat(running.tryGrow(1)).isFalse();
+    assertThat(budget.reservedBytes()).isZero();
+  }
+}
