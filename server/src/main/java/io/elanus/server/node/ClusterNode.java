@@ -128,7 +128,9 @@ public final class ClusterNode implements AutoCloseable {
     ProxyNode proxy = process.proxyNode();
     if (proxy != null) {
       frame.openClients(
-          AliveOnly.guard(ProxyApi.class, proxy, process::isAlive), "DISTRIBUTED", id.value());
+          AliveOnly.guard(ProxyApi.class, proxy.clientApi(), process::isAlive),
+          "DISTRIBUTED",
+          id.value());
     }
     frame.openManagement(
         new NodeStatus(

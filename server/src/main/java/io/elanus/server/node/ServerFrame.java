@@ -13,10 +13,10 @@ import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.grpc.AccessLogInterceptor;
 import io.elanus.role.proxy.grpc.CallContextInterceptor;
+import io.elanus.role.proxy.grpc.CallerInterceptor;
 import io.elanus.role.proxy.grpc.LoginInterceptor;
 import io.elanus.role.proxy.grpc.MilvusServiceHandler;
 import io.elanus.role.proxy.grpc.NodeFacts;
-import io.elanus.role.proxy.grpc.PrivilegeInterceptor;
 import io.elanus.role.proxy.rest.RestHandler;
 import io.elanus.server.health.ManagementAuthentication;
 import io.elanus.server.health.ManagementHandler;
@@ -229,7 +229,7 @@ final class ServerFrame implements AutoCloseable {
                 threads().clock(), rng, tracer, settings.edge().proxy().times().defaultTimeout()),
             new AccessLogInterceptor(accessLog, threads().clock()),
             new LoginInterceptor(proxy.access()),
-            new PrivilegeInterceptor(proxy.access()));
+            new CallerInterceptor(proxy));
     RestHandler restCalls =
         new RestHandler(
             proxy,

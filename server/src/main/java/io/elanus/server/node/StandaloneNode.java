@@ -103,7 +103,7 @@ public final class StandaloneNode implements AutoCloseable {
                 engines,
                 settings));
     await(roles);
-    frame.openClients(roles.proxy(), "STANDALONE", Roles.NODE.value());
+    frame.openClients(roles.proxy().clientApi(), "STANDALONE", Roles.NODE.value());
     frame.openManagement(
         new NodeStatus(
             new NodeStatus.Subject(frame, Roles.NODE, List.of(Role.values()), data),

@@ -3,6 +3,7 @@ package io.elanus.server.rpc;
 import io.elanus.base.error.DbException;
 import io.elanus.base.trace.Span;
 import io.elanus.role.proxy.rest.RestHandler;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.CallContext;
@@ -189,7 +190,8 @@ final class HttpExchange {
             headers.getOrDefault("idempotency-key", "").strip(),
             Span.NONE,
             scope.cancellation(),
-            scope.heap());
+            scope.heap(),
+            Caller.NONE);
     return new HttpCall(head.method().name(), uri.path(), query, headers, content, context);
   }
 

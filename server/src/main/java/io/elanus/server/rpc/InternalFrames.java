@@ -9,18 +9,25 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
-/// Bytes of internal calls. Request: version u8 = 3, request id text, idempotency key text, W3C
+/// Bytes of internal calls. Request: version u8 = 4, request id text, idempotency key text, W3C
 /// trace context text (empty when not traced), nanoseconds left i64 (-1 = no deadline), JSON blob.
-/// Reply: 0 u8 and the JSON blob, or 1 u8, error number varint, flags u8 (1 = the caller's mistake,
-/// 2 = worth trying again), message text.
+/// A DDL is followed by its caller: user text, binding count varint, then for each the database
+/// text, u8 1 and the collection text (or u8 0), and the id i64. Reply: 0 u8 and the JSON blob, or
+/// 1 u8, error number varint, flags u8 (1 = the caller's mistake, 2 = worth trying again), message
+/// text.
 ///
 /// Thread-safe: stateless.
 final class InternalFrames {
-  private static final int VERSION = 3;
+  private static final int VERSION = 4;
   private static final int INPUT = 1;
   private static final int RETRIABLE = 2;
 
@@ -31,14 +38,39 @@ final class InternalFrames {
   static byte[] request(CallContext context, Object body, Class<?> type, Clock clock) {
     long left = context.deadline().isNone() ? -1 : context.deadline().left(clock).toNanos();
     byte[] json = InternalJson.write(body, type);
-    return new ByteWriter(json.length + 64)
-        .u8(VERSION)
-        .text(context.requestId())
-        .text(context.idempotencyKey())
-        .text(context.span().traceparent())
-        .i64(left)
-        .blob(json)
-        .toArray();
+    ByteWriter out =
+        new ByteWriter(json.length + 64)
+            .u8(VERSION)
+            .text(context.requestId())
+            .text(context.idempotencyKey())
+            .text(context.span().traceparent())
+            .i64(left)
+            .blob(json);
+    if (body instanceof DdlRequest) {
+      writeCaller(out, context.caller());
+    }
+    return out.toArray();
+  }
+
+  private static void writeCaller(ByteWriter out, Caller caller) {
+    Map<Caller.Name, Long> bindings = new LinkedHashMap<>(caller.bindings());
+    out.text(caller.user()).varint(bindings.size());
+    bindings.forEach((name, id) -> {
+      String collection = name.collection();
+      out.text(name.database()).u8(collection == null ? 0 : 1);
+      if (collection != null) {
+        out.text(collection);
+      }
+      out.i64(id);
+    });
+  }
+
+  private static Caller readCaller(ByteReader in) {
+    Caller caller = new Caller(in.text(), Operation.UNKNOWN, "");
+    for (long left = in.varint(); left > 0; left--) {
+      caller.bind(new Caller.Name(in.text(), in.u8() == 0 ? null : in.text()), in.i64());
+    }
+    return caller.user().isEmpty() ? Caller.NONE : caller;
   }
 
   static <Q> Request<Q> readRequest(byte[] frame, Class<Q> type, Clock clock, Tracer tracer) {
@@ -54,7 +86,9 @@ final class InternalFrames {
     long left = in.i64();
     Deadline deadline = left < 0 ? Deadline.NONE : Deadline.after(clock, Duration.ofNanos(left));
     CallContext context = new CallContext(deadline, requestId, idempotencyKey, caller);
-    return new Request<>(context, InternalJson.read(in.blob(), type));
+    Q body = InternalJson.read(in.blob(), type);
+    return new Request<>(
+        body instanceof DdlRequest ? context.withCaller(readCaller(in)) : context, body);
   }
 
   static byte[] reply(Object body, Class<?> type) {

@@ -7,12 +7,18 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.SystemClock;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
+import java.lang.reflect.Proxy;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.List;
@@ -249,5 +255,30 @@ class RemoteLinkTest {
 
     assertThat(request.code()).isEqualTo(ErrorCode.PARAMETER_TOO_LARGE);
     assertThat(reply.code()).isEqualTo(ErrorCode.PARAMETER_TOO_LARGE);
+  }
+
+  @Test
+  void ddlCarriesItsUserAndBindings() {
+    Caller sent = new Caller("ann", Operation.of("DropAlias"), "d");
+    sent.bind(new Caller.Name("d", null), 1);
+    sent.bind(new Caller.Name("d", "a"), 2);
+    sent.bind(new Caller.Name("d", ""), Caller.ABSENT);
+    CompletableFuture<Caller> received = new CompletableFuture<>();
+    Object catalog =
+        Proxy.newProxyInstance(
+            CatalogService.class.getClassLoader(),
+            new Class<?>[] {CatalogService.class},
+            (_, _, arguments) -> {
+              received.complete(((CallContext) arguments[0]).caller());
+              return CompletableFuture.completedFuture(new CatalogService.DdlReply(HybridTs.ZERO));
+            });
+    int port = serving.listen(serving.services().serve(CatalogService.class, catalog)).port();
+    calling
+        .link(port)
+        .client(CatalogService.class)
+        .ddl(CONTEXT.withCaller(sent), new DdlRequest.DropAlias("d", "a"))
+        .join();
+    assertThat(received.join().user()).isEqualTo("ann");
+    assertThat(received.join().bindings()).isEqualTo(sent.bindings());
   }
 }

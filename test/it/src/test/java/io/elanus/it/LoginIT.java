@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.server.embedded.Elanus;
-import io.elanus.wire.access.CallPrivilege;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.ConnectRequest;
 import io.elanus.wire.proto.milvus.CreateCredentialRequest;
@@ -37,8 +37,17 @@ import org.junit.jupiter.api.Timeout;
 /// A server whose clients must log in.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class LoginIT {
-  private static final List<String> PUBLIC =
-      List.of("DescribeCollection", "ListAliases", "IndexDetail");
+  /// Methods that do not deny an empty request of a user without grants.
+  private static final List<String> OPEN =
+      List.of(
+          """
+          AllocTimestamp BatchDescribeCollection CalcDistance CheckHealth Connect DescribeCollection
+          DescribeIndex DescribeSegmentIndexData Dummy GetCompactionState GetComponentStates
+          GetCompactionStateWithPlans GetIndexBuildProgress GetIndexState GetIndexStatistics
+          GetVersion HasCollection ListAliases ListDatabases ListImportTasks ListIndexedSegment
+          RegisterLink ReplicateMessage RunAnalyzer ShowCollections CreateReplicateStream
+          """
+              .split("\\s+"));
 
   private final Elanus db = Elanus.inMemory(Map.of("common.security.authorizationEnabled", "true"));
   private final ManagedChannel channel =
@@ -127,14 +136,15 @@ class LoginIT {
     Metadata ann = authorization(base64("ann:secret"));
     for (MethodDescriptor<?, ?> method : MilvusServiceGrpc.getServiceDescriptor().getMethods()) {
       String name = requireNonNull(method.getBareMethodName());
-      CallPrivilege privilege = CallPrivilege.ofCall(name);
+
       io.grpc.Status end = end(method, ann);
-      if (privilege == null || PUBLIC.contains(privilege.privilege())) {
+      if (OPEN.contains(name)) {
         assertThat(end.getCode()).as(name).isNotEqualTo(io.grpc.Status.Code.PERMISSION_DENIED);
       } else {
         assertThat(end.getCode()).as(name).isEqualTo(io.grpc.Status.Code.PERMISSION_DENIED);
         assertThat(end.getDescription())
-            .contains("Privilege" + privilege.privilege() + ": permission deny to ann in the");
+            .contains(
+                "Privilege" + Operation.of(name).privilege() + ": permission deny to ann in the");
       }
     }
   }

@@ -23,7 +23,10 @@ public final class Privileges {
   public static final String ALL = "All";
 
   public static final String RENAME_COLLECTION = "RenameCollection";
-  public static final String DESCRIBE_DATABASE = "DescribeDatabase";
+
+  /// The privileges that the role `public` initially holds on every collection.
+  public static final List<String> PUBLIC_DEFAULTS =
+      List.of("DescribeCollection", "ListAliases", "IndexDetail");
 
   /// A group holds privileges of one level only.
   public enum Level {
@@ -200,6 +203,14 @@ public final class Privileges {
   /// Whether a privilege is about no database. Renaming is about the collection's.
   public static boolean isClusterWide(String privilege) {
     return levelOf(privilege) == Level.CLUSTER && !privilege.equals(RENAME_COLLECTION);
+  }
+
+  /// Returns whether a grant of the privilege on one collection applies to just that collection.
+  /// Other privileges apply to a whole database or to the cluster.
+  public static boolean isPerCollection(String privilege) {
+    return OF_COLLECTIONS.contains(privilege)
+        || COLLECTION_ADMIN.contains(privilege)
+        || privilege.equals(RENAME_COLLECTION);
   }
 
   /// What is granted along with a privilege.

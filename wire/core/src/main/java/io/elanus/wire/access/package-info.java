@@ -1,5 +1,5 @@
 /// What of the contract is about access: the names of privileges ([Privileges]) and which one each
-/// call needs ([CallPrivilege]).
+/// call needs ([Operation]).
 @NullMarked
 package io.elanus.wire.access;
 

@@ -25,6 +25,9 @@ public record MessageHeader(
     Map<String, String> properties) {
   public static final String IDEMPOTENCY_KEY = "_ik";
 
+  /// The user who owns the idempotency key; absent when authorization is disabled.
+  public static final String IDEMPOTENCY_USER = "_iku";
+
   /// Digest of the request that came under the key: another request must not get its answer.
   public static final String REQUEST_DIGEST = "_ikd";
 

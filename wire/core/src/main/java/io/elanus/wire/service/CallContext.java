@@ -4,6 +4,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
+import io.elanus.wire.access.Caller;
 import java.util.concurrent.CompletableFuture;
 
 /// What accompanies every call between roles: by when it must be answered, the id of the client
@@ -16,16 +17,26 @@ import java.util.concurrent.CompletableFuture;
 /// @param cancellation is cancelled when the deadline passes or the client disconnects
 /// @param memory holds the memory that the request uses in this process. Whoever allocates grows it
 ///   first; the creator of the context closes it once the response is written.
+/// @param caller is [Caller#NONE] in a new context. A context derived from another must keep its
+///   caller, which binds the request's names to the ids that were authorized.
 public record CallContext(
     Deadline deadline,
     String requestId,
     String idempotencyKey,
     Span span,
     Cancellation cancellation,
-    Reservation memory) {
+    Reservation memory,
+    Caller caller) {
   /// Creates a context that is never cancelled and whose memory is not counted.
   public CallContext(Deadline deadline, String requestId, String idempotencyKey, Span span) {
-    this(deadline, requestId, idempotencyKey, span, Cancellation.NONE, Reservation.UNTRACKED);
+    this(
+        deadline,
+        requestId,
+        idempotencyKey,
+        span,
+        Cancellation.NONE,
+        Reservation.UNTRACKED,
+        Caller.NONE);
   }
 
   /// Not traced.
@@ -47,7 +58,12 @@ public record CallContext(
   public CallContext within(Span step) {
     return step.equals(span)
         ? this
-        : new CallContext(deadline, requestId, idempotencyKey, step, cancellation, memory);
+        : new CallContext(deadline, requestId, idempotencyKey, step, cancellation, memory, caller);
+  }
+
+  /// Returns the same context with another caller.
+  public CallContext withCaller(Caller other) {
+    return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, memory, other);
   }
 
   /// Reserves `bytes` for the request, waiting for them while the request lives.

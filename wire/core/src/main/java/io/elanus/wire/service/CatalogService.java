@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 public interface CatalogService {
   /// Runs one DDL to its end: when the future completes, every proxy's cache has been invalidated.
+  /// Fails with 109, without effect, if a name that the caller bound resolves differently now.
   CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request);
 
   /// A collection by name, alias or id; 800 when the database, 100 when the collection is missing.
@@ -75,15 +76,17 @@ public interface CatalogService {
 
   /// `effectiveTs` is the largest tick of the broadcast, or a fresh timestamp when nothing changed;
   /// `jobId` the job of an import or a restored snapshot, or the new pin of one, else 0; `copies`
-  /// are where the broadcast lies.
-  record DdlReply(HybridTs effectiveTs, long jobId, List<Copy> copies) {
+  /// are where the broadcast lies. `passwordHash` is that of the one user whom the broadcast
+  /// stored, else null; it is never sent to clients.
+  record DdlReply(
+      HybridTs effectiveTs, long jobId, List<Copy> copies, @Nullable String passwordHash) {
     public DdlReply {
       copies = List.copyOf(copies);
     }
 
     /// Nothing was broadcast.
     public DdlReply(HybridTs effectiveTs) {
-      this(effectiveTs, 0, List.of());
+      this(effectiveTs, 0, List.of(), null);
     }
 
     public record Copy(VChannel vchannel, MessageId position, HybridTs tick) {}
@@ -165,8 +168,13 @@ public interface CatalogService {
 
   record AliasList(List<AliasView> aliases) {}
 
-  /// One job, or with `jobId` 0 all of a collection, or of all collections.
-  record FindImports(long jobId, @Nullable CollectionId collectionId) {}
+  /// One job, or with `jobId` 0 all of a collection, or of all collections. A non-empty `database`
+  /// excludes the jobs of collections in other databases.
+  record FindImports(long jobId, @Nullable CollectionId collectionId, String database) {
+    public FindImports(long jobId, @Nullable CollectionId collectionId) {
+      this(jobId, collectionId, "");
+    }
+  }
 
   /// An empty `name` asks for all.
   record FindSnapshots(CollectionId collectionId, String name) {}

@@ -110,8 +110,14 @@ public interface DataCoordService {
 
   record FindCompaction(long compactionId) {}
 
+  /// `collectionId` is null for an unknown compaction.
   record CompactionStatus(
-      boolean completed, int executing, int failed, int done, List<MergedSegments> merges) {}
+      @Nullable CollectionId collectionId,
+      boolean completed,
+      int executing,
+      int failed,
+      int done,
+      List<MergedSegments> merges) {}
 
   /// `targets` have the rows that `sources` had; segment -1 when none were left.
   record MergedSegments(List<SegmentId> sources, List<SegmentId> targets) {}

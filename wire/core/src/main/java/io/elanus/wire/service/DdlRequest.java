@@ -193,7 +193,13 @@ public sealed interface DdlRequest {
   /// What is null stays as it is.
   record UpdateCredential(
       String username, @Nullable String passwordHash, @Nullable String description)
-      implements Access {}
+      implements Access {
+    /// Returns a request that changes nothing. It only fetches the response of an earlier password
+    /// change under the same idempotency key.
+    public static UpdateCredential replayOnly(String username, @Nullable String description) {
+      return new UpdateCredential(username, "", description);
+    }
+  }
 
   record DeleteCredential(String username) implements Access {}
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Which broadcast was made under which idempotency key, in every state until its tombstone goes
 /// (rules B-21, B-26). The message type is part of the key, so that two kinds of request under one
-/// client key never meet.
+/// client key never meet. So is the user: `<type>@<user>/<key>`, or `<type>/<key>` without one.
 ///
 /// There may be a million tombstones: of one that is done only the key and the id are here, and a
 /// retry reads the rest from the store.
@@ -36,7 +36,18 @@ final class IdempotencyIndex {
   /// Null when the message has no key.
   static @Nullable String keyOf(MessageType type, Map<String, String> properties) {
     String key = properties.get(MessageHeader.IDEMPOTENCY_KEY);
-    return key == null || key.isEmpty() ? null : type.number() + "/" + key;
+    if (key == null || key.isEmpty()) {
+      return null;
+    }
+    String user = properties.get(MessageHeader.IDEMPOTENCY_USER);
+    return type.number() + (user == null ? "" : "@" + user) + "/" + key;
+  }
+
+  /// Returns the user in a result of `keyOf`, empty for none. User names contain no slash.
+  static String userOf(String key) {
+    int end = key.indexOf('/');
+    int at = key.lastIndexOf('@', end);
+    return at < 0 ? "" : key.substring(at + 1, end);
   }
 
   static @Nullable String keyOf(WalMessage message) {
@@ -50,6 +61,11 @@ final class IdempotencyIndex {
     String key = keyOf(type, properties);
     if (key == null) {
       return null;
+    }
+    if (!running.containsKey(key) && !done.containsKey(key)) {
+      // Keys stored without an owner, by an older version or with authorization disabled, still
+      // protect their retries. Authenticated users cannot create such keys.
+      key = type.number() + key.substring(key.indexOf('/'));
     }
     BroadcastTask task = running.get(key);
     if (task != null) {

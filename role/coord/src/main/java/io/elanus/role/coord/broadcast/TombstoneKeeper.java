@@ -10,7 +10,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -18,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /// Removes tombstones by age and by number, whichever comes first (rule B-15). When there are too
 /// many, those without an idempotency key go first, the oldest of them, some at a time. The age of
-/// a recovered tombstone starts anew (rule B-25).
+/// a recovered tombstone starts anew (rule B-25). Keyed ones are counted per user, so that nobody
+/// can evict another user's keys.
 ///
 /// Those of another cluster's broadcasts go by age only. Consumers acknowledge what they read again
 /// after a restart; such a copy of a forgotten broadcast would look like a new one.
@@ -56,7 +59,7 @@ final class TombstoneKeeper {
   private final CoordConfig.Broadcasts config;
   private final Loop loop;
   private final ArrayDeque<Tombstone> plain = new ArrayDeque<>();
-  private final ArrayDeque<Tombstone> keyed = new ArrayDeque<>();
+  private final Map<String, ArrayDeque<Tombstone>> keyedByUser = new TreeMap<>();
   private final ArrayDeque<Tombstone> replicated = new ArrayDeque<>();
   private final Set<BroadcastId> replicatedIds = new HashSet<>();
   private final ArrayDeque<Tombstone> leaving = new ArrayDeque<>();
@@ -89,7 +92,7 @@ final class TombstoneKeeper {
       running.cancel();
     }
     plain.clear();
-    keyed.clear();
+    keyedByUser.clear();
     replicated.clear();
     leaving.clear();
   }
@@ -99,7 +102,7 @@ final class TombstoneKeeper {
   }
 
   private int counted() {
-    return plain.size() + keyed.size();
+    return plain.size() + keyedByUser.values().stream().mapToInt(ArrayDeque::size).sum();
   }
 
   /// Whether `id` is the tombstone of another cluster's broadcast.
@@ -111,7 +114,9 @@ final class TombstoneKeeper {
     ArrayDeque<Tombstone> kept =
         switch (kind) {
           case PLAIN -> plain;
-          case KEYED -> keyed;
+          case KEYED ->
+              keyedByUser.computeIfAbsent(
+                  key == null ? "" : IdempotencyIndex.userOf(key), _ -> new ArrayDeque<>());
           case REPLICATED -> {
             replicatedIds.add(id);
             yield replicated;
@@ -130,12 +135,13 @@ final class TombstoneKeeper {
     for (int i = 0; i < batch && !plain.isEmpty(); i++) {
       leaving.add(plain.poll());
     }
-    while (counted() > config.tombstoneMaxCount()) {
-      Tombstone oldest = plain.isEmpty() ? keyed.poll() : plain.poll();
-      if (oldest == null) {
-        break;
+    while (counted() > config.tombstoneMaxCount() && !plain.isEmpty()) {
+      leave(plain.remove());
+    }
+    for (ArrayDeque<Tombstone> keyed : keyedByUser.values()) {
+      while (keyed.size() > config.tombstoneMaxCount()) {
+        leave(keyed.remove());
       }
-      leave(oldest);
     }
     removeLeaving();
   }
@@ -152,7 +158,8 @@ final class TombstoneKeeper {
   private void removeAged() {
     long now = deps.threads().clock().nanoTime();
     removeAged(plain, now);
-    removeAged(keyed, now);
+    keyedByUser.values().forEach(keyed -> removeAged(keyed, now));
+    keyedByUser.values().removeIf(ArrayDeque::isEmpty);
     removeAged(replicated, now);
     removeLeaving();
   }

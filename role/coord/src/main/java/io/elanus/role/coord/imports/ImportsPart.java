@@ -495,6 +495,17 @@ public final class ImportsPart implements CoordinatorPart, Restores {
     if (found.isEmpty() && request.jobId() != 0) {
       throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, missing + request.jobId());
     }
-    return found.stream().filter(run -> wanted == null || run.collection().equals(wanted)).toList();
+    return found.stream()
+        .filter(run -> wanted == null || run.collection().equals(wanted))
+        .filter(run -> isIn(request.database(), run))
+        .toList();
+  }
+
+  /// The database of a dropped collection is unknown, so its jobs match every database.
+  private boolean isIn(String database, ImportRun run) {
+    CollectionMeta collection = world.catalog().collection(run.collection());
+    return database.isEmpty()
+        || collection == null
+        || collection.owner().databaseName().equals(database);
   }
 }

@@ -132,7 +132,7 @@ public record CoordConfig(
               value = "streaming.walBroadcaster.tombstone.maxCount",
               min = "0",
               defaultValue = "8192",
-              doc = "Tombstones kept at most.")
+              doc = "Maximum number of tombstones; those with idempotency keys count per user.")
           int tombstoneMaxCount,
       @Key(
               value = "streaming.walBroadcaster.tombstone.maxLifetime",

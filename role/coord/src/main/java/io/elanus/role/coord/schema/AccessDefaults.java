@@ -87,7 +87,7 @@ final class AccessDefaults {
     }
     List<GrantMeta> grants = new ArrayList<>();
     if (config.roles().publicPrivileges()) {
-      for (String privilege : List.of("DescribeCollection", "ListAliases", "IndexDetail")) {
+      for (String privilege : Privileges.PUBLIC_DEFAULTS) {
         grants.add(
             grant(
                 RoleMeta.PUBLIC,

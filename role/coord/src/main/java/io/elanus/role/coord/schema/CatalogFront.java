@@ -94,6 +94,12 @@ final class CatalogFront implements CatalogService {
     if (!serving.getAsBoolean()) {
       return CompletableFuture.failedFuture(notServing());
     }
+    try {
+      // Imports and snapshots use their collection before they lock it.
+      runner.verifyBindings(context.caller());
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     return switch (request) {
       case DdlRequest.FlushAll r ->
           runner.run(

@@ -9,9 +9,11 @@ import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.part.Waits;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest;
@@ -117,6 +119,7 @@ final class DdlRunner {
         return original.thenApply(DdlRunner::replyOf);
       }
     }
+    verifyBindings(context.caller());
     return switch (ddl.check().get()) {
       case Plan.Nothing() -> {
         handle.close();
@@ -124,6 +127,33 @@ final class DdlRunner {
       }
       case Plan.Change change -> broadcast(context, handle, change, once);
     };
+  }
+
+  /// Throws error 109 if a name no longer resolves to the id that the proxy authorized. While the
+  /// DDL's locks are held, the names that it acts on cannot move.
+  void verifyBindings(Caller caller) {
+    caller
+        .bindings()
+        .forEach((name, id) -> {
+          if (resolve(name) != id) {
+            throw DbException.of(
+                ErrorCode.COLLECTION_SCHEMA_MISMATCH,
+                "a name changed after the request was authorized");
+          }
+        });
+  }
+
+  private long resolve(Caller.Name name) {
+    DatabaseMeta database = catalog.database(name.database());
+    String collection = name.collection();
+    if (database == null) {
+      return Caller.ABSENT;
+    }
+    if (collection == null) {
+      return database.id().value();
+    }
+    CollectionMeta meta = catalog.resolve(database, collection);
+    return meta == null ? Caller.ABSENT : meta.id().value();
   }
 
   /// The answer when the catalog is as asked for.
@@ -174,7 +204,10 @@ final class DdlRunner {
         jobId,
         result.copies().stream()
             .map(copy -> new DdlReply.Copy(copy.vchannel(), copy.position(), copy.tick()))
-            .toList());
+            .toList(),
+        first instanceof Message.AlterAccess access && access.users().size() == 1
+            ? access.users().getFirst().passwordHash()
+            : null);
   }
 
   /// Of a message that goes to no shard.

@@ -10,6 +10,7 @@ import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// What makes a DDL run once under its client's idempotency key (rule B-41): the message type that
@@ -28,7 +29,17 @@ record Once(MessageType type, Map<String, String> properties) {
   /// Without properties when the client gave no key, or the scope's object doesn't exist: then the
   /// check fails or changes nothing.
   static Once of(Catalog catalog, CallContext context, DdlRequest request) {
-    String key = context.idempotencyKey();
+    Once once = scoped(catalog, context.idempotencyKey(), request);
+    String user = context.caller().user();
+    if (!once.isKeyed() || user.isEmpty()) {
+      return once;
+    }
+    Map<String, String> properties = new TreeMap<>(once.properties());
+    properties.put(MessageHeader.IDEMPOTENCY_USER, user);
+    return new Once(once.type(), properties);
+  }
+
+  private static Once scoped(Catalog catalog, String key, DdlRequest request) {
     return switch (request) {
       case DdlRequest.CreateDatabase _ -> inCluster(MessageType.CREATE_DATABASE, key, request);
       case DdlRequest.AlterDatabase _ -> inCluster(MessageType.ALTER_DATABASE, key, request);
@@ -140,13 +151,15 @@ record Once(MessageType type, Map<String, String> properties) {
         new DdlRequest.Import("", "", r.partition(), r.files(), r.options()));
   }
 
-  /// A hash is another one at each try.
+  /// Each attempt has a new salt, so the proxy compares passwords itself.
   private static DdlRequest withoutHash(DdlRequest.Access request) {
     return switch (request) {
       case DdlRequest.CreateCredential r ->
           new DdlRequest.CreateCredential(r.username(), "", r.description());
       case DdlRequest.UpdateCredential r ->
-          new DdlRequest.UpdateCredential(r.username(), null, r.description());
+          r.passwordHash() == null
+              ? r
+              : DdlRequest.UpdateCredential.replayOnly(r.username(), r.description());
       case DdlRequest.DeleteCredential _,
           DdlRequest.OperateUserRole _,
           DdlRequest.CreateRole _,

@@ -37,7 +37,11 @@ record UserRules(int maxUsers) {
     }
   }
 
-  AlterAccess update(AccessMeta now, DdlRequest.UpdateCredential request) {
+  @Nullable AlterAccess update(AccessMeta now, DdlRequest.UpdateCredential request) {
+    if (request.equals(
+        DdlRequest.UpdateCredential.replayOnly(request.username(), request.description()))) {
+      return null;
+    }
     UserMeta before = now.users().get(request.username());
     if (before == null) {
       throw DbException.invalid("user not found: " + request.username());

@@ -202,7 +202,7 @@ final class CompactionJobs {
   CompactionStatus status(long id) {
     CompactionJob job = jobs.get(id);
     if (job == null) {
-      return new CompactionStatus(true, 0, 0, 0, List.of());
+      return new CompactionStatus(null, true, 0, 0, 0, List.of());
     }
     int executing = job.count(CompactionJob.State.EXECUTING);
     List<MergedSegments> merges =
@@ -211,7 +211,12 @@ final class CompactionJobs {
             .map(step -> new MergedSegments(step.inputs(), step.target()))
             .toList();
     return new CompactionStatus(
-        executing == 0, executing, job.count(CompactionJob.State.FAILED), merges.size(), merges);
+        job.collectionId(),
+        executing == 0,
+        executing,
+        job.count(CompactionJob.State.FAILED),
+        merges.size(),
+        merges);
   }
 
   /// A step's part in the swap.

@@ -58,6 +58,12 @@ final class AccessCache {
     }
   }
 
+  /// Returns whether no change was announced since [#get] returned `policies`.
+  @SuppressWarnings("ReferenceEquality") // Each fill has its own future.
+  boolean isCurrent(CompletableFuture<Policies> policies) {
+    return policies == current.get();
+  }
+
   void clear() {
     current.set(null);
   }

@@ -1,7 +1,6 @@
 package io.elanus.role.proxy.access;
 
-import io.elanus.role.proxy.api.Need;
-import io.elanus.role.proxy.api.Sight;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -9,6 +8,7 @@ import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.meta.UserMeta;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -18,7 +18,7 @@ import java.util.TreeSet;
 /// that a check is a few look-ups.
 ///
 /// Immutable.
-final class Rights implements Sight {
+final class Rights {
   private static final String ANY = GrantMeta.ANY;
 
   /// Of who passes every check.
@@ -30,6 +30,11 @@ final class Rights implements Sight {
 
   private final Set<String> roles;
   private final Set<Right> rights = new HashSet<>();
+
+  /// Without the default grants of `public`, which do not let anybody discover collections.
+  private final Set<Right> explicit = new HashSet<>();
+
+  private final Set<String> heldAnywhere = new HashSet<>();
   private final Set<String> databases = new HashSet<>();
   private final Set<Right> seen = new HashSet<>();
 
@@ -41,18 +46,32 @@ final class Rights implements Sight {
     Set<String> roles = new TreeSet<>(user.roles());
     roles.add(RoleMeta.PUBLIC);
     Rights rights = new Rights(roles);
+    List<GrantMeta> defaults = new ArrayList<>();
     for (String role : roles) {
       for (GrantMeta grant : access.grantsOf(role)) {
-        rights.add(grant, access);
+        if (isPublicDefault(grant)) {
+          defaults.add(grant);
+        } else {
+          rights.add(grant, access);
+        }
         if (!role.equals(RoleMeta.PUBLIC)) {
           rights.see(grant, access);
         }
       }
     }
+    rights.explicit.addAll(rights.rights);
+    defaults.forEach(grant -> rights.add(grant, access));
+    rights.rights.forEach(right -> rights.heldAnywhere.add(right.privilege()));
     return rights;
   }
 
-  private boolean isAdmin() {
+  private static boolean isPublicDefault(GrantMeta grant) {
+    return grant.role().equals(RoleMeta.PUBLIC)
+        && grant.scope().database().equals(ANY)
+        && Privileges.PUBLIC_DEFAULTS.contains(grant.privilege());
+  }
+
+  boolean isAdmin() {
     return roles.contains(RoleMeta.ADMIN);
   }
 
@@ -100,7 +119,8 @@ final class Rights implements Sight {
     } else if (old != null) {
       old.forEach(member -> addMember(member, on, access, groups));
     } else {
-      boolean isGlobal = Privileges.typeOf(name).equals(Privileges.GLOBAL);
+      boolean isGlobal =
+          Privileges.typeOf(name).equals(Privileges.GLOBAL) && !Privileges.isPerCollection(name);
       rights.add(new Right(name, on.database(), isGlobal ? ANY : on.object()));
     }
   }
@@ -119,10 +139,51 @@ final class Rights implements Sight {
     }
   }
 
-  boolean permit(Need need, String object) {
+  boolean permit(String privilege, String database, String object) {
     // The database of a cluster-wide call is only where its client happens to be connected.
-    String database = Privileges.isClusterWide(need.privilege()) ? ANY : need.database();
-    return isAdmin() || has(rights, need.privilege(), database, object);
+    return isAdmin()
+        || has(rights, privilege, Privileges.isClusterWide(privilege) ? ANY : database, object);
+  }
+
+  /// Returns false if the operation is denied whatever its objects are.
+  boolean mayStart(Operation operation) {
+    if (isAdmin() || operation.policy() != Operation.Policy.PRIVILEGED) {
+      return true;
+    }
+    for (String privilege : operation.privileges()) {
+      if (heldAnywhere.contains(privilege)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// Returns whether the operation is allowed on a collection that the client named.
+  ///
+  /// @param collection its own name, never an alias; `*` for the whole database
+  boolean allows(Operation operation, String database, String collection) {
+    return holds(rights, operation, database, collection)
+        || (operation.policy() == Operation.Policy.ANY_GRANT
+            && seesCollection(database, collection));
+  }
+
+  /// Returns whether the operation may disclose a collection that the client did not name: in a
+  /// listing, or for a guessable id.
+  boolean discloses(Operation operation, String database, String collection) {
+    return seesCollection(database, collection)
+        ? allows(operation, database, collection)
+        : holds(explicit, operation, database, collection);
+  }
+
+  private boolean holds(Set<Right> in, Operation operation, String database, String collection) {
+    for (String privilege : operation.privileges()) {
+      if (Privileges.isPerCollection(privilege)
+          ? has(in, privilege, database, collection)
+          : has(in, privilege, Privileges.isClusterWide(privilege) ? ANY : database, ANY)) {
+        return true;
+      }
+    }
+    return isAdmin();
   }
 
   private static boolean has(Set<Right> in, String privilege, String database, String object) {
@@ -132,13 +193,11 @@ final class Rights implements Sight {
         || in.contains(new Right(privilege, ANY, object));
   }
 
-  @Override
-  public boolean seesDatabase(String name) {
+  boolean seesDatabase(String name) {
     return isAdmin() || databases.contains(ANY) || databases.contains(name);
   }
 
-  @Override
-  public boolean seesCollection(String database, String name) {
+  boolean seesCollection(String database, String name) {
     return isAdmin() || has(seen, "", database, name);
   }
 }

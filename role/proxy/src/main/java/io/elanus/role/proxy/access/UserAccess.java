@@ -5,12 +5,10 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
-import io.elanus.role.proxy.api.Need;
 import io.elanus.role.proxy.api.Peer;
-import io.elanus.role.proxy.api.Sight;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.check.Names;
-import io.elanus.wire.access.Privileges;
-import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -18,13 +16,13 @@ import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
 
-/// Checks logins and privileges against what the coordinator knows of users, and makes the hashes
-/// that it stores: passwords go no further than here.
+/// Checks logins against what the coordinator knows of users, and makes the hashes that it stores:
+/// passwords go no further than here.
 ///
 /// Thread-safe.
 public final class UserAccess implements AccessApi, AutoCloseable {
@@ -33,29 +31,20 @@ public final class UserAccess implements AccessApi, AutoCloseable {
   private final AccessCache users;
 
   private final Passwords passwords;
-  private final Surroundings around;
-
-  /// `ddl` runs what changes users.
-  public record Surroundings(
-      BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl, RealNames names) {}
-
-  /// Resolves aliases.
-  @FunctionalInterface
-  public interface RealNames {
-    /// The name of the collection that is called `name`, or `name` when there is none.
-    CompletableFuture<String> of(CallContext context, String database, String name);
-  }
+  private final CatalogService catalog;
+  private final BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl;
 
   public UserAccess(
       CatalogService catalog,
       Threads threads,
       MeterRegistry metrics,
       AccessConfig config,
-      Surroundings around) {
+      BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl) {
     this.config = config;
     this.users = new AccessCache(catalog, threads.clock());
     this.passwords = new Passwords(threads, metrics);
-    this.around = around;
+    this.catalog = catalog;
+    this.ddl = ddl;
   }
 
   @Override
@@ -70,59 +59,11 @@ public final class UserAccess implements AccessApi, AutoCloseable {
         .thenCompose(policies -> passwords.verify(given, policies.user(given.user()), peer));
   }
 
-  @Override
-  public CompletableFuture<Optional<String>> refusal(CallContext context, String user, Need need) {
-    return rights(context, user)
-        .thenCompose(rights -> {
-          if (isOwn(need, user, rights) || rights.permit(need, GrantMeta.ANY)) {
-            return CompletableFuture.completedFuture(Optional.empty());
-          }
-          return permitsEach(context, rights, need)
-              .thenApply(permitted -> permitted ? Optional.empty() : Optional.of(why(user, need)));
-        });
-  }
-
-  private CompletableFuture<Rights> rights(CallContext context, String user) {
-    return !isLoginRequired() || (user.equals(UserMeta.ROOT) && !config.rootShouldBindRole())
-        ? CompletableFuture.completedFuture(Rights.ALL)
-        : users.get(context).thenApply(policies -> policies.rightsOf(user));
-  }
-
-  /// Everybody may change the own password, ask for the own roles and their grants, and describe a
-  /// database with something granted in it: SDKs do so to switch to it.
-  private static boolean isOwn(Need need, String user, Rights rights) {
-    return switch (need.objectType()) {
-      case Privileges.USER -> need.objects().equals(List.of(user));
-      case Need.ROLE -> need.objects().stream().allMatch(rights::hasRole);
-      default ->
-          need.privilege().equals(Privileges.DESCRIBE_DATABASE)
-              && rights.seesDatabase(need.database());
-    };
-  }
-
-  /// Grants are on collections, not on their aliases.
-  private CompletableFuture<Boolean> permitsEach(CallContext context, Rights rights, Need need) {
-    CompletableFuture<Boolean> permitted =
-        CompletableFuture.completedFuture(!need.objects().isEmpty());
-    for (String object : need.objects()) {
-      CompletableFuture<String> name =
-          need.objectType().equals(Privileges.COLLECTION) && !object.isEmpty()
-              ? around.names().of(context, need.database(), object)
-              : CompletableFuture.completedFuture(object);
-      permitted =
-          permitted.thenCombine(name, (before, real) -> before && rights.permit(need, real));
-    }
-    return permitted;
-  }
-
-  private static String why(String user, Need need) {
-    return "Privilege%s: permission deny to %s in the `%s` database"
-        .formatted(need.privilege(), user, need.database());
-  }
-
-  @Override
-  public CompletableFuture<Sight> sight(CallContext context, String user) {
-    return rights(context, user).thenApply(rights -> rights);
+  /// Returns `proxy` behind the authorization checks, or itself if authorization is disabled.
+  public ProxyApi authorizing(ProxyApi proxy, CollectionCache collections) {
+    return isLoginRequired()
+        ? new AuthorizingProxy(proxy, new Authorizer(config, users, collections, catalog))
+        : proxy;
   }
 
   /// Makes what was cached of users useless for every later request.
@@ -130,22 +71,21 @@ public final class UserAccess implements AccessApi, AutoCloseable {
     users.clear();
   }
 
-  @Override
+  /// Implements [ProxyApi#createUser].
   public CompletableFuture<DdlReply> createUser(
       CallContext context, Credentials user, String description) {
     String name = user.user().strip();
     Names.user(name, config.maxNameLength());
     checkDescription(description);
     checkPassword(user.password());
-    return passwords
-        .hash(user.password())
-        .thenCompose(hash ->
-            around.ddl().apply(context, new DdlRequest.CreateCredential(name, hash, description)));
+    return store(
+        context,
+        new Credentials(name, user.password()),
+        hash -> new DdlRequest.CreateCredential(name, hash, description));
   }
 
-  @Override
-  public CompletableFuture<DdlReply> updateUser(
-      CallContext context, String caller, UserUpdate update) {
+  /// Implements [ProxyApi#updateUser].
+  public CompletableFuture<DdlReply> updateUser(CallContext context, UserUpdate update) {
     String name = update.present().user().strip();
     String description = update.description();
     String password = update.newPassword();
@@ -155,24 +95,84 @@ public final class UserAccess implements AccessApi, AutoCloseable {
         // Nothing to change: an empty password is what was asked for.
         checkPassword("");
       }
-      return around.ddl().apply(context, new DdlRequest.UpdateCredential(name, null, description));
+      return ddl.apply(context, new DdlRequest.UpdateCredential(name, null, description));
     }
     checkPassword(password);
-    CompletableFuture<Boolean> mayChange =
-        config.isSuperUser(caller)
-            ? CompletableFuture.completedFuture(true)
-            : logIn(
-                context, new Credentials(name, update.present().password()), Peer.ofCaller(caller));
-    return mayChange
-        .thenCompose(may -> {
-          if (!may) {
-            throw DbException.of(
-                ErrorCode.NOT_AUTHENTICATED, "old password not correct for " + name);
-          }
-          return passwords.hash(password);
-        })
+    Credentials wanted = new Credentials(name, password);
+    Function<String, DdlRequest> change =
+        hash -> new DdlRequest.UpdateCredential(name, hash, description);
+    if (config.isSuperUser(context.caller().user())) {
+      return store(context, wanted, change);
+    }
+    // The key comes first: after the original request, a retry's old password is no longer valid.
+    // It is looked up again on failure, because the original may have completed in between.
+    DdlRequest replay = DdlRequest.UpdateCredential.replayOnly(name, description);
+    Supplier<CompletableFuture<DdlReply>> reject =
+        () ->
+            CompletableFuture.failedFuture(
+                DbException.of(
+                    ErrorCode.NOT_AUTHENTICATED, "old password not correct for " + name));
+    return replayOr(
+        context,
+        replay,
+        wanted,
+        () ->
+            logIn(context, new Credentials(name, update.present().password()), peer(context))
+                .thenCompose(valid ->
+                    valid
+                        ? store(context, wanted, change)
+                        : replayOr(context, replay, wanted, reject)));
+  }
+
+  /// Returns the response of an earlier request under the idempotency key, else runs `otherwise`.
+  private CompletableFuture<DdlReply> replayOr(
+      CallContext context,
+      DdlRequest replay,
+      Credentials wanted,
+      Supplier<CompletableFuture<DdlReply>> otherwise) {
+    return context.idempotencyKey().isEmpty()
+        ? otherwise.get()
+        : ddl.apply(context, replay)
+            .thenCompose(reply ->
+                reply.passwordHash() == null
+                    ? otherwise.get()
+                    : requireSamePassword(context, reply, wanted));
+  }
+
+  private CompletableFuture<DdlReply> store(
+      CallContext context, Credentials wanted, Function<String, DdlRequest> request) {
+    return passwords
+        .hash(wanted.password())
         .thenCompose(hash ->
-            around.ddl().apply(context, new DdlRequest.UpdateCredential(name, hash, description)));
+            ddl.apply(context, request.apply(hash))
+                .thenCompose(reply ->
+                    hash.equals(reply.passwordHash())
+                        ? CompletableFuture.completedFuture(reply)
+                        : requireSamePassword(context, reply, wanted)));
+  }
+
+  /// The request digest omits the password, which a fast hash would expose to offline guessing. A
+  /// replayed response is therefore checked against the hash that the original request stored.
+  private CompletableFuture<DdlReply> requireSamePassword(
+      CallContext context, DdlReply reply, Credentials wanted) {
+    String stored = reply.passwordHash();
+    if (stored == null) {
+      return CompletableFuture.completedFuture(reply);
+    }
+    return passwords
+        .verify(wanted, new UserMeta(wanted.user(), stored, ""), peer(context))
+        .thenApply(same -> {
+          if (!same) {
+            throw DbException.invalid(
+                "idempotency key was used for another request before; use a new key for this one: "
+                    + context.idempotencyKey());
+          }
+          return reply;
+        });
+  }
+
+  private static Peer peer(CallContext context) {
+    return Peer.ofCaller(context.caller().user());
   }
 
   private void checkDescription(String description) {

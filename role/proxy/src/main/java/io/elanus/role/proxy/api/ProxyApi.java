@@ -2,21 +2,24 @@ package io.elanus.role.proxy.api;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.text.token.Token;
-import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.AccessMeta;
-import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.status.WireStatus;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /// Every client operation, checked and carried out. Each future fails with a
@@ -24,8 +27,25 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe. No method blocks the calling thread, which may be an event loop.
 public interface ProxyApi {
-  /// Logins, and changes of users that take a password.
+  /// Authentication of clients.
   AccessApi access();
+
+  /// Fails with [PermissionDenied] if the caller may run its operation on no object at all, so that
+  /// an edge need not convert the request. Success authorizes nothing.
+  ///
+  /// @param database the database of the request, for the message
+  default CompletableFuture<?> precheck(CallContext context, String database) {
+    return CompletableFuture.completedFuture(true);
+  }
+
+  /// Creates a user. Error 1100 if it exists, or for an invalid name, password or description.
+  CompletableFuture<CatalogService.DdlReply> createUser(
+      CallContext context, Credentials user, String description);
+
+  /// Changes a password or description. Error 1400 if the old password is wrong, unless the caller
+  /// is a superuser.
+  CompletableFuture<CatalogService.DdlReply> updateUser(
+      CallContext context, AccessApi.UserUpdate update);
 
   /// Checks the form of a DDL and runs it. CreateIndex may come with empty `buildParams`: they are
   /// resolved here (AUTOINDEX, defaults, checks of indexes.md section 1).
@@ -34,35 +54,41 @@ public interface ProxyApi {
   CompletableFuture<CatalogService.CollectionView> collection(
       CallContext context, CatalogService.FindCollection request);
 
-  /// A collection by its id, for who has `privilege` in its own database: the call was checked for
-  /// the one that the client says. For others there is none.
-  default CompletableFuture<CatalogService.CollectionView> collectionOfUser(
-      CallContext context, String user, CollectionId id, String privilege) {
-    return collection(context, CatalogService.FindCollection.byId(id))
-        .thenCompose(view -> {
-          CollectionMeta meta = view.meta();
-          Need need =
-              new Need(
-                  Privileges.typeOf(privilege),
-                  privilege,
-                  meta.owner().databaseName(),
-                  List.of(meta.name()));
-          return access()
-              .refusal(context, user, need)
-              .thenApply(refusal -> {
-                if (refusal.isPresent()) {
-                  throw DbException.withFields(
-                      ErrorCode.COLLECTION_NOT_FOUND, "collection", id.value());
-                }
-                return view;
-              });
-        });
-  }
-
   CompletableFuture<CatalogService.CollectionList> collections(
       CallContext context, String database);
 
   CompletableFuture<CatalogService.DatabaseList> databases(CallContext context);
+
+  /// Returns one database; error 800 if it does not exist.
+  default CompletableFuture<DatabaseMeta> database(CallContext context, String name) {
+    return databases(context)
+        .thenApply(list ->
+            list.databases().stream()
+                .filter(database -> database.name().equals(name))
+                .findFirst()
+                .orElseThrow(
+                    () -> DbException.withFields(ErrorCode.DATABASE_NOT_FOUND, "database", name)));
+  }
+
+  /// Returns an identifier for a new connection; error 800 if the database does not exist.
+  default CompletableFuture<HybridTs> connect(CallContext context, String database) {
+    return database(context, database).thenCompose(_ -> allocTimestamp(context));
+  }
+
+  /// Returns whether a collection or alias exists; error 800 if the database does not.
+  default CompletableFuture<Boolean> hasCollection(
+      CallContext context, String database, String name) {
+    return collection(context, CatalogService.FindCollection.byName(database, name))
+        .thenApply(_ -> true)
+        .exceptionally(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.COLLECTION_NOT_FOUND
+              && !PermissionDenied.isCauseOf(error)) {
+            throw error;
+          }
+          return false;
+        });
+  }
 
   CompletableFuture<CatalogService.AliasView> alias(
       CallContext context, String database, String alias);
@@ -72,6 +98,16 @@ public interface ProxyApi {
 
   /// Who may log in, and what each may do.
   CompletableFuture<AccessMeta> users(CallContext context);
+
+  /// Returns one user, if it exists.
+  default CompletableFuture<Optional<UserMeta>> user(CallContext context, String name) {
+    return users(context).thenApply(access -> Optional.ofNullable(access.users().get(name)));
+  }
+
+  /// Returns one role, if it exists.
+  default CompletableFuture<Optional<RoleMeta>> role(CallContext context, String name) {
+    return users(context).thenApply(access -> Optional.ofNullable(access.roles().get(name)));
+  }
 
   /// What a role may do, in a database (`*`: in all) and perhaps on one object: an empty type of
   /// `on` means all. Error 1100 when there is no such role.
@@ -88,7 +124,7 @@ public interface ProxyApi {
   /// Files that analyzers use, ordered by name.
   CompletableFuture<CatalogService.FileResourceList> fileResources(CallContext context);
 
-  /// Import jobs of a collection, or of all when its name is empty.
+  /// Import jobs of a collection, or of the whole database when its name is empty.
   CompletableFuture<CatalogService.ImportList> imports(
       CallContext context, String database, String collection);
 
@@ -147,7 +183,7 @@ public interface ProxyApi {
   /// Bytes of stored segments by partition, of all collections.
   CompletableFuture<DataCoordService.StoredSizes> storedSizes(CallContext context);
 
-  CompletableFuture<io.elanus.base.time.HybridTs> allocTimestamp(CallContext context);
+  CompletableFuture<HybridTs> allocTimestamp(CallContext context);
 
   CompletableFuture<WriteReply> insert(CallContext context, WriteRequest.Insert request);
 

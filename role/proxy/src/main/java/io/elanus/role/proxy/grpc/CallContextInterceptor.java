@@ -5,6 +5,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.grpc.Context;
@@ -73,7 +74,8 @@ public final class CallContextInterceptor implements ServerInterceptor {
             key == null ? "" : key.strip(),
             span,
             resources.cancellation(),
-            resources.heap());
+            resources.heap(),
+            Caller.NONE);
     String database = headers.get(DB_NAME);
     Context context =
         current
@@ -121,6 +123,11 @@ public final class CallContextInterceptor implements ServerInterceptor {
       throw new IllegalStateException("the service is bound without its interceptor");
     }
     return context;
+  }
+
+  /// Returns the current gRPC context, in which [#call] returns `context`.
+  static Context with(CallContext context) {
+    return Context.current().withValue(CALL, context);
   }
 
   /// `name`, or the database of the metadata when it is empty.

@@ -6,9 +6,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.FunctionSchema;
-import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.Sight;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -51,8 +49,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// Databases, collections, partitions and aliases.
@@ -60,18 +56,11 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: stateless.
 @SuppressWarnings("deprecation") // Old clients still read what the contract has deprecated.
 final class CatalogCalls {
-  private static final String DESCRIBE = "DescribeCollection";
 
   private final ProxyApi proxy;
 
   CatalogCalls(ProxyApi proxy) {
     this.proxy = proxy;
-  }
-
-  /// What the caller sees of an answer.
-  private <T> CompletableFuture<T> seen(
-      CallContext context, CompletableFuture<T> answer, BiFunction<Sight, T, T> shown) {
-    return proxy.access().seen(context, LoginInterceptor.user(), answer, shown);
   }
 
   void ddl(DdlRequest request, StreamObserver<Status> observer) {
@@ -139,34 +128,16 @@ final class CatalogCalls {
         observer);
   }
 
-  private static CompletableFuture<Boolean> exists(CompletableFuture<?> lookup, ErrorCode missing) {
-    return lookup.handle((_, fault) -> {
-      if (fault == null) {
-        return true;
-      }
-      Throwable cause = fault;
-      while (cause instanceof CompletionException && cause.getCause() != null) {
-        cause = cause.getCause();
-      }
-      if (cause instanceof DbException known && known.code() == missing) {
-        return false;
-      }
-      throw fault instanceof CompletionException wrapped ? wrapped : new CompletionException(fault);
-    });
-  }
-
   private static BoolResponse bool(boolean value) {
     return BoolResponse.newBuilder().setStatus(WireStatus.success()).setValue(value).build();
   }
 
   void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> observer) {
     CallContext context = CallContextInterceptor.call();
-    FindCollection find =
-        FindCollection.byName(
-            CallContextInterceptor.database(request.getDbName()), request.getCollectionName());
+    String database = CallContextInterceptor.database(request.getDbName());
     Replies.answer(
         observer,
-        () -> exists(proxy.collection(context, find), ErrorCode.COLLECTION_NOT_FOUND),
+        () -> proxy.hasCollection(context, database, request.getCollectionName()),
         CatalogCalls::bool,
         status -> BoolResponse.newBuilder().setStatus(status).build());
   }
@@ -196,15 +167,14 @@ final class CatalogCalls {
         observer,
         () ->
             name.isEmpty() && request.getCollectionID() != 0
-                ? byId(context, request.getCollectionID(), DESCRIBE)
+                ? byId(context, request.getCollectionID())
                 : proxy.collection(context, FindCollection.byName(database, name)),
         CatalogCalls::description,
         status -> undescribed(status, database, name));
   }
 
-  private CompletableFuture<CollectionView> byId(CallContext context, long id, String privilege) {
-    return proxy.collectionOfUser(
-        context, LoginInterceptor.user(), new CollectionId(id), privilege);
+  private CompletableFuture<CollectionView> byId(CallContext context, long id) {
+    return proxy.collection(context, FindCollection.byId(new CollectionId(id)));
   }
 
   /// Older clients recognise a missing collection by this text and the old code 1.
@@ -265,7 +235,7 @@ final class CatalogCalls {
             parts.add(described(context, proxy.collection(context, find), database, name));
           }
           for (long id : request.getCollectionIDList()) {
-            parts.add(described(context, byId(context, id, DESCRIBE), "", ""));
+            parts.add(described(context, byId(context, id), "", ""));
           }
           if (parts.isEmpty()) {
             throw DbException.of(ErrorCode.PARAMETER_MISSING, "collection names cannot be empty");
@@ -298,7 +268,8 @@ final class CatalogCalls {
     Replies.answer(
         observer,
         () ->
-            seen(context, proxy.collections(context, database), Sight::of)
+            proxy
+                .collections(context, database)
                 .thenCompose(list ->
                     inMemory
                         ? withLoad(context, list.collections(), names)
@@ -359,7 +330,7 @@ final class CatalogCalls {
         observer,
         () ->
             (name.isEmpty() && request.getCollectionID() != 0
-                    ? byId(context, request.getCollectionID(), "ShowPartitions")
+                    ? byId(context, request.getCollectionID())
                     : proxy.collection(context, FindCollection.byName(database, name)))
                 .thenCompose(view -> partitions(context, view.meta(), inMemory)),
         partitions -> partitionList(partitions, request.getPartitionNamesList()),
@@ -444,7 +415,7 @@ final class CatalogCalls {
     CallContext context = CallContextInterceptor.call();
     Replies.answer(
         observer,
-        () -> seen(context, proxy.databases(context), Sight::of),
+        () -> proxy.databases(context),
         list -> {
           ListDatabasesResponse.Builder out =
               ListDatabasesResponse.newBuilder().setStatus(WireStatus.success());
@@ -464,14 +435,7 @@ final class CatalogCalls {
     String name = CallContextInterceptor.database(request.getDbName());
     Replies.answer(
         observer,
-        () ->
-            seen(
-                context,
-                database(context, name),
-                (sight, database) -> {
-                  sight.check(name);
-                  return database;
-                }),
+        () -> proxy.database(context, name),
         database ->
             DescribeDatabaseResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -481,24 +445,5 @@ final class CatalogCalls {
                 .addAllProperties(Pairs.list(database.properties()))
                 .build(),
         status -> DescribeDatabaseResponse.newBuilder().setStatus(status).build());
-  }
-
-  /// The database of this name; 800 when there is none.
-  CompletableFuture<DatabaseMeta> database(CallContext context, String name) {
-    return proxy
-        .databases(context)
-        .thenApply(list -> {
-          for (DatabaseMeta database : list.databases()) {
-            if (database.name().equals(name)) {
-              return database;
-            }
-          }
-          throw DbException.withFields(ErrorCode.DATABASE_NOT_FOUND, "database", name);
-        });
-  }
-
-  /// A fresh timestamp, for the identifier of a connection.
-  CompletableFuture<HybridTs> timestamp(CallContext context) {
-    return proxy.allocTimestamp(context);
   }
 }

@@ -1,15 +1,10 @@
 package io.elanus.role.proxy.grpc;
 
-import io.elanus.role.proxy.api.Need;
-import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.access.Privileges;
 import io.elanus.wire.proto.milvus.DummyRequest;
 import io.elanus.wire.proto.milvus.DummyResponse;
 import io.elanus.wire.proto.milvus.QueryRequest;
 import io.elanus.wire.proto.milvus.QueryResults;
-import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -22,11 +17,10 @@ import tools.jackson.databind.json.JsonMapper;
 final class DummyCalls {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
-  private final ProxyApi proxy;
   private final DataCalls data;
 
-  DummyCalls(ProxyApi proxy, DataCalls data) {
-    this.proxy = proxy;
+  DummyCalls(DataCalls data) {
+
     this.data = data;
   }
 
@@ -36,23 +30,7 @@ final class DummyCalls {
       Replies.send(observer, response(false));
       return;
     }
-    Need need =
-        new Need(
-            Privileges.COLLECTION,
-            "Query",
-            CallContextInterceptor.database(query.getDbName()),
-            List.of(query.getCollectionName()));
-    Context context = Context.current(); // The check may end on another thread.
-    proxy
-        .access()
-        .refusal(CallContextInterceptor.call(), LoginInterceptor.user(), need)
-        .whenComplete((refusal, failure) -> {
-          if (failure == null && refusal.isEmpty()) {
-            context.run(() -> data.query(query, probed(observer)));
-          } else {
-            Replies.send(observer, response(false));
-          }
-        });
+    data.query(query, probed(observer));
   }
 
   private static StreamObserver<QueryResults> probed(StreamObserver<DummyResponse> observer) {
@@ -64,7 +42,7 @@ final class DummyCalls {
 
       @Override
       public void onError(Throwable fault) {
-        observer.onError(fault);
+        Replies.send(observer, response(false));
       }
 
       @Override

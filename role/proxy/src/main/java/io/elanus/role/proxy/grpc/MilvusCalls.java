@@ -41,7 +41,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     this.catalog = new CatalogCalls(proxy);
     this.indexes = new IndexCalls(proxy);
     this.data = data;
-    this.ops = new OpsCalls(proxy, catalog, facts);
+    this.ops = new OpsCalls(proxy, facts);
     this.flushAll = new FlushAllCalls(proxy);
     this.replication = new ReplicationCalls(proxy);
     this.files = new FileResourceCalls(proxy);
@@ -49,7 +49,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     this.analyzers = new AnalyzerCalls(proxy);
     this.users = new UserCalls(proxy);
     this.placement = new PlacementCalls(proxy, facts);
-    this.dummy = new DummyCalls(proxy, data);
+    this.dummy = new DummyCalls(data);
     this.roles = new RoleCalls(proxy);
     this.grants = new GrantCalls(proxy);
     this.groups = new PrivilegeGroupCalls(proxy);

@@ -73,12 +73,12 @@ final class OpsCalls {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   private final ProxyApi proxy;
-  private final CatalogCalls catalog;
+
   private final NodeFacts facts;
 
-  OpsCalls(ProxyApi proxy, CatalogCalls catalog, NodeFacts facts) {
+  OpsCalls(ProxyApi proxy, NodeFacts facts) {
     this.proxy = proxy;
-    this.catalog = catalog;
+
     this.facts = facts;
   }
 
@@ -87,7 +87,7 @@ final class OpsCalls {
     String database = CallContextInterceptor.database("");
     Replies.answer(
         observer,
-        () -> catalog.database(context, database).thenCompose(_ -> catalog.timestamp(context)),
+        () -> proxy.connect(context, database),
         timestamp ->
             ConnectResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -256,17 +256,32 @@ final class OpsCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     Replies.answer(
         observer,
-        () -> {
-          List<CompletableFuture<Flushed>> parts = new ArrayList<>();
-          for (String name : request.getCollectionNamesList()) {
-            parts.add(
-                proxy.flush(context, database, name).thenApply(reply -> new Flushed(name, reply)));
-          }
-          return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
-              .thenApply(_ -> parts.stream().map(CompletableFuture::join).toList());
-        },
+        () ->
+            resolveAll(context, database, request.getCollectionNamesList())
+                .thenCompose(_ -> flushEach(context, database, request.getCollectionNamesList())),
         flushed -> flushResponse(database, flushed),
         status -> FlushResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// Nothing is flushed if one of the collections is missing or denied.
+  private CompletableFuture<Void> resolveAll(
+      CallContext context, String database, List<String> names) {
+    return names.size() == 1
+        ? CompletableFuture.completedFuture(null)
+        : CompletableFuture.allOf(
+            names.stream()
+                .map(name -> proxy.collection(context, FindCollection.byName(database, name)))
+                .toArray(CompletableFuture[]::new));
+  }
+
+  private CompletableFuture<List<Flushed>> flushEach(
+      CallContext context, String database, List<String> names) {
+    List<CompletableFuture<Flushed>> parts = new ArrayList<>();
+    for (String name : names) {
+      parts.add(proxy.flush(context, database, name).thenApply(reply -> new Flushed(name, reply)));
+    }
+    return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
+        .thenApply(_ -> parts.stream().map(CompletableFuture::join).toList());
   }
 
   private static FlushResponse flushResponse(String database, List<Flushed> flushed) {
@@ -456,8 +471,14 @@ final class OpsCalls {
     Replies.answer(
         observer,
         () ->
-            collectionName(context, request)
-                .thenCompose(name -> proxy.compact(context, database, name, major)),
+            request.getCollectionName().isEmpty()
+                ? proxy
+                    .collection(
+                        context, FindCollection.byId(new CollectionId(request.getCollectionID())))
+                    .thenCompose(view ->
+                        proxy.compact(
+                            context, view.meta().owner().databaseName(), view.meta().name(), major))
+                : proxy.compact(context, database, request.getCollectionName(), major),
         started ->
             ManualCompactionResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -465,16 +486,6 @@ final class OpsCalls {
                 .setCompactionPlanCount(started.plans())
                 .build(),
         status -> ManualCompactionResponse.newBuilder().setStatus(status).build());
-  }
-
-  private CompletableFuture<String> collectionName(
-      CallContext context, ManualCompactionRequest request) {
-    if (!request.getCollectionName().isEmpty()) {
-      return CompletableFuture.completedFuture(request.getCollectionName());
-    }
-    return proxy
-        .collection(context, FindCollection.byId(new CollectionId(request.getCollectionID())))
-        .thenApply(view -> view.meta().name());
   }
 
   private static CompactionState stateOf(DataCoordService.CompactionStatus status) {

@@ -1,6 +1,7 @@
 package io.elanus.role.proxy.grpc;
 
 import com.google.protobuf.MessageLite;
+import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -13,7 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Turns the outcome of a call into exactly one message: the answer, or the same message type
-/// holding the failure's status. Business errors are never gRPC errors (errors.md, section 1).
+/// holding the failure's status. Only denials are gRPC errors (errors.md, section 1).
 ///
 /// Thread-safe: stateless.
 final class Replies {
@@ -36,6 +37,10 @@ final class Replies {
       future = CompletableFuture.failedFuture(e);
     }
     future.whenComplete((result, fault) -> {
+      if (fault != null && PermissionDenied.isCauseOf(fault)) {
+        observer.onError(CallerInterceptor.status(fault).asRuntimeException());
+        return;
+      }
       T message;
       if (fault == null) {
         try {

@@ -125,11 +125,15 @@ final class RoleCalls {
     var context = CallContextInterceptor.call();
     Replies.answer(
         observer,
-        () -> proxy.users(context),
-        access -> {
+        () ->
+            request.hasUser()
+                ? proxy
+                    .user(context, request.getUser().getName())
+                    .thenApply(user -> user.stream().toList())
+                : proxy.users(context).thenApply(all -> List.copyOf(all.users().values())),
+        users -> {
           SelectUserResponse.Builder reply = SelectUserResponse.newBuilder();
-          for (UserMeta user :
-              selected(access.users(), request.hasUser(), request.getUser().getName())) {
+          for (UserMeta user : users) {
             reply.addResults(result(user, request.getIncludeRoleInfo()));
           }
           return reply.setStatus(WireStatus.success()).build();

@@ -35,34 +35,28 @@ final class UserCalls {
         observer,
         ErrorCode.CreateCredentialFailure,
         () ->
-            proxy
-                .access()
-                .createUser(
-                    context,
-                    new Credentials(
-                        request.getUsername(),
-                        decoded(request.getPassword(), "decode password fail")),
-                    request.getDescription()));
+            proxy.createUser(
+                context,
+                new Credentials(
+                    request.getUsername(), decoded(request.getPassword(), "decode password fail")),
+                request.getDescription()));
   }
 
   void update(UpdateCredentialRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.call();
-    String caller = LoginInterceptor.user();
+
     Replies.status(
         observer,
         ErrorCode.UpdateCredentialFailure,
         () -> {
           boolean changed = !request.getNewPassword().isEmpty();
           String old = decoded(request.getOldPassword(), "decode old password failed");
-          return proxy
-              .access()
-              .updateUser(
-                  context,
-                  caller,
-                  new UserUpdate(
-                      new Credentials(request.getUsername(), old),
-                      changed ? decoded(request.getNewPassword(), "decode password failed") : null,
-                      request.hasDescription() ? request.getDescription() : null));
+          return proxy.updateUser(
+              context,
+              new UserUpdate(
+                  new Credentials(request.getUsername(), old),
+                  changed ? decoded(request.getNewPassword(), "decode password failed") : null,
+                  request.hasDescription() ? request.getDescription() : null));
         });
   }
 

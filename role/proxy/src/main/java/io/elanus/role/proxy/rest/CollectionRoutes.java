@@ -11,7 +11,6 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.Sight;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -204,7 +203,8 @@ final class CollectionRoutes {
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
-    return call.seen(proxy, proxy.collections(call.context(), call.database()), Sight::of)
+    return proxy
+        .collections(call.context(), call.database())
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.collections().forEach(view -> names.add(view.meta().name()));
@@ -214,17 +214,8 @@ final class CollectionRoutes {
 
   private CompletableFuture<ObjectNode> has(RestCall call) {
     return proxy
-        .collection(
-            call.context(), CatalogService.FindCollection.byName(call.database(), name(call)))
-        .handle((_, fault) -> {
-          boolean missing = Faults.hasCode(fault, ErrorCode.COLLECTION_NOT_FOUND);
-          if (fault != null && !missing) {
-            throw Faults.rethrown(fault);
-          }
-          ObjectNode has = NODES.objectNode();
-          has.put("has", fault == null);
-          return RestHandler.data(has);
-        });
+        .hasCollection(call.context(), call.database(), name(call))
+        .thenApply(has -> RestHandler.data(NODES.objectNode().put("has", has)));
   }
 
   private CompletableFuture<ObjectNode> stats(RestCall call) {

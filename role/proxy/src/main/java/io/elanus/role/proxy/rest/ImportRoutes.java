@@ -3,24 +3,17 @@ package io.elanus.role.proxy.rest;
 import static io.elanus.role.proxy.rest.RestHandler.NODES;
 
 import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
-import io.elanus.role.proxy.api.Need;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
-import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DdlRequest;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -29,12 +22,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe: stateless.
 final class ImportRoutes {
-  private static final Set<String> BY_JOB =
-      Set.of(
-          "/jobs/import/describe",
-          "/jobs/import/get_progress",
-          "/jobs/import/commit",
-          "/jobs/import/abort");
 
   private final ProxyApi proxy;
 
@@ -49,28 +36,6 @@ final class ImportRoutes {
     routes.put("/jobs/import/get_progress", this::describe);
     routes.put("/jobs/import/commit", call -> end(call, true));
     routes.put("/jobs/import/abort", call -> end(call, false));
-  }
-
-  /// What a call needs: one that names a job is about the job's own collection, whatever else its
-  /// body says. When that is gone, it takes the privilege on everything.
-  CompletableFuture<Need> need(String route, RestCall call, Need need) {
-    if (!BY_JOB.contains(route) || !(call.body().has("jobID") || call.body().has("jobId"))) {
-      return CompletableFuture.completedFuture(need);
-    }
-    return proxy
-        .importStatus(call.context(), jobId(call))
-        .thenCompose(job ->
-            proxy.collection(call.context(), FindCollection.byId(job.target().collectionId())))
-        .handle((view, fault) -> {
-          if (fault == null) {
-            CollectionMeta meta = view.meta();
-            return need.on(meta.owner().databaseName(), meta.name());
-          }
-          if (Faults.hasCode(fault, ErrorCode.COLLECTION_NOT_FOUND)) {
-            return need.on(GrantMeta.ANY, GrantMeta.ANY);
-          }
-          throw new CompletionException(fault);
-        });
   }
 
   private CompletableFuture<ObjectNode> create(RestCall call) {

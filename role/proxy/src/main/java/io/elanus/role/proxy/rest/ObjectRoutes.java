@@ -2,11 +2,9 @@ package io.elanus.role.proxy.rest;
 
 import static io.elanus.role.proxy.rest.RestHandler.NODES;
 
-import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.Sight;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -326,7 +324,8 @@ final class ObjectRoutes {
   }
 
   private CompletableFuture<ObjectNode> listDatabases(RestCall call) {
-    return call.seen(proxy, proxy.databases(call.context()), Sight::of)
+    return proxy
+        .databases(call.context())
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.databases().forEach(database -> names.add(database.name()));
@@ -336,21 +335,9 @@ final class ObjectRoutes {
 
   private CompletableFuture<ObjectNode> describeDatabase(RestCall call) {
     String name = call.required("dbName");
-    return call.seen(
-            proxy,
-            proxy.databases(call.context()),
-            (sight, found) -> {
-              sight.check(name);
-              return found;
-            })
-        .thenApply(found -> {
-          for (DatabaseMeta database : found.databases()) {
-            if (database.name().equals(name)) {
-              return RestHandler.data(databaseNode(database));
-            }
-          }
-          throw DbException.withFields(ErrorCode.DATABASE_NOT_FOUND, "database", name);
-        });
+    return proxy
+        .database(call.context(), name)
+        .thenApply(database -> RestHandler.data(databaseNode(database)));
   }
 
   private static ObjectNode databaseNode(DatabaseMeta database) {

@@ -4,16 +4,16 @@ import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Span;
-import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.Sight;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.Privileges;
+import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -25,10 +25,17 @@ import tools.jackson.databind.node.ObjectNode;
 record RestCall(
     JsonNode body, String database, boolean longsAsNumbers, String user, CallContext context) {
 
-  /// What the caller sees of an answer.
-  <T> CompletableFuture<T> seen(
-      ProxyApi proxy, CompletableFuture<T> answer, BiFunction<Sight, T, T> shown) {
-    return proxy.access().seen(context, user, answer, shown);
+  /// Returns the same call with its user and `operation` as the caller in its context.
+  RestCall as(Operation operation) {
+    // In a cluster-wide request, `dbName` is an argument and not where the client works.
+    String connected =
+        Privileges.isClusterWide(operation.privilege()) ? DatabaseMeta.DEFAULT_NAME : database;
+    return new RestCall(
+        body,
+        database,
+        longsAsNumbers,
+        user,
+        context.withCaller(new Caller(user, operation, connected)));
   }
 
   /// The same call, its work being part of `step`.

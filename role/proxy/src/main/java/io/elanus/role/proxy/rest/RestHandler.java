@@ -7,9 +7,9 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.accesslog.AccessLog;
-import io.elanus.role.proxy.api.AccessApi;
-import io.elanus.role.proxy.api.Need;
+import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
@@ -56,10 +56,9 @@ public final class RestHandler implements HttpHandler {
   }
 
   final Map<String, Route> routes = new TreeMap<>();
-  private final ImportRoutes imports;
   private final FirstVersion first;
   private final byte[] document;
-  private final AccessApi access;
+  private final ProxyApi proxy;
   private final RestLogin login;
   private final AccessLog accessLog;
   private final Clock clock;
@@ -86,14 +85,13 @@ public final class RestHandler implements HttpHandler {
     this.clock = clock;
     this.accessLog = accessLog;
     this.large = large;
-    this.access = proxy.access();
-    this.login = new RestLogin(access);
+    this.proxy = proxy;
+    this.login = new RestLogin(proxy.access());
     new CollectionRoutes(proxy).register(routes);
     new ObjectRoutes(proxy).register(routes);
     EntityRoutes entities = new EntityRoutes(proxy, new Explain(clock));
     entities.register(routes);
-    this.imports = new ImportRoutes(proxy);
-    imports.register(routes);
+    new ImportRoutes(proxy).register(routes);
     new SnapshotRoutes(proxy).register(routes);
     new FileResourceRoutes(proxy).register(routes);
     new UserRoutes(proxy).register(routes);
@@ -101,8 +99,8 @@ public final class RestHandler implements HttpHandler {
     new AnalyzerRoute(proxy).register(routes);
     new SegmentRoute(proxy).register(routes);
     new QuotaRoute(proxy).register(routes);
-    routes.replaceAll(this::guarded);
-    this.first = new FirstVersion(routes, guarded("/entities/delete", entities::deleteByKeys));
+    routes.replaceAll(this::withCaller);
+    this.first = new FirstVersion(routes, withCaller("/entities/delete", entities::deleteByKeys));
     this.document = JSON.writeValueAsBytes(new OpenApi().document(PREFIX, routes.keySet()));
   }
 
@@ -129,41 +127,26 @@ public final class RestHandler implements HttpHandler {
             .handle((members, fault) -> {
               ObjectNode body = fault == null ? success(members) : failure(traced, fault);
               HttpReply reply =
-                  isRefusal(fault) ? json(403, JSON.writeValueAsBytes(body)) : reply(body);
+                  PermissionDenied.isCauseOf(fault)
+                      ? json(403, JSON.writeValueAsBytes(body))
+                      : reply(body);
               visit.ended(reply, fault, body);
               return reply;
             }));
   }
 
-  /// The route for who has its privilege; others end with [Refusal].
-  private Route guarded(String path, Route route) {
-    return call -> {
-      Need need = access.isLoginRequired() ? RoutePrivileges.of(path, call) : null;
-      return need == null
-          ? route.handle(call)
-          : imports
-              .need(path, call, need)
-              .thenCompose(exact ->
-                  AccessApi.refusal(
-                      access,
-                      call.context(),
-                      call.user(),
-                      exact,
-                      path.equals(SnapshotRoutes.RESTORE) ? call.database() : null))
-              .thenCompose(why ->
-                  why.isPresent()
-                      ? CompletableFuture.failedFuture(new Refusal(why.get()))
-                      : route.handle(call));
-    };
-  }
-
-  /// The user may not make the call. It is no [DbException], for the contract gives it no code.
-  private static final class Refusal extends RuntimeException {
-    private static final long serialVersionUID = 1;
-
-    Refusal(String message) {
-      super(message);
+  /// Adds the user and the route's operation to the context, by which the proxy authorizes it.
+  private Route withCaller(String path, Route route) {
+    if (!proxy.access().isLoginRequired()) {
+      return route;
     }
+    Operation operation = RouteOperations.of(path);
+    return call -> {
+      RestCall identified = call.as(operation);
+      return proxy
+          .precheck(identified.context(), call.database())
+          .thenCompose(_ -> route.handle(identified));
+    };
   }
 
   private @Nullable Route route(String method, String path) {
@@ -215,13 +198,9 @@ public final class RestHandler implements HttpHandler {
     return body;
   }
 
-  private static boolean isRefusal(@Nullable Throwable fault) {
-    return fault != null && WireStatus.classify(fault).getCause() instanceof Refusal;
-  }
-
   private static ObjectNode failure(HttpCall call, Throwable fault) {
     DbException error = WireStatus.classify(fault);
-    if (error.isBug() && !isRefusal(fault)) {
+    if (error.isBug()) {
       log.atError()
           .setCause(fault)
           .addKeyValue("request", call.context().requestId())

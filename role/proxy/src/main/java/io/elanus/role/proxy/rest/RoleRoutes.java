@@ -107,8 +107,8 @@ final class RoleRoutes {
     return proxy
         .grants(call.context(), role, new GrantMeta.Scope(call.database(), "", ""))
         .thenCombine(
-            proxy.users(call.context()),
-            (grants, access) -> {
+            proxy.role(call.context(), role),
+            (grants, found) -> {
               ArrayNode list = RestHandler.NODES.arrayNode();
               for (GrantMeta grant : grants) {
                 list.addObject()
@@ -119,8 +119,7 @@ final class RoleRoutes {
                     .put("grantor", grant.grantor());
               }
               ObjectNode members = RestHandler.data(list);
-              RoleMeta found = access.roles().get(role);
-              return members.put("description", found == null ? "" : found.description());
+              return members.put("description", found.map(RoleMeta::description).orElse(""));
             });
   }
 

@@ -4,6 +4,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CatalogService.FindCollection;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -29,7 +30,7 @@ final class SegmentRoute {
     List<String> wanted = call.texts("segmentIDs");
     CollectionId id = new CollectionId(call.whole("collectionID", 0));
     return proxy
-        .collectionOfUser(call.context(), call.user(), id, "DescribeCollection")
+        .collection(call.context(), FindCollection.byId(id))
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
           return proxy.segments(call.context(), meta.owner().databaseName(), meta.name());

@@ -18,8 +18,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe: stateless.
 final class SnapshotRoutes {
-  /// It makes a collection, which needs a privilege of its own.
-  static final String RESTORE = "/jobs/snapshot/restore_external";
 
   private final ProxyApi proxy;
 
@@ -29,7 +27,7 @@ final class SnapshotRoutes {
 
   void register(Map<String, RestHandler.Route> routes) {
     routes.put("/jobs/snapshot/export", this::export);
-    routes.put(RESTORE, this::restore);
+    routes.put("/jobs/snapshot/restore_external", this::restore);
     routes.put("/jobs/snapshot/describe", this::describe);
     routes.put("/jobs/snapshot/list", this::list);
   }

@@ -42,9 +42,9 @@ final class UserRoutes {
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     String name = call.required("userName");
     return proxy
-        .users(call.context())
-        .thenApply(access -> {
-          UserMeta user = access.users().get(name);
+        .user(call.context(), name)
+        .thenApply(found -> {
+          UserMeta user = found.orElse(null);
           ArrayNode roles = RestHandler.NODES.arrayNode();
           if (user != null) {
             user.roles().forEach(roles::add);
@@ -56,7 +56,6 @@ final class UserRoutes {
   private CompletableFuture<ObjectNode> create(RestCall call) {
     Credentials user = new Credentials(call.required("userName"), call.required("password"));
     return proxy
-        .access()
         .createUser(call.context(), user, call.text("description", ""))
         .thenApply(_ -> RestHandler.empty());
   }
@@ -67,10 +66,8 @@ final class UserRoutes {
     String description =
         call.body().hasNonNull("description") ? call.text("description", "") : null;
     return proxy
-        .access()
         .updateUser(
             call.context(),
-            call.user(),
             new UserUpdate(present, password.isEmpty() ? null : password, description))
         .thenApply(_ -> RestHandler.empty());
   }

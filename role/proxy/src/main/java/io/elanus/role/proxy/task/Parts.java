@@ -2,12 +2,14 @@ package io.elanus.role.proxy.task;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.model.Models;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
@@ -32,15 +34,34 @@ record Parts(
 
   record Caches(CollectionCache collections, RouteCache routes) {}
 
-  /// The collection of a name or alias; a missing name blames the caller, who wrote it.
+  /// The collection of a name or alias; a missing name blames the caller, who wrote it. A name that
+  /// was authorized keeps leading to the same collection for the rest of the request.
   CompletableFuture<CachedCollection> collection(
       CallContext context, String database, String name) {
-    CompletableFuture<CachedCollection> found =
-        caches.collections().byName(context, database, name);
+    CompletableFuture<CachedCollection> found = resolve(context, database, name);
     return found.isDone() && !found.isCompletedExceptionally()
         ? found
         : found.exceptionally(failure -> {
           throw named(failure);
+        });
+  }
+
+  private CompletableFuture<CachedCollection> resolve(
+      CallContext context, String database, String name) {
+    CollectionCache collections = caches.collections();
+    Long bound = context.caller().boundId(database, name);
+    if (bound == null) {
+      return collections.byName(context, database, name);
+    }
+    if (bound != Caller.ABSENT) {
+      return collections.byId(context, new CollectionId(bound));
+    }
+    // The lookup tells a missing database from a missing collection; what it finds is too new.
+    return collections
+        .byName(context, database, name)
+        .thenApply(_ -> {
+          throw DbException.withFields(
+              ErrorCode.COLLECTION_NOT_FOUND, "database", database, "collection", name);
         });
   }
 

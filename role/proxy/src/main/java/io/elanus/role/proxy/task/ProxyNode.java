@@ -11,6 +11,7 @@ import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.access.UserAccess;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.AnalyzerRequest;
+import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryReply;
@@ -105,11 +106,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             config, new SearchParamTexts(), surroundings.rng().split("proxy/search-iterator"));
     this.access =
         new UserAccess(
-            services.catalog(),
-            threads,
-            surroundings.metrics(),
-            config.access(),
-            new UserAccess.Surroundings(this::ddl, parts::realName));
+            services.catalog(), threads, surroundings.metrics(), config.access(), this::ddl);
     this.ddl = new DdlTask(parts);
     this.insert = new InsertTask(parts, writer);
     this.upsert = new UpsertTask(parts, writer, reads);
@@ -216,6 +213,23 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     return access;
   }
 
+  /// Returns the API to serve to clients. The methods of this class authorize nothing.
+  public ProxyApi clientApi() {
+    return access.authorizing(this, parts.caches().collections());
+  }
+
+  @Override
+  public CompletableFuture<CatalogService.DdlReply> createUser(
+      CallContext context, Credentials user, String description) {
+    return access.createUser(context, user, description);
+  }
+
+  @Override
+  public CompletableFuture<CatalogService.DdlReply> updateUser(
+      CallContext context, AccessApi.UserUpdate update) {
+    return access.updateUser(context, update);
+  }
+
   @Override
   public CompletableFuture<AccessMeta> users(CallContext context) {
     return metrics.measure(
@@ -266,7 +280,9 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
         context,
         () ->
             collection.isEmpty()
-                ? imports(context, 0, null)
+                ? services
+                    .catalog()
+                    .imports(context, new CatalogService.FindImports(0, null, database))
                 : lookUps.on(
                     context, database, collection, cached -> imports(context, 0, cached.id())));
   }

@@ -2,7 +2,7 @@ package io.elanus.role.proxy.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.role.proxy.api.Need;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
@@ -35,8 +35,7 @@ class RightsTest {
   }
 
   private static boolean may(Rights rights, String privilege, String database, String object) {
-    return rights.permit(
-        new Need(Privileges.typeOf(privilege), privilege, database, List.of(object)), object);
+    return rights.permit(privilege, database, object);
   }
 
   @Test
@@ -126,7 +125,13 @@ class RightsTest {
     }
     assertThat(may(rights("all"), "Insert", "d", "c")).isTrue();
     assertThat(may(rights("all"), "Insert", "d", "b")).isFalse();
-    assertThat(may(rights("group"), "DescribeCollection", "d", "*")).isTrue();
+    grant("old", "ReadWrite", "d", "c");
+    assertThat(may(rights("old"), "RenameCollection", "d", "b")).isFalse();
+    for (String privilege : List.of("DescribeCollection", "CreateAlias", "DropAlias")) {
+      assertThat(may(rights("group"), privilege, "d", "c")).as(privilege).isTrue();
+      assertThat(may(rights("group"), privilege, "d", "b")).as(privilege).isFalse();
+    }
+    assertThat(rights("dropper").allows(Operation.of("DropCollection"), "d", "c")).isFalse();
   }
 
   @Test

@@ -11,12 +11,12 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.AccessApi.UserUpdate;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
-import io.elanus.role.proxy.api.Need;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.task.FakeCluster;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.AccessMeta;
-import io.elanus.wire.meta.GrantMeta;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
@@ -37,7 +37,6 @@ class UserAccessTest {
   private final TestThreads threads = new TestThreads();
   private final List<CompletableFuture<AccessMeta>> asked = new ArrayList<>();
   private final List<DdlRequest> sent = new ArrayList<>();
-  private final Map<String, String> aliases = new TreeMap<>();
   private final UserAccess access =
       new UserAccess(
           new Catalog(),
@@ -51,12 +50,10 @@ class UserAccessTest {
                       "root, boss",
                       "common.security.authorizationEnabled",
                       "true"))),
-          new UserAccess.Surroundings(
-              (_, request) -> {
-                sent.add(request);
-                return CompletableFuture.completedFuture(new DdlReply(HybridTs.ZERO));
-              },
-              (_, _, name) -> CompletableFuture.completedFuture(aliases.getOrDefault(name, name))));
+          (_, request) -> {
+            sent.add(request);
+            return CompletableFuture.completedFuture(new DdlReply(HybridTs.ZERO));
+          });
 
   private final class Catalog extends FakeCluster.EmptyCatalog {
     @Override
@@ -196,7 +193,10 @@ class UserAccessTest {
   private CompletableFuture<DdlReply> update(
       String caller, String old, @Nullable String password, @Nullable String description) {
     UserUpdate update = new UserUpdate(new Credentials("ann", old), password, description);
-    CompletableFuture<DdlReply> reply = access.updateUser(CONTEXT, caller, update);
+    CompletableFuture<DdlReply> reply =
+        access.updateUser(
+            CONTEXT.withCaller(new Caller(caller, Operation.of("UpdateCredential"), "default")),
+            update);
     asked.forEach(answer -> answer.complete(ann("secret")));
     return reply;
   }
@@ -224,56 +224,6 @@ class UserAccessTest {
 
     assertThat(sent).hasSize(3);
     assertThat(sent.getLast()).isEqualTo(new DdlRequest.UpdateCredential("ann", null, "text"));
-  }
-
-  private String refusal(String user, String type, String... objects) {
-    return refusal(user, new Need(type, "Search", "default", List.of(objects)));
-  }
-
-  private String refusal(String user, Need need) {
-    String type = need.objectType();
-    var why = access.refusal(CONTEXT, user, need);
-    GrantMeta grant =
-        new GrantMeta("reader", new GrantMeta.Scope("default", type, "c"), "Search", "root");
-    asked.forEach(answer ->
-        answer.complete(
-            new AccessMeta(
-                Map.of("ann", new UserMeta("ann", "", "", List.of("reader"))),
-                Map.of(),
-                new TreeMap<>(Map.of(grant.key(), grant)),
-                Map.of(),
-                List.of())));
-    return threads.await(why).orElse("");
-  }
-
-  @Test
-  void aCallNeedsItsPrivilegeOnEachCollectionWhateverItIsCalled() {
-    aliases.put("alias", "c");
-
-    assertThat(refusal("ann", "Collection", "c", "alias")).isEmpty();
-    assertThat(refusal("ann", "Collection", "c", "other"))
-        .isEqualTo("PrivilegeSearch: permission deny to ann in the `default` database");
-    assertThat(refusal("ann", "Collection")).isNotEmpty();
-    assertThat(refusal("bob", "Collection", "c")).isNotEmpty();
-    assertThat(refusal("root", "Collection", "other")).isEmpty();
-  }
-
-  @Test
-  void whoHasAGrantInADatabaseMayDescribeIt() {
-    assertThat(refusal("ann", new Need("Global", "DescribeDatabase", "default", List.of("*"))))
-        .isEmpty();
-    assertThat(refusal("ann", new Need("Global", "DescribeDatabase", "other", List.of("*"))))
-        .isNotEmpty();
-    assertThat(refusal("ann", new Need("Global", "AlterDatabase", "default", List.of("*"))))
-        .isNotEmpty();
-  }
-
-  @Test
-  void everybodyMayAskForTheOwnUserAndRoles() {
-    assertThat(refusal("ann", "User", "ann")).isEmpty();
-    assertThat(refusal("ann", "User", "bob")).isNotEmpty();
-    assertThat(refusal("ann", Need.ROLE, "reader")).isEmpty();
-    assertThat(refusal("ann", Need.ROLE, "writer")).isNotEmpty();
   }
 
   @Test

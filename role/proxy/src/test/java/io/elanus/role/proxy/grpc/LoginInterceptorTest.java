@@ -6,15 +6,12 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
-import io.elanus.role.proxy.api.Need;
 import io.elanus.role.proxy.api.Peer;
-import io.elanus.role.proxy.api.Sight;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.proto.milvus.ListCredUsersRequest;
 import io.elanus.wire.proto.milvus.ListCredUsersResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.DdlReply;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -22,7 +19,6 @@ import io.grpc.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -45,29 +41,6 @@ class LoginInterceptorTest {
 
         @Override
         public CompletableFuture<Boolean> seesEverything(CallContext context, String user) {
-          throw new AssertionError();
-        }
-
-        @Override
-        public CompletableFuture<Optional<String>> refusal(
-            CallContext context, String user, Need need) {
-          throw new AssertionError();
-        }
-
-        @Override
-        public CompletableFuture<Sight> sight(CallContext context, String user) {
-          throw new AssertionError();
-        }
-
-        @Override
-        public CompletableFuture<DdlReply> createUser(
-            CallContext context, Credentials user, String description) {
-          throw new AssertionError();
-        }
-
-        @Override
-        public CompletableFuture<DdlReply> updateUser(
-            CallContext context, String caller, UserUpdate update) {
           throw new AssertionError();
         }
       };

@@ -4,46 +4,23 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.api.AccessApi;
-import io.elanus.role.proxy.api.Need;
+import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.task.FakeCluster;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
-import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.ImportPhase;
-import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService.CollectionView;
 import java.lang.reflect.Proxy;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
 class RestLoginTest {
-  private static final CollectionMeta COLLECTION = FakeCluster.collection(0, 1);
-  private static final ImportStatus JOB =
-      new ImportStatus(
-          7,
-          new ImportStatus.Target(COLLECTION.id(), "c"),
-          ImportPhase.UNCOMMITTED,
-          100,
-          "",
-          new ImportStatus.Times(1, 0),
-          List.of());
 
-  private final List<Need> needs = new ArrayList<>();
   private boolean isRight;
-
-  /// In names of privileges: all have it.
-  private String refused = "";
 
   private final AccessApi access =
       answering(
@@ -52,13 +29,7 @@ class RestLoginTest {
               switch (call) {
                 case "isLoginRequired" -> true;
                 case "logIn" -> CompletableFuture.completedFuture(isRight);
-                case "refusal" -> {
-                  Need need = (Need) args[2];
-                  needs.add(need);
-                  boolean isRefused = need.privilege().contains(refused);
-                  yield CompletableFuture.completedFuture(
-                      isRefused ? Optional.of("denied") : Optional.empty());
-                }
+
                 default -> throw new AssertionError(call);
               });
   private final ProxyApi proxy =
@@ -67,9 +38,8 @@ class RestLoginTest {
           (call, _) ->
               switch (call) {
                 case "access" -> access;
-                case "importStatus" -> CompletableFuture.completedFuture(JOB);
-                case "collection" ->
-                    CompletableFuture.completedFuture(new CollectionView(COLLECTION, List.of()));
+                case "precheck" ->
+                    CompletableFuture.failedFuture(PermissionDenied.error("ann", "Load", "d"));
                 default -> throw new AssertionError(call + " was reached");
               });
 
@@ -118,61 +88,15 @@ class RestLoginTest {
     }
   }
 
-  private Need need(String path, String body) {
+  @Test
+  void everyRouteHasAnOperationAndReportsDenials() {
     isRight = true;
-    assertThat(post(path, Map.of("authorization", "Bearer ann:secret"), body).status())
-        .isEqualTo(403);
-    return needs.getLast();
-  }
-
-  @Test
-  void aJobBelongsToItsOwnCollection() {
-    String body = "{\"jobId\": \"7\", \"dbName\": \"mine\", \"collectionName\": \"mine\"}";
-    for (String end : List.of("commit", "abort")) {
-      assertThat(need("/jobs/import/" + end, body))
-          .isEqualTo(new Need("Collection", "Import", "default", List.of("c")));
-    }
-  }
-
-  @Test
-  void whoRestoresAnExportedSnapshotMustBeAllowedToCreateCollectionsThere() {
-    refused = "CreateCollection";
-    assertThat(need("/jobs/snapshot/restore_external", "{\"dbName\": \"other\"}"))
-        .isEqualTo(new Need("Global", "CreateCollection", "other", List.of("*")));
-    assertThat(needs.getFirst().privilege()).isEqualTo("RestoreExternalSnapshot");
-  }
-
-  @Test
-  void grantsOfARoleAreForWhoHasIt() {
-    assertThat(need("/roles/describe", "{\"roleName\": \"reader\"}"))
-        .isEqualTo(new Need(Need.ROLE, "SelectOwnership", "default", List.of("reader")));
-  }
-
-  /// A new route is open to administrators only, until [RoutePrivileges] has it.
-  @Test
-  void everyRouteNeedsThePrivilegeOfItsCall() {
-    isRight = true;
-    Set<String> open = new TreeSet<>();
     for (String path : handler.routes.keySet()) {
-      assertThat(RoutePrivileges.isKnown(path)).as(path).isTrue();
+      assertThat(RouteOperations.of(path)).as(path).isNotEqualTo(Operation.UNKNOWN);
       HttpReply reply = post(path, Map.of("authorization", "Bearer ann:secret"));
-      if (reply.status() == 403) {
-        assertThat(new String(reply.body(), StandardCharsets.UTF_8))
-            .contains("\"code\":65535", "denied");
-      } else {
-        open.add(path);
-      }
+      assertThat(reply.status()).as(path).isEqualTo(403);
+      assertThat(new String(reply.body(), StandardCharsets.UTF_8))
+          .contains("\"code\":65535", "PrivilegeLoad: permission deny to ann in the `d` database");
     }
-    assertThat(open)
-        .containsExactly(
-            "/collections/get_compaction_state",
-            "/collections/has",
-            "/collections/list",
-            "/common/run_analyzer",
-            "/databases/list",
-            "/jobs/snapshot/describe",
-            "/partitions/get_stats",
-            "/quotacenter/describe",
-            "/segments/describe");
   }
 }

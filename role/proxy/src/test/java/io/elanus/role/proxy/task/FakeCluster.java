@@ -149,14 +149,18 @@ public final class FakeCluster {
   }
 
   ProxyNode proxy() {
+    return proxy(services(), ProxyConfig.DEFAULT);
+  }
+
+  ProxyNode proxy(ProxyServices services, ProxyConfig config) {
     return new ProxyNode(
-        services(),
+        services,
         new ProxyNode.Surroundings(
             threads,
             new Rng(1),
             new SimpleMeterRegistry(),
             Models.of(ProxyConfig.DEFAULT.models(), threads)),
-        ProxyConfig.DEFAULT);
+        config);
   }
 
   ProxyServices services() {

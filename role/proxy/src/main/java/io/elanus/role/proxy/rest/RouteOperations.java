@@ -1,20 +1,14 @@
 package io.elanus.role.proxy.rest;
 
-import io.elanus.role.proxy.api.Need;
-import io.elanus.wire.access.CallPrivilege;
-import io.elanus.wire.access.Privileges;
-import io.elanus.wire.meta.DatabaseMeta;
-import io.elanus.wire.meta.GrantMeta;
-import java.util.List;
+import io.elanus.wire.access.Operation;
 import java.util.Map;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 
-/// What users need for each route: the privilege of the gRPC call that does the same.
+/// Maps each route to its [Operation], usually that of the equivalent gRPC method.
 ///
 /// Thread-safe: stateless.
-final class RoutePrivileges {
-  /// Calls by route. Imports have messages of their own for this, as in Milvus.
+final class RouteOperations {
+
   private static final Map<String, String> CALLS =
       table(
           """
@@ -74,12 +68,12 @@ final class RoutePrivileges {
           /indexes/drop DropIndex
           /indexes/drop_properties AlterIndex
           /indexes/list DescribeIndex
-          /jobs/import/abort ImportAuthPlaceholder
-          /jobs/import/commit ImportAuthPlaceholder
-          /jobs/import/create ImportAuthPlaceholder
-          /jobs/import/describe GetImportProgressAuthPlaceholder
-          /jobs/import/get_progress GetImportProgressAuthPlaceholder
-          /jobs/import/list ListImportsAuthPlaceholder
+          /jobs/import/abort Import
+          /jobs/import/commit Import
+          /jobs/import/create Import
+          /jobs/import/describe GetImportState
+          /jobs/import/get_progress GetImportState
+          /jobs/import/list ListImports
           /jobs/snapshot/describe GetRestoreSnapshotState
           /jobs/snapshot/export ExportSnapshot
           /jobs/snapshot/list ListRestoreSnapshotJobs
@@ -112,7 +106,7 @@ final class RoutePrivileges {
           /roles/list SelectRole
           /roles/revoke_privilege OperatePrivilege
           /roles/revoke_privilege_v2 OperatePrivilegeV2
-          /segments/describe GetSegmentsInfo
+          /segments/describe GetPersistentSegmentInfo
           /users/create CreateCredential
           /users/describe SelectUser
           /users/drop DeleteCredential
@@ -122,11 +116,7 @@ final class RoutePrivileges {
           /users/update_password UpdateCredential
           """);
 
-  /// Of a route that is not in the table: so a new one is not open to everybody.
-  private static final Need EVERYTHING =
-      new Need(Privileges.GLOBAL, Privileges.ALL, GrantMeta.ANY, List.of(GrantMeta.ANY));
-
-  private RoutePrivileges() {}
+  private RouteOperations() {}
 
   private static Map<String, String> table(String rows) {
     Map<String, String> calls = new TreeMap<>();
@@ -134,40 +124,8 @@ final class RoutePrivileges {
     return calls;
   }
 
-  static boolean isKnown(String route) {
-    return CALLS.containsKey(route);
-  }
-
-  /// Null when everybody may make the call.
-  static @Nullable Need of(String route, RestCall call) {
-    String name = CALLS.get(route);
-    if (name == null) {
-      return EVERYTHING;
-    }
-    CallPrivilege privilege =
-        name.endsWith("Placeholder") ? CallPrivilege.ofMessage(name) : CallPrivilege.ofCall(name);
-    if (privilege == null) {
-      return null;
-    }
-    String type = name.equals("SelectGrant") ? Need.ROLE : privilege.objectType();
-    return new Need(
-        type, privilege.privilege(), database(privilege, call), List.of(object(type, call)));
-  }
-
-  private static String database(CallPrivilege privilege, RestCall call) {
-    if (Privileges.isClusterWide(privilege.privilege())) {
-      return DatabaseMeta.DEFAULT_NAME;
-    }
-    String other = call.text("newDbName", ""); // A renamed collection may move there.
-    return other.isEmpty() || other.equals(call.database()) ? call.database() : GrantMeta.ANY;
-  }
-
-  private static String object(String type, RestCall call) {
-    return switch (type) {
-      case Need.ROLE -> call.text("roleName", "");
-      case Privileges.COLLECTION -> call.text("collectionName", "");
-      case Privileges.USER -> call.text("userName", "");
-      default -> GrantMeta.ANY;
-    };
+  /// Returns [Operation#UNKNOWN], which is for administrators only, if the route is not listed.
+  static Operation of(String route) {
+    return Operation.of(CALLS.getOrDefault(route, ""));
   }
 }

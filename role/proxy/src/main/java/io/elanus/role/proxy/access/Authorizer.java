@@ -1,0 +1,300 @@
+package io.elanus.role.proxy.access;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.Privileges;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.status.WireStatus;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// Decides whether the caller of a request may run its operation on an object. A denial fails the
+/// returned future with [PermissionDenied].
+///
+/// A name is resolved once, the decision is made on the collection that was found, and its id is
+/// bound in the [Caller]. Administrators need neither a resolution nor a binding.
+///
+/// Thread-safe.
+final class Authorizer {
+  private static final String ANY = GrantMeta.ANY;
+  private static final int MAX_ATTEMPTS = 16;
+
+  private final AccessConfig config;
+  private final AccessCache policies;
+  private final CollectionCache collections;
+  private final CatalogService catalog;
+
+  /// A lookup's result, and the caller's rights that were in force throughout the lookup.
+  record Lookup<T>(Rights rights, T found) {}
+
+  Authorizer(
+      AccessConfig config,
+      AccessCache policies,
+      CollectionCache collections,
+      CatalogService catalog) {
+    this.config = config;
+    this.policies = policies;
+    this.collections = collections;
+    this.catalog = catalog;
+  }
+
+  private boolean isRoot(Caller caller) {
+    return caller.user().equals(UserMeta.ROOT) && !config.rootShouldBindRole();
+  }
+
+  CompletableFuture<Rights> rights(CallContext context) {
+    Caller caller = context.caller();
+    return isRoot(caller)
+        ? CompletableFuture.completedFuture(Rights.ALL)
+        : policies.get(context).thenApply(known -> known.rightsOf(caller.user()));
+  }
+
+  /// Runs a catalog lookup, again if grants changed meanwhile. Grants are stored by name and move
+  /// with renames and drops, so they must not be compared with the names of another time. A name
+  /// can be reused only after the DDL that freed it has invalidated this proxy's caches.
+  <T> CompletableFuture<Lookup<T>> lookUp(
+      CallContext context, Supplier<CompletableFuture<T>> lookup) {
+    return isRoot(context.caller())
+        ? lookup.get().thenApply(found -> new Lookup<>(Rights.ALL, found))
+        : lookUp(context, lookup, 1);
+  }
+
+  private <T> CompletableFuture<Lookup<T>> lookUp(
+      CallContext context, Supplier<CompletableFuture<T>> lookup, int attempt) {
+    CompletableFuture<Policies> before = policies.get(context);
+    return before
+        .thenCompose(_ -> lookup.get())
+        .thenCompose(found -> {
+          if (policies.isCurrent(before)) {
+            Rights rights = before.join().rightsOf(context.caller().user());
+            return CompletableFuture.completedFuture(new Lookup<>(rights, found));
+          }
+          if (attempt == MAX_ATTEMPTS) {
+            throw DbException.described(
+                    ErrorCode.SERVICE_UNAVAILABLE, "grants keep changing; retry the request")
+                .asRetriable();
+          }
+          return lookUp(context, lookup, attempt + 1);
+        });
+  }
+
+  /// Requires `rule` of the caller's rights; a denial names `database`.
+  CompletableFuture<Void> require(CallContext context, String database, Predicate<Rights> rule) {
+    return rights(context).thenAccept(rights -> check(context, database, rule.test(rights)));
+  }
+
+  static void check(CallContext context, String database, boolean allowed) {
+    if (!allowed) {
+      Caller caller = context.caller();
+      String privilege = caller.operation().privilege();
+      throw PermissionDenied.error(
+          caller.user(),
+          privilege,
+          Privileges.isClusterWide(privilege) ? caller.database() : database);
+    }
+  }
+
+  /// Requires a cluster-wide privilege.
+  CompletableFuture<Void> cluster(CallContext context) {
+    return require(context, ANY, rights -> isClusterWide(context, rights, ANY));
+  }
+
+  /// Users may read and update their own account.
+  CompletableFuture<Void> user(CallContext context, String name) {
+    return require(
+        context,
+        ANY,
+        rights -> name.equals(context.caller().user()) || isClusterWide(context, rights, name));
+  }
+
+  /// Users may read the roles that they have.
+  CompletableFuture<Void> role(CallContext context, String name) {
+    return require(
+        context, ANY, rights -> rights.hasRole(name) || isClusterWide(context, rights, name));
+  }
+
+  private static boolean isClusterWide(CallContext context, Rights rights, String object) {
+    String privilege = context.caller().operation().privilege();
+    return rights.isAdmin()
+        || (Privileges.isClusterWide(privilege) && rights.permit(privilege, ANY, object));
+  }
+
+  /// Requires `privilege` on a whole database, and binds its name.
+  CompletableFuture<Void> database(CallContext context, String name, String privilege) {
+    Caller caller = context.caller();
+    return lookUp(context, () -> catalog.databases(context, new CatalogService.ListDatabases()))
+        .thenAccept(lookup -> {
+          if (!lookup.rights().permit(privilege, name, ANY)) {
+            throw PermissionDenied.error(caller.user(), privilege, name);
+          }
+          long id =
+              lookup.found().databases().stream()
+                  .filter(database -> database.name().equals(name))
+                  .mapToLong(database -> database.id().value())
+                  .findFirst()
+                  .orElse(Caller.ABSENT);
+          caller.bind(new Caller.Name(name, null), id);
+        });
+  }
+
+  /// Authorizes the collection behind a name or alias, and binds the name. A missing collection is
+  /// denied like an existing one, so that the error does not reveal which names exist.
+  CompletableFuture<Void> collection(CallContext context, String database, String name) {
+    if (context.caller().boundId(database, name) != null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return rights(context)
+        .thenCompose(rights ->
+            rights.isAdmin()
+                ? CompletableFuture.completedFuture(null)
+                : resolve(context, database, name, false));
+  }
+
+  /// Authorizes the current target of an alias, if there is one, and binds the alias.
+  CompletableFuture<Void> aliasTarget(CallContext context, String database, String alias) {
+    return resolve(context, database, alias, true);
+  }
+
+  private CompletableFuture<Void> resolve(
+      CallContext context, String database, String name, boolean mayBeAbsent) {
+    Caller caller = context.caller();
+    Operation operation = caller.operation();
+    return lookUp(
+            context,
+            () ->
+                optional(
+                    collections.byName(context, database, name).thenApply(CachedCollection::meta)))
+        .thenAccept(lookup -> {
+          Rights rights = lookup.rights();
+          CollectionMeta meta = lookup.found().orElse(null);
+          if (meta == null) {
+            check(
+                context,
+                database,
+                rights.allows(operation, database, name)
+                    || (mayBeAbsent
+                        && rights.mayStart(operation)
+                        && rights.seesDatabase(database)));
+            caller.bind(new Caller.Name(database, name), Caller.ABSENT);
+          } else {
+            check(
+                context,
+                database,
+                rights.allows(operation, meta.owner().databaseName(), meta.name()));
+            caller.bind(new Caller.Name(database, name), meta.id().value());
+            bindOwnName(caller, meta);
+          }
+        });
+  }
+
+  /// Edges continue with the name in a description, which must lead to the same collection.
+  private static void bindOwnName(Caller caller, CollectionMeta meta) {
+    caller.bind(new Caller.Name(meta.owner().databaseName(), meta.name()), meta.id().value());
+  }
+
+  /// Returns whether the operation is allowed on the collection with an id. What remains of a
+  /// dropped collection, such as its jobs, requires the privilege in all databases.
+  CompletableFuture<Boolean> allows(CallContext context, CollectionId id) {
+    Caller caller = context.caller();
+    return lookUp(
+            context,
+            () -> optional(collections.byId(context, id).thenApply(CachedCollection::meta)))
+        .thenApply(lookup -> {
+          CollectionMeta meta = lookup.found().orElse(null);
+          if (meta == null) {
+            return lookup.rights().discloses(caller.operation(), ANY, ANY);
+          }
+          boolean allowed = discloses(context, lookup.rights(), meta);
+          if (allowed) {
+            bindOwnName(caller, meta);
+          }
+          return allowed;
+        });
+  }
+
+  /// Requires what [#allows] returns. The denial does not reveal the collection's database.
+  CompletableFuture<Void> collectionById(CallContext context, CollectionId id) {
+    return allows(context, id)
+        .thenAccept(allowed -> check(context, context.caller().database(), allowed));
+  }
+
+  static boolean discloses(CallContext context, Rights rights, CollectionMeta meta) {
+    return rights.discloses(context.caller().operation(), meta.owner().databaseName(), meta.name());
+  }
+
+  /// Returns the items whose collections the operation may disclose, with one lookup per database.
+  <T> CompletableFuture<List<T>> filter(
+      CallContext context,
+      List<T> items,
+      Function<T, String> database,
+      Function<T, CollectionId> collection) {
+    return rights(context)
+        .thenCompose(rights -> {
+          if (rights.discloses(context.caller().operation(), ANY, ANY)) {
+            return CompletableFuture.completedFuture(items);
+          }
+          Set<CollectionId> ids = ConcurrentHashMap.newKeySet();
+          return CompletableFuture.allOf(
+                  items.stream()
+                      .map(database)
+                      .distinct()
+                      .map(name -> addDisclosed(context, name, ids))
+                      .toArray(CompletableFuture[]::new))
+              .thenApply(_ ->
+                  items.stream().filter(item -> ids.contains(collection.apply(item))).toList());
+        });
+  }
+
+  private CompletableFuture<Void> addDisclosed(
+      CallContext context, String database, Set<CollectionId> ids) {
+    var request = new CatalogService.ListCollections(database);
+    return lookUp(context, () -> optional(catalog.collections(context, request)))
+        .thenAccept(lookup ->
+            lookup.found().stream()
+                .flatMap(list -> list.collections().stream())
+                .filter(view -> discloses(context, lookup.rights(), view.meta()))
+                .forEach(view -> ids.add(view.meta().id())));
+  }
+
+  /// Evicts the cached resolutions behind bindings that the coordinator rejected as stale.
+  void evict(Caller caller) {
+    caller
+        .bindings()
+        .forEach((name, id) -> {
+          String collection = name.collection();
+          if (collection != null && id != Caller.ABSENT) {
+            collections.invalidate(name.database(), List.of(collection), new CollectionId(id));
+          }
+        });
+  }
+
+  private static <T> CompletableFuture<Optional<T>> optional(CompletableFuture<T> lookup) {
+    return lookup.handle((found, failure) -> {
+      if (failure == null) {
+        return Optional.of(found);
+      }
+      DbException error = WireStatus.classify(failure);
+      if (error.code() != ErrorCode.COLLECTION_NOT_FOUND
+          && error.code() != ErrorCode.DATABASE_NOT_FOUND) {
+        throw error;
+      }
+      return Optional.empty();
+    });
+  }
+}

@@ -1,0 +1,121 @@
+package io.elanus.role.proxy.access;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Privileges;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import java.util.concurrent.CompletableFuture;
+
+/// Authorizes the objects of a DDL and runs it. The coordinator verifies under its locks that the
+/// names still resolve to the authorized ids; if one moved, the DDL is authorized again.
+///
+/// Thread-safe: stateless.
+record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
+  private static final int MAX_ATTEMPTS = 8;
+  private static final String CREATE_COLLECTION = "CreateCollection";
+
+  CompletableFuture<DdlReply> run(CallContext context, DdlRequest request) {
+    return authorizer
+        .rights(context)
+        .thenCompose(
+            rights -> rights.isAdmin() ? proxy.ddl(context, request) : run(context, request, 1));
+  }
+
+  private CompletableFuture<DdlReply> run(CallContext original, DdlRequest request, int attempt) {
+    CallContext context = original.withCaller(original.caller().unbound());
+    return authorize(context, request)
+        .thenCompose(_ -> proxy.ddl(context, request))
+        .exceptionallyCompose(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.COLLECTION_SCHEMA_MISMATCH) {
+            throw error;
+          }
+          if (attempt == MAX_ATTEMPTS) {
+            throw DbException.described(
+                    ErrorCode.SERVICE_UNAVAILABLE,
+                    "the names of the request keep changing; retry it")
+                .causedBy(error)
+                .asRetriable();
+          }
+          authorizer.evict(context.caller());
+          return run(original, request, attempt + 1);
+        });
+  }
+
+  /// Without a default case: a new kind of DDL does not compile until its objects are declared.
+  private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
+    return switch (request) {
+      case DdlRequest.CreateDatabase _,
+          DdlRequest.DropDatabase _,
+          DdlRequest.FlushAll _,
+          DdlRequest.Access _,
+          DdlRequest.ResourceGroups _,
+          DdlRequest.FileResources _,
+          DdlRequest.AlterReplication _,
+          DdlRequest.UnpinSnapshotData _ ->
+          authorizer.cluster(context);
+      case DdlRequest.AlterDatabase r -> authorizer.database(context, r.name(), "AlterDatabase");
+      case DdlRequest.CreateCollection r -> createIn(context, r.database());
+      case DdlRequest.DropCollection r -> collection(context, r.database(), r.name());
+      case DdlRequest.TruncateCollection r -> collection(context, r.database(), r.name());
+      case DdlRequest.AlterCollection r -> collection(context, r.database(), r.name());
+      case DdlRequest.AlterField r -> collection(context, r.database(), r.collection());
+      case DdlRequest.FieldChanges r -> collection(context, r.database(), r.collection());
+      case DdlRequest.Functions r -> collection(context, r.database(), r.collection());
+      case DdlRequest.CreatePartition r -> collection(context, r.database(), r.collection());
+      case DdlRequest.DropPartition r -> collection(context, r.database(), r.collection());
+      case DdlRequest.CreateIndex r -> collection(context, r.database(), r.collection());
+      case DdlRequest.AlterIndex r -> collection(context, r.database(), r.collection());
+      case DdlRequest.DropIndex r -> collection(context, r.database(), r.collection());
+      case DdlRequest.Load r -> collection(context, r.database(), r.collection());
+      case DdlRequest.Release r -> collection(context, r.database(), r.collection());
+      case DdlRequest.TransferReplica r -> collection(context, r.database(), r.collection());
+      case DdlRequest.Import r -> collection(context, r.database(), r.collection());
+      case DdlRequest.CreateSnapshot r -> collection(context, r.database(), r.collection());
+      case DdlRequest.DropSnapshot r -> collection(context, r.database(), r.collection());
+      case DdlRequest.PinSnapshotData r -> collection(context, r.database(), r.collection());
+      case DdlRequest.RenameCollection r -> rename(context, r);
+      case DdlRequest.CreateAlias r -> pointAlias(context, r.database(), r.alias(), r.collection());
+      case DdlRequest.AlterAlias r -> pointAlias(context, r.database(), r.alias(), r.collection());
+      case DdlRequest.DropAlias r -> authorizer.aliasTarget(context, r.database(), r.alias());
+      case DdlRequest.RestoreSnapshot r ->
+          collection(context, r.database(), r.collection())
+              .thenCompose(_ -> createIn(context, r.targetDatabase()));
+      case DdlRequest.RestoreExternalSnapshot r ->
+          authorizer.cluster(context).thenCompose(_ -> createIn(context, r.targetDatabase()));
+      case DdlRequest.EndImport r ->
+          proxy
+              .importStatus(context, r.jobId())
+              .thenCompose(job -> authorizer.collectionById(context, job.target().collectionId()));
+    };
+  }
+
+  private CompletableFuture<Void> collection(CallContext context, String database, String name) {
+    return authorizer.collection(context, database, name);
+  }
+
+  private CompletableFuture<Void> createIn(CallContext context, String database) {
+    return authorizer.database(context, database, CREATE_COLLECTION);
+  }
+
+  private CompletableFuture<Void> pointAlias(
+      CallContext context, String database, String alias, String target) {
+    return collection(context, database, target)
+        .thenCompose(_ -> authorizer.aliasTarget(context, database, alias));
+  }
+
+  /// Moving a collection to another database requires the privilege in all databases.
+  private CompletableFuture<Void> rename(CallContext context, DdlRequest.RenameCollection request) {
+    return request.newDatabase().isEmpty() || request.newDatabase().equals(request.database())
+        ? collection(context, request.database(), request.name())
+        : authorizer.require(
+            context,
+            GrantMeta.ANY,
+            rights -> rights.permit(Privileges.RENAME_COLLECTION, GrantMeta.ANY, GrantMeta.ANY));
+  }
+}

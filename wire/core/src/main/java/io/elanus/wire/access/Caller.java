@@ -1,0 +1,69 @@
+package io.elanus.wire.access;
+
+import java.util.Collections;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// The authenticated user of one request, its operation, and the ids that its names resolved to
+/// when they were authorized. Whatever acts on such a name must act on the bound id.
+///
+/// Thread-safe.
+public final class Caller {
+  /// Of internal work, and of all requests while authorization is disabled. It has no privileges.
+  public static final Caller NONE = new Caller("", Operation.UNKNOWN, "");
+
+  /// The id bound to a name that resolved to nothing.
+  public static final long ABSENT = -1;
+
+  private final String user;
+  private final Operation operation;
+  private final String database;
+  private final Map<Name, Long> bindings = new ConcurrentHashMap<>(4);
+
+  /// A collection name or alias; with a null `collection`, the name of the database itself.
+  public record Name(String database, @Nullable String collection) {}
+
+  /// @param database the database that the client is connected to
+  public Caller(String user, Operation operation, String database) {
+    this.user = user;
+    this.operation = operation;
+    this.database = database;
+  }
+
+  /// Returns the user name; empty for [#NONE].
+  public String user() {
+    return user;
+  }
+
+  public Operation operation() {
+    return operation;
+  }
+
+  public String database() {
+    return database;
+  }
+
+  /// Records an authorized resolution. The first binding of a name is final.
+  public void bind(Name name, long id) {
+    if (user.isEmpty()) {
+      throw new IllegalStateException("only an authenticated caller has bindings");
+    }
+    bindings.putIfAbsent(name, id);
+  }
+
+  /// Returns the id bound to a collection name or alias, [#ABSENT], or null if it is unbound.
+  public @Nullable Long boundId(String database, String collection) {
+    return bindings.isEmpty() ? null : bindings.get(new Name(database, collection));
+  }
+
+  /// Returns a read-only view of the bindings.
+  public Map<Name, Long> bindings() {
+    return Collections.unmodifiableMap(bindings);
+  }
+
+  /// Returns the same caller without bindings, to authorize a request from scratch.
+  public Caller unbound() {
+    return new Caller(user, operation, database);
+  }
+}

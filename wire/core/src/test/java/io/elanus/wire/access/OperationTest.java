@@ -1,0 +1,52 @@
+package io.elanus.wire.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.newer.SchemasGrpc;
+import io.elanus.wire.proto.newer.SnapshotsGrpc;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class OperationTest {
+  @Test
+  void privilegesComeFromTheContract() {
+    assertThat(Operation.of("HybridSearch").privileges()).containsExactly("Search");
+    assertThat(Operation.of("AlterAlias").privileges()).containsExactly("CreateAlias");
+    assertThat(Operation.of("AddCollectionStructField").privileges())
+        .containsExactly("AddCollectionField");
+    assertThat(Operation.of("NoSuchMethod")).isEqualTo(Operation.UNKNOWN);
+  }
+
+  @Test
+  void everyImplementedMethodHasPrivilegesThatCanBeGranted() {
+    List<String> unknown = new ArrayList<>();
+    for (var service :
+        List.of(
+            MilvusServiceGrpc.getServiceDescriptor(),
+            SnapshotsGrpc.getServiceDescriptor(),
+            SchemasGrpc.getServiceDescriptor())) {
+      for (var method : service.getMethods()) {
+        String name = String.valueOf(method.getBareMethodName());
+        assertThat(Operation.of(name).privileges()).as(name).allMatch(Privileges::isKnown);
+        if (Operation.of(name).equals(Operation.UNKNOWN)) {
+          unknown.add(name);
+        }
+      }
+    }
+    assertThat(unknown).isSubsetOf("GetReplicateInfo", "CreateReplicateStream", "DumpMessages");
+  }
+
+  @Test
+  void aBuiltInGroupHoldsPrivilegesOfOneLevel() {
+    for (PrivilegeGroupMeta group : Privileges.BUILT_IN) {
+      assertThat(group.privileges())
+          .as(group.name())
+          .allMatch(Privileges::isKnown)
+          .extracting(Privileges::levelOf)
+          .containsOnly(Privileges.levelOf(group.privileges().getFirst()));
+    }
+  }
+}
