@@ -2,6 +2,7 @@ package io.elanus.server.node;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.elanus.base.config.Key;
+import io.elanus.base.error.DbException;
 import io.elanus.base.memory.MemoryBudget;
 import java.lang.management.ManagementFactory;
 
@@ -15,7 +16,8 @@ public record MemoryConfig(
             defaultValue = "0",
             unit = "MB",
             doc =
-                "Memory budget of the process, heap and off-heap. 0 selects 90 % of the container's"
+                "Memory budget of the process, heap and off-heap; at least 256."
+                    + " 0 selects 90 % of the container's"
                     + " or machine's memory, but at most twice the maximum heap size.")
         int budgetMb) {
   private static final long MB = 1 << 20;
@@ -29,10 +31,20 @@ public record MemoryConfig(
 
   private static final long MIN_OFF_HEAP_BYTES = 32 * MB;
 
+  private static final int MIN_BUDGET_MB = 256;
+
+  public MemoryConfig {
+    if (budgetMb != 0 && budgetMb < MIN_BUDGET_MB) {
+      throw DbException.invalid(
+          "setting " + MemoryBudget.SETTING, "0 or at least " + MIN_BUDGET_MB, budgetMb);
+    }
+  }
+
   /// Returns the default budget of a server embedded in an application, in MB. It lets the server
   /// reserve less than a third of the application's heap.
   public static long embeddedBudgetMb() {
-    return Math.min(Runtime.getRuntime().maxMemory(), machineBytes() / 4) / MB;
+    return Math.max(
+        MIN_BUDGET_MB, Math.min(Runtime.getRuntime().maxMemory(), machineBytes() / 4) / MB);
   }
 
   /// Returns the budget in bytes.
