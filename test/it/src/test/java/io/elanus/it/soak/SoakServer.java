@@ -1,0 +1,97 @@
+package io.elanus.it.soak;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.ServerSocket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// A standalone server started by the launcher, with default settings except for its memory budget.
+final class SoakServer implements AutoCloseable {
+  private static final Pattern RESERVED =
+      Pattern.compile("elanus_memory_reserved_bytes\\{pool=\"(\\w+)\"} (\\S+)");
+
+  private final Path output;
+  private final int port;
+  private final int managementPort;
+  private final Process process;
+
+  SoakServer(Path directory, int budgetMb) throws IOException, InterruptedException {
+    try (ServerSocket first = new ServerSocket(0);
+        ServerSocket second = new ServerSocket(0)) {
+      port = first.getLocalPort();
+      managementPort = second.getLocalPort();
+    }
+    output = Files.createTempFile(directory, "server", ".log");
+    ProcessBuilder launcher =
+        new ProcessBuilder(
+            System.getenv().getOrDefault("ELANUS", "../../bin/elanus"),
+            "standalone",
+            "--data",
+            directory.resolve("data").toString(),
+            "--port",
+            Integer.toString(port),
+            "--management-port",
+            Integer.toString(managementPort),
+            "--set",
+            "elanus.memory.budgetMb=" + budgetMb,
+            "--set",
+            "elanus.import.folder=" + directory.resolve("import"));
+    launcher.environment().put("ELANUS_JAVA_HOME", System.getProperty("java.home"));
+    process = launcher.redirectErrorStream(true).redirectOutput(output.toFile()).start();
+    while (!Files.readString(output).contains("elanus ready")) {
+      process.waitFor(100, TimeUnit.MILLISECONDS);
+      assertAlive();
+    }
+  }
+
+  int port() {
+    return port;
+  }
+
+  void assertAlive() throws IOException {
+    if (!process.isAlive()) {
+      throw new AssertionError("the server exited:\n" + Files.readString(output));
+    }
+  }
+
+  long anonymousRssMb() throws IOException {
+    assertAlive();
+    return Files.readAllLines(Path.of("/proc/" + process.pid() + "/status")).stream()
+        .filter(line -> line.startsWith("RssAnon:"))
+        .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")) / 1024)
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /// Returns the reserved bytes by pool.
+  Map<String, Long> reservations() throws IOException {
+    Map<String, Long> pools = new TreeMap<>();
+    for (Matcher series = RESERVED.matcher(page("/metrics")); series.find(); ) {
+      pools.put(series.group(1), (long) Double.parseDouble(series.group(2)));
+    }
+    return pools;
+  }
+
+  /// Returns a page of the management port, and fails unless its status is 200.
+  String page(String path) throws IOException {
+    try (InputStream in =
+        URI.create("http://127.0.0.1:" + managementPort + path).toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
+  /// Sends SIGKILL.
+  @Override
+  public void close() {
+    process.destroyForcibly().onExit().join();
+  }
+}
