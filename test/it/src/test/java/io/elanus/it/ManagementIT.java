@@ -6,6 +6,13 @@ import com.google.gson.JsonArray;
 import com.google.gson.JsonParser;
 import io.elanus.base.config.Settings;
 import io.elanus.server.node.StandaloneNode;
+import io.elanus.wire.proto.milvus.AllocTimestampRequest;
+import io.elanus.wire.proto.milvus.DeleteRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.DropCollectionRequest;
+import io.elanus.wire.proto.milvus.FlushRequest;
+import io.elanus.wire.proto.milvus.FlushResponse;
 import io.elanus.wire.proto.milvus.GetMetricsRequest;
 import io.elanus.wire.proto.milvus.GetMetricsResponse;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
@@ -16,6 +23,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -156,5 +164,46 @@ class ManagementIT {
   @Test
   void unknownPathsAreNotFound() throws Exception {
     assertThat(get("/no/such/path").statusCode()).isEqualTo(404);
+  }
+
+  @Test
+  void timestampsAreHybridExceptInTheDocumentedFields() {
+    ManagedChannel channel =
+        ManagedChannelBuilder.forAddress("127.0.0.1", node.port()).usePlaintext().build();
+    MilvusServiceGrpc.MilvusServiceBlockingStub stub = MilvusServiceGrpc.newBlockingStub(channel);
+    HttpRequest create =
+        HttpRequest.newBuilder(URI.create(node.uri() + "/v2/vectordb/collections/create"))
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    "{\"collectionName\": \"stamped\", \"dimension\": 2}"))
+            .build();
+    try {
+      long before = stub.allocTimestamp(AllocTimestampRequest.getDefaultInstance()).getTimestamp();
+      client.sendAsync(create, HttpResponse.BodyHandlers.discarding()).join();
+      DescribeCollectionResponse described =
+          stub.describeCollection(
+              DescribeCollectionRequest.newBuilder().setCollectionName("stamped").build());
+      long deleted =
+          stub.delete(
+                  DeleteRequest.newBuilder()
+                      .setCollectionName("stamped")
+                      .setExpr("id in [1]")
+                      .build())
+              .getTimestamp();
+      FlushResponse flush =
+          stub.flush(FlushRequest.newBuilder().addCollectionNames("stamped").build());
+      long flushed = flush.getCollFlushTsOrThrow("stamped");
+      long after = stub.allocTimestamp(AllocTimestampRequest.getDefaultInstance()).getTimestamp();
+
+      assertThat(List.of(before, described.getCreatedTimestamp(), deleted, flushed, after))
+          .isSorted()
+          .doesNotHaveDuplicates();
+      assertThat(described.getCreatedUtcTimestamp())
+          .isEqualTo(described.getCreatedTimestamp() >>> 18);
+      assertThat(flush.getCollSealTimesOrThrow("stamped")).isEqualTo((flushed >>> 18) / 1000);
+    } finally {
+      stub.dropCollection(DropCollectionRequest.newBuilder().setCollectionName("stamped").build());
+      channel.shutdownNow();
+    }
   }
 }

@@ -46,6 +46,7 @@ public final class FakeStreamingNodes implements StreamingService, NodeLinks<Str
   private Predicate<WalMessage> failsBefore = _ -> false;
   private Predicate<WalMessage> failsAfter = _ -> false;
   private boolean opens = true;
+  private boolean holdsResponses;
 
   /// Ticks come from `oracle`; from a counter while there is none.
   public void ticksFrom(TsoService oracle) {
@@ -65,6 +66,11 @@ public final class FakeStreamingNodes implements StreamingService, NodeLinks<Str
   /// Appends of these messages are done but their answer is lost.
   public void failAfter(Predicate<WalMessage> messages) {
     failsAfter = messages;
+  }
+
+  /// From now on appends take effect but never complete.
+  public void holdResponses() {
+    holdsResponses = true;
   }
 
   public void setNodes(List<NodeId> up) {
@@ -187,6 +193,9 @@ public final class FakeStreamingNodes implements StreamingService, NodeLinks<Str
   }
 
   private CompletableFuture<AppendReply> answer(WalMessage message, AppendResult result) {
+    if (holdsResponses) {
+      return new CompletableFuture<>();
+    }
     return failsAfter.test(message)
         ? CompletableFuture.failedFuture(DbException.of(ErrorCode.IO_FAILED))
         : CompletableFuture.completedFuture(new AppendReply(List.of(result)));

@@ -120,6 +120,24 @@ final class AppendTest {
   }
 
   @Test
+  void broadcastsOfDifferentCollectionsShareLogAppends() {
+    h.open();
+    h.tso.hold();
+    List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
+    for (int id = 1; id <= 16; id++) {
+      WalMessage create = Samples.create(collection(id));
+      replies.add(h.append(false, broadcast(id, create)));
+      replies.add(
+          h.append(false, broadcast(id, WalMessage.of(PCHANNEL.controlChannel(), create.body()))));
+    }
+    h.threads.pump();
+    h.tso.release();
+    replies.forEach(h.threads::await);
+
+    assertThat(h.log.appendCount()).isBetween(1, 2);
+  }
+
+  @Test
   void aTransactionCarriesOneTick() {
     h.open().createCollection(1);
 

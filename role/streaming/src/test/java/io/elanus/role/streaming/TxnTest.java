@@ -31,9 +31,14 @@ import io.elanus.wire.service.TxnService.TxnMessages;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// Transactions of several appends (rule W-07), and what a message's header promises a reader (rule
 /// W-06).
@@ -144,6 +149,63 @@ final class TxnTest {
     h.threads.await(h.node.commitTxn(Harness.CALL, new EndTxn(vchannel(2), elsewhere)));
     assertThat(h.readAll(1).insertedKeys()).isEmpty();
     assertThat(h.readAll(2).insertedKeys()).containsExactly(7L);
+  }
+
+  /// Opens a transaction on each of two collections, appends `message`, and returns the collections
+  /// whose transactions still commit.
+  private List<Integer> transactionsSurviving(WalMessage message) {
+    h.open().createCollection(1);
+    h.createCollection(2);
+    Map<Integer, EndTxn> open = new TreeMap<>();
+    for (int id : List.of(1, 2)) {
+      long txn =
+          h.threads
+              .await(h.node.beginTxn(Harness.CALL, new BeginTxn(vchannel(id), Duration.ZERO)))
+              .txnId();
+      h.threads.await(
+          h.node.appendToTxn(
+              Harness.CALL, new TxnMessages(vchannel(id), txn, List.of(insert(id, 1, 1)))));
+      open.put(id, new EndTxn(vchannel(id), txn));
+    }
+    h.appendOne(message);
+    List<Integer> committed = new ArrayList<>();
+    open.forEach((id, end) -> {
+      CompletableFuture<AppendReply> reply = h.node.commitTxn(Harness.CALL, end);
+      if (h.threads.await(reply.handle((_, failure) -> failure == null))) {
+        committed.add(id);
+      } else {
+        assertThat(codeOf(reply)).isEqualTo(ErrorCode.CANCELED);
+      }
+    });
+    return committed;
+  }
+
+  static Stream<WalMessage> dml() {
+    return Stream.of(insert(1, 2, 1), delete(1, 1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("dml")
+  void dmlSharesItsVChannel(WalMessage message) {
+    assertThat(transactionsSurviving(message)).containsExactly(1, 2);
+  }
+
+  static Stream<WalMessage> collectionDdl() {
+    return Stream.of(Samples.drop(1), Samples.manualFlush(1), Samples.truncate(7, vchannel(1), 1));
+  }
+
+  @ParameterizedTest
+  @MethodSource("collectionDdl")
+  void collectionDdlIsExclusiveOnItsVChannelOnly(WalMessage message) {
+    assertThat(transactionsSurviving(message)).containsExactly(2);
+  }
+
+  @Test
+  void pchannelMessageIsExclusiveOnEveryVChannel() {
+    assertThat(
+            transactionsSurviving(
+                WalMessage.of(Samples.PCHANNEL.controlChannel(), new Message.FlushAll())))
+        .isEmpty();
   }
 
   @Test

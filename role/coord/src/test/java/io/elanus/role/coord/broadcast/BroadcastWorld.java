@@ -11,6 +11,7 @@ import io.elanus.base.trace.Span;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MemoryMetaStore;
+import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.FakeStreamingNodes;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
@@ -43,12 +44,21 @@ final class BroadcastWorld {
 
   private static final String REPLICATION = "effect-replication";
 
-  final MemoryMetaStore memory = newStore();
-  final FaultyMetaStore meta = new FaultyMetaStore(memory);
+  final MetaStore memory;
+  final FaultyMetaStore meta;
   final FakeStreamingNodes wal = new FakeStreamingNodes();
   final RecordedTraces traces = new RecordedTraces();
   final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   CoordConfig.Broadcasts config = CoordConfig.DEFAULT.broadcasts();
+
+  BroadcastWorld() {
+    this(newStore());
+  }
+
+  BroadcastWorld(MetaStore store) {
+    memory = store;
+    meta = new FaultyMetaStore(store);
+  }
 
   private static MemoryMetaStore newStore() {
     TestThreads leases = new TestThreads();

@@ -15,6 +15,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Broadcasts of a primary cluster on a secondary one, and what becomes of them when that is
 /// promoted by force.
@@ -79,6 +81,41 @@ class ReplicatedBroadcastTest {
 
     source.deliver(life, first.get(2));
     life.threads.pump();
+    assertThat(life.applied).containsExactly("3", "1", "2");
+  }
+
+  /// Replicated tasks hold no locks, so only the callback scheduler orders them. Both their ids and
+  /// the order in which they become complete contradict the control channel.
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void callbacksFollowControlChannelTicksNotIdsOrCompletion(boolean restart) {
+    BroadcastWorld.Life before = secondary();
+    List<WalMessage> first = source.broadcast(9, "a", message("1", false));
+    List<WalMessage> second = source.broadcast(5, "a", message("2", false));
+    source.deliver(before, second.get(1), second.get(2), first.get(0), second.get(0));
+    BroadcastWorld.Life life = restart ? world.new Life().recovered() : before;
+    life.threads.pump();
+    assertThat(life.applied).isEmpty();
+
+    source.deliver(life, first.get(1), first.get(2));
+    life.threads.pump();
+
+    assertThat(life.applied).containsExactly("1", "2");
+  }
+
+  @Test
+  void failingCallbackBlocksOnlyConflictingTasksWithoutLocks() {
+    BroadcastWorld.Life life = secondary();
+    life.failing = "1";
+    source.deliver(life, source.broadcast(5, "a", message("1", false)).toArray(WalMessage[]::new));
+    source.deliver(life, source.broadcast(6, "a", message("2", false)).toArray(WalMessage[]::new));
+    source.deliver(life, source.broadcast(7, "b", message("3", false)).toArray(WalMessage[]::new));
+    life.threads.advance(Duration.ofSeconds(1));
+    assertThat(life.applied).containsExactly("3");
+
+    life.failing = "";
+    life.threads.advance(Duration.ofSeconds(20));
+
     assertThat(life.applied).containsExactly("3", "1", "2");
   }
 

@@ -57,6 +57,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /// The other roles as a proxy's tests need them: one collection, scripted answers, everything that
 /// was asked kept for the test to look at.
@@ -87,6 +88,10 @@ public final class FakeCluster {
   int routeLookUps;
   long nextTs = FIRST_TS;
   long nextId = 5000;
+  int tsoCalls;
+
+  /// The channel whose ticks are far ahead of the others'.
+  @Nullable VChannel ahead;
 
   /// When ids are answered.
   CompletableFuture<Void> idsCome = CompletableFuture.completedFuture(null);
@@ -213,12 +218,14 @@ public final class FakeCluster {
               case TsoService.AllocTimestamp ts -> {
                 HybridTs first = new HybridTs(nextTs);
                 nextTs += ts.count();
+                tsoCalls++;
                 yield CompletableFuture.completedFuture(
                     new TsoService.TimestampRange(first, ts.count()));
               }
               case TsoService.AllocId ids -> {
                 long first = nextId;
                 nextId += ids.count();
+                tsoCalls++;
                 yield idsCome.thenApply(_ -> new TsoService.IdRange(first, ids.count()));
               }
               default -> throw new AssertionError(request);
@@ -315,7 +322,7 @@ public final class FakeCluster {
   private StreamingService.AppendReply carryOut(StreamingService.AppendRequest request) {
     appends.add(request);
     appended.addAll(request.messages());
-    HybridTs tick = new HybridTs(nextTs++);
+    HybridTs tick = new HybridTs(nextTs++).plus(request.vchannel().equals(ahead) ? 1000 : 0);
     List<StreamingService.AppendResult> results = new ArrayList<>();
     for (WalMessage message : request.messages()) {
       results.add(

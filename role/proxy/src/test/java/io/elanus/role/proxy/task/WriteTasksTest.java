@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class WriteTasksTest {
@@ -142,6 +143,43 @@ class WriteTasksTest {
     assertThat(write.isEnded()).isTrue();
     assertThat(cluster.appended.getLast().header().properties())
         .containsEntry(MessageHeader.TRACE_PARENT, write.traceparent());
+  }
+
+  @Test
+  void insertAllocatesOneRangeForAllRowsAndShards() {
+    FakeCluster cluster =
+        new FakeCluster(
+            FakeCluster.collection(
+                0, 4, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector())));
+    ProxyNode proxy = cluster.proxy();
+    cluster.threads.await(proxy.insert(CONTEXT, insert(1, vectors(1)))); // Allocates the writer id.
+    cluster.tsoCalls = 0;
+    long first = cluster.nextId;
+
+    WriteReply reply = cluster.threads.await(proxy.insert(CONTEXT, insert(500, vectors(500))));
+
+    assertThat(cluster.tsoCalls).isEqualTo(1);
+    assertThat(reply.keys())
+        .isEqualTo(PrimaryKeys.of(LongStream.range(first, first + 500).toArray()));
+  }
+
+  @Test
+  void writeReturnsTheLargestTickWhicheverShardHasIt() {
+    for (int shard = 0; shard < 4; shard++) {
+      FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 4));
+      cluster.ahead = cluster.meta.vchannels().get(shard);
+
+      WriteReply reply =
+          cluster.threads.await(
+              cluster.proxy().insert(CONTEXT, insert(50, ids(range(50)), vectors(50))));
+
+      int position =
+          cluster.appends.stream()
+              .map(StreamingService.AppendRequest::vchannel)
+              .toList()
+              .indexOf(cluster.ahead);
+      assertThat(reply.timestamp().value()).isEqualTo(FakeCluster.FIRST_TS + position + 1000);
+    }
   }
 
   @Test

@@ -1,0 +1,37 @@
+package io.elanus.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.elanus.base.time.HybridTs;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/// The API layer converts hybrid timestamps to wall-clock time only where rule T-04 lists it.
+class TimeOfDayTest {
+  @Test
+  void onlyDocumentedFieldsUseThePhysicalPartOfATimestamp() {
+    JavaClasses api =
+        new ClassFileImporter().importPackages("io.elanus.role.proxy", "io.elanus.server");
+
+    Map<String, Long> conversions =
+        api.stream()
+            .filter(type -> !type.getName().matches(".*(Test|IT)"))
+            .flatMap(type -> type.getAccessesFromSelf().stream())
+            .filter(access ->
+                access.getTargetOwner().isEquivalentTo(HybridTs.class)
+                    && access.getName().equals("physicalMs"))
+            .collect(
+                Collectors.groupingBy(
+                    access -> access.getOriginOwner().getSimpleName(), Collectors.counting()));
+
+    assertThat(conversions)
+        .containsOnly(
+            Map.entry("CatalogCalls", 3L), // created_utc_timestamp(s)
+            Map.entry("OpsCalls", 1L), // coll_seal_times
+            Map.entry("ExplainPage", 2L), // a lag
+            Map.entry("ClusterView", 1L)); // a lag
+  }
+}
