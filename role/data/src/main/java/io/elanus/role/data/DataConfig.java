@@ -12,7 +12,7 @@ public record DataConfig(
             min = "0",
             max = "1024",
             defaultValue = "0",
-            doc = "Threads that build indexes; 0 = one a core.")
+            doc = "Threads that one index build may use; 0 = one per core.")
         int buildThreads,
     @Key(
             value = "dataNode.compaction.threads",

@@ -26,8 +26,9 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs index builds, compactions and imports, each kind on a pool of its own. A build spreads over
-/// idle threads of its pool.
+/// Runs index builds, compactions and imports, each kind on a pool of its own. A build has a thread
+/// of its own and shares helper threads with the others. Every task runs in a [Workspace], and
+/// stops when its call is cancelled.
 ///
 /// Errors of all calls: 4 when the queue is full, 10001 when the deadline passed before a thread
 /// was free, 604 or 1009 for an object that is missing or damaged, 701 for an index that is not
@@ -40,11 +41,16 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   /// Rows that wait for their segment take at most this part of the heap.
   private static final int HEAP_SHARE = 8;
 
+  /// The coordinator limits concurrent builds; here none may have to wait for a long one.
+  private static final int MIN_BUILD_SLOTS = 16;
+
   private final Clock clock;
   private final ObjectStore store;
   private final MemoryBudget memory;
   private final Cancellation stopping = new Cancellation();
   private final WorkPool builds;
+  private final WorkPool buildHelpers;
+  private final int buildThreads;
   private final WorkPool compactions;
   private final WorkPool importing;
   private final ImportTask imports;
@@ -58,7 +64,11 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     this.memory = memory;
     this.clock = threads.clock();
     this.store = store;
-    this.builds = threads.pool("data/build", config.threadsForBuilds(), config.queueLength());
+    this.buildThreads = config.threadsForBuilds();
+    this.builds =
+        threads.pool("data/build", Math.max(MIN_BUILD_SLOTS, buildThreads), config.queueLength());
+    this.buildHelpers =
+        threads.pool("data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
     this.compactions =
         threads.pool("data/compaction", config.compactionThreads(), config.queueLength());
     this.importing = threads.pool("data/import", 1, config.queueLength());
@@ -78,7 +88,9 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     return run(
         builds,
         context,
-        _ -> new IndexBuilt(new IndexTask(store, builds, builds.threads()).run(request)));
+        workspace ->
+            new IndexBuilt(
+                new IndexTask(store, buildHelpers, buildThreads, workspace).run(request)));
   }
 
   @Override
@@ -169,6 +181,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     compactions.cancel();
     importing.cancel();
     builds.close();
+    buildHelpers.close();
     compactions.close();
     importing.close();
   }

@@ -1,11 +1,14 @@
 package io.elanus.engine.expr.eval;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.expr.index.KeyRange;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndex.Form;
 import io.elanus.engine.expr.index.ValueIndexBuilder;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import org.locationtech.jts.geom.Envelope;
@@ -30,19 +33,20 @@ final class Cells {
     this.finest = finest;
   }
 
-  static ScalarIndex index(Column column) {
-    double[] bounds = new double[4 * column.rows()];
+  static ScalarIndex index(Column column, Workspace workspace) {
+    MemorySegment bounds = workspace.allocate(32L * column.rows());
     Envelope all = new Envelope();
     for (int row = 0; row < column.rows(); row++) {
+      workspace.check();
       Envelope box =
           column.isNull(row)
               ? new Envelope()
               : SpatialNode.read(column.bytesAt(row)).getEnvelopeInternal();
       all.expandToInclude(box);
-      bounds[4 * row] = box.getMinX();
-      bounds[4 * row + 1] = box.getMaxX();
-      bounds[4 * row + 2] = box.getMinY();
-      bounds[4 * row + 3] = box.getMaxY();
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row, box.getMinX());
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 1, box.getMaxX());
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 2, box.getMinY());
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 3, box.getMaxY());
     }
     int finest = 0;
     while (finest < MAX_LEVEL && ((column.rows() / ROWS_A_CELL) >> (2 * (finest + 1))) > 0) {
@@ -55,15 +59,15 @@ final class Cells {
         List.of(),
         finest,
         extent,
-        ValueIndexBuilder.build(column.rows(), sink -> cells.add(bounds, sink)));
+        ValueIndexBuilder.build(column.rows(), sink -> cells.add(bounds, sink), workspace));
   }
 
-  private void add(double[] bounds, KeySink sink) {
-    for (int row = 0; row < bounds.length / 4; row++) {
-      double minX = bounds[4 * row];
-      double maxX = bounds[4 * row + 1];
-      double minY = bounds[4 * row + 2];
-      double maxY = bounds[4 * row + 3];
+  private void add(MemorySegment bounds, KeySink sink) {
+    for (int row = 0; row < bounds.byteSize() / 32; row++) {
+      double minX = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row);
+      double maxX = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 1);
+      double minY = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 2);
+      double maxY = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 3);
       if (!(minX <= maxX)) {
         continue; // It is null or empty: no shape touches it.
       }

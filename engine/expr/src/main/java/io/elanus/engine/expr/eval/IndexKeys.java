@@ -4,6 +4,7 @@ import io.elanus.base.column.ArrayRows;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.index.Keys;
@@ -26,6 +27,12 @@ public final class IndexKeys {
   /// An index by the parameters of CreateIndex, which were checked there. Error INDEX_NOT_SUPPORTED
   /// for a column that has none.
   public static ScalarIndex build(FieldSchema field, Column column, Map<String, String> params) {
+    return build(field, column, params, Workspace.UNTRACKED);
+  }
+
+  /// Builds such an index in `workspace`; it is valid while that is open.
+  public static ScalarIndex build(
+      FieldSchema field, Column column, Map<String, String> params, Workspace workspace) {
     int rows = column.rows();
     boolean isJson = field.type() == DataType.JSON;
     List<String> path = isJson ? steps(params.getOrDefault("json_path", "")) : List.of();
@@ -39,26 +46,37 @@ public final class IndexKeys {
                   isJson,
                   (row, text, from, to) -> Grams.add(row, text, from, to, characters, sink));
       return new ScalarIndex(
-          Form.GRAMS, path, characters, List.of(), ValueIndexBuilder.build(rows, grams));
+          Form.GRAMS, path, characters, List.of(), ValueIndexBuilder.build(rows, grams, workspace));
     }
     if (isJson) {
       int types = typesOf(params.getOrDefault("json_cast_type", ""));
       KeySource keys =
           sink -> {
             JsonKeys json = new JsonKeys(types, sink);
-            forEachValue(column, (row, text) -> json.add(row, text, path));
+            forEachValue(
+                column,
+                (row, text) -> {
+                  workspace.check();
+                  json.add(row, text, path);
+                });
           };
       return new ScalarIndex(
-          Form.JSON, path, types, List.of(), ValueIndexBuilder.build(rows, keys));
+          Form.JSON, path, types, List.of(), ValueIndexBuilder.build(rows, keys, workspace));
     }
     return switch (field.type()) {
-      case GEOMETRY -> Cells.index(column);
+      case GEOMETRY -> Cells.index(column, workspace);
       case ARRAY -> {
         KeySource elements = sink -> elements(field.arrayElement(), column, sink);
         yield new ScalarIndex(
-            Form.VALUES, List.of(), 1, List.of(), ValueIndexBuilder.build(rows, elements));
+            Form.VALUES,
+            List.of(),
+            1,
+            List.of(),
+            ValueIndexBuilder.build(rows, elements, workspace));
       }
-      default -> ScalarIndex.ofValues(ValueIndexBuilder.build(rows, sink -> values(column, sink)));
+      default ->
+          ScalarIndex.ofValues(
+              ValueIndexBuilder.build(rows, sink -> values(column, sink), workspace));
     };
   }
 

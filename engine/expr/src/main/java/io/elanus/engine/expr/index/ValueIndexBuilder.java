@@ -5,7 +5,9 @@ import static io.elanus.engine.expr.index.ValueIndex.LONG;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import java.lang.foreign.Arena;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.LongArray;
+import io.elanus.base.memory.Workspace;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
@@ -14,7 +16,7 @@ import java.nio.ByteOrder;
 import java.util.Arrays;
 
 /// Builds a [ValueIndex] by reading the keys twice: first to know them and count their rows, then
-/// to put each row into its place. The heap holds the different keys only.
+/// to put each row into its place. All buffers are off the heap.
 ///
 /// Confined to the caller.
 public final class ValueIndexBuilder {
@@ -23,18 +25,30 @@ public final class ValueIndexBuilder {
   private static final int MAX_ARRAY = Integer.MAX_VALUE - 64;
 
   private final int rows;
-  private byte[] bytes = new byte[1 << 12];
-  private int[] ends = new int[256];
-  private long[] heads = new long[256];
-  private int[] counts = new int[256];
-  private int[] lastRows = new int[256];
-  private int[] table = new int[1024];
+  private final Workspace workspace;
+  private final Workspace temporary;
+  private final byte[] keyCopy = new byte[Keys.MAX_BYTES];
+  private final byte[] otherKeyCopy = new byte[Keys.MAX_BYTES];
+  private MemorySegment bytes;
+  private IntArray ends;
+  private LongArray heads;
+  private IntArray counts;
+  private IntArray lastRows;
+  private IntArray table;
   private int keys;
   private long entries;
   private boolean cut;
 
-  private ValueIndexBuilder(int rows) {
+  private ValueIndexBuilder(int rows, Workspace workspace, Workspace temporary) {
     this.rows = rows;
+    this.workspace = workspace;
+    this.temporary = temporary;
+    bytes = temporary.allocate(1 << 12);
+    ends = IntArray.allocate(temporary, 256);
+    heads = LongArray.allocate(temporary, 256);
+    counts = IntArray.allocate(temporary, 256);
+    lastRows = IntArray.allocate(temporary, 256);
+    table = IntArray.allocate(temporary, 1024);
   }
 
   /// Takes the key `bytes[from .. to)` of a row; rows come in rising order, equal keys of a row
@@ -48,41 +62,45 @@ public final class ValueIndexBuilder {
     void read(KeySink sink);
   }
 
-  /// An index in memory that lives as long as it is used. Error INDEX_NOT_SUPPORTED when the rows
-  /// have more keys than an index can hold.
-  public static ValueIndex build(int rows, KeySource source) {
-    return new ValueIndexBuilder(rows).build(source);
+  /// Builds an index that is valid while `workspace` is open. Error INDEX_NOT_SUPPORTED when the
+  /// rows have more keys than an index can hold.
+  public static ValueIndex build(int rows, KeySource source, Workspace workspace) {
+    try (Workspace temporary = workspace.phase()) {
+      return new ValueIndexBuilder(rows, workspace, temporary).build(source);
+    }
   }
 
   private ValueIndex build(KeySource source) {
     source.read(this::count);
-    int[] order = sorted();
-    MemorySegment starts = allocate(4L * (keys + 1));
-    int[] next = new int[keys];
+    IntArray order = IntArray.sortedIndexes(temporary, keys, this::compare);
+    MemorySegment starts = workspace.allocate(4L * (keys + 1));
+    IntArray next = IntArray.allocate(temporary, keys);
     int start = 0;
     for (int place = 0; place < keys; place++) {
+      workspace.check();
       starts.set(INT, 4L * place, start);
-      next[order[place]] = start;
-      start += counts[order[place]];
+      next.set(order.get(place), start);
+      start += counts.get(order.get(place));
     }
     starts.set(INT, 4L * keys, start);
-    MemorySegment lists = allocate(4L * entries);
-    Arrays.fill(lastRows, 0, keys, -1);
+    MemorySegment lists = workspace.allocate(4L * entries);
+    lastRows.memory().fill((byte) -1);
     source.read((row, key, from, to) -> {
       int id = idOf(key, from, Math.min(to, from + Keys.MAX_BYTES));
-      if (lastRows[id] != row) {
-        lastRows[id] = row;
-        lists.set(INT, 4L * next[id]++, row);
+      if (lastRows.get(id) != row) {
+        lastRows.set(id, row);
+        lists.set(INT, 4L * next.getAndIncrement(id), row);
       }
     });
     int width = commonWidth();
-    MemorySegment sortedEnds = allocate(width > 0 ? 0 : 4L * keys);
-    MemorySegment sortedKeys = allocate(keys == 0 ? 0 : ends[keys - 1]);
+    MemorySegment sortedEnds = workspace.allocate(width > 0 ? 0 : 4L * keys);
+    MemorySegment sortedKeys = workspace.allocate(keys == 0 ? 0 : ends.get(keys - 1));
     long at = 0;
     for (int place = 0; place < keys; place++) {
-      int from = startOf(order[place]);
-      int length = ends[order[place]] - from;
-      MemorySegment.copy(bytes, from, sortedKeys, ValueLayout.JAVA_BYTE, at, length);
+      workspace.check();
+      int from = startOf(order.get(place));
+      int length = ends.get(order.get(place)) - from;
+      MemorySegment.copy(bytes, from, sortedKeys, at, length);
       at += length;
       if (width == 0) {
         sortedEnds.set(INT, 4L * place, (int) at);
@@ -92,27 +110,28 @@ public final class ValueIndexBuilder {
   }
 
   private ValueIndex withBitmaps(
-      int[] order,
+      IntArray order,
       int width,
       MemorySegment sortedKeys,
       MemorySegment sortedEnds,
       MemorySegment starts,
       MemorySegment lists) {
-    int[] dense = new int[keys];
+    IntArray dense = IntArray.allocate(temporary, keys);
     int found = 0;
     for (int place = 0; place < keys; place++) {
-      if (counts[order[place]] > rows / ValueIndex.DENSE) {
-        dense[found++] = place;
+      workspace.check();
+      if (counts.get(order.get(place)) > rows / ValueIndex.DENSE) {
+        dense.set(found++, place);
       }
     }
     int words = (rows + 63) >> 6;
-    MemorySegment denseKeys = allocate(4L * found);
-    MemorySegment bitmaps = allocate(8L * words * found);
+    MemorySegment denseKeys = workspace.allocate(4L * found);
+    MemorySegment bitmaps = workspace.allocate(8L * words * found);
     for (int d = 0; d < found; d++) {
-      denseKeys.set(INT, 4L * d, dense[d]);
+      denseKeys.set(INT, 4L * d, dense.get(d));
       long base = 8L * words * d;
-      int end = starts.get(INT, 4L * (dense[d] + 1));
-      for (int i = starts.get(INT, 4L * dense[d]); i < end; i++) {
+      int end = starts.get(INT, 4L * (dense.get(d) + 1));
+      for (int i = starts.get(INT, 4L * dense.get(d)); i < end; i++) {
         int row = lists.get(INT, 4L * i);
         long word = base + 8L * (row >> 6);
         bitmaps.set(LONG, word, bitmaps.get(LONG, word) | 1L << row);
@@ -125,20 +144,15 @@ public final class ValueIndexBuilder {
         new ValueIndex.Parts(sortedKeys, sortedEnds, starts, lists, denseKeys, bitmaps));
   }
 
-  /// Memory that goes with the index.
-  private static MemorySegment allocate(long size) {
-    return Arena.ofAuto().allocate(size, 8);
-  }
-
   private int startOf(int id) {
-    return id == 0 ? 0 : ends[id - 1];
+    return id == 0 ? 0 : ends.get(id - 1);
   }
 
   /// The length that all keys have, 0 when they differ or are empty.
   private int commonWidth() {
-    int width = keys == 0 ? 0 : ends[0];
+    int width = keys == 0 ? 0 : ends.get(0);
     for (int id = 1; id < keys; id++) {
-      if (ends[id] - ends[id - 1] != width) {
+      if (ends.get(id) - ends.get(id - 1) != width) {
         return 0;
       }
     }
@@ -149,9 +163,9 @@ public final class ValueIndexBuilder {
     int end = Math.min(to, from + Keys.MAX_BYTES);
     cut |= end < to;
     int id = idOf(key, from, end);
-    if (lastRows[id] != row) {
-      lastRows[id] = row;
-      counts[id]++;
+    if (lastRows.get(id) != row) {
+      lastRows.set(id, row);
+      counts.getAndIncrement(id);
       if (++entries > MAX_ARRAY) {
         throw tooLarge();
       }
@@ -165,17 +179,19 @@ public final class ValueIndexBuilder {
 
   /// The number of a key, a new one when it wasn't seen before.
   private int idOf(byte[] key, int from, int to) {
-    int at = hash(key, from, to) & (table.length - 1);
-    while (table[at] != 0) {
-      int id = table[at] - 1;
-      if (Arrays.equals(bytes, startOf(id), ends[id], key, from, to)) {
+    workspace.check();
+    long head = head(key, from, to);
+    int at = hash(key, from, to) & (table.length() - 1);
+    while (table.get(at) != 0) {
+      int id = table.get(at) - 1;
+      if (heads.get(id) == head && Arrays.equals(keyCopy, 0, copyKey(id, keyCopy), key, from, to)) {
         return id;
       }
-      at = (at + 1) & (table.length - 1);
+      at = (at + 1) & (table.length() - 1);
     }
-    table[at] = keys + 1;
+    table.set(at, keys + 1);
     append(key, from, to);
-    if (2 * keys > table.length) {
+    if (2 * keys > table.length()) {
       rehash();
     }
     return keys - 1;
@@ -192,24 +208,24 @@ public final class ValueIndexBuilder {
   }
 
   private void append(byte[] key, int from, int to) {
-    int start = keys == 0 ? 0 : ends[keys - 1];
+    int start = keys == 0 ? 0 : ends.get(keys - 1);
     long end = (long) start + to - from;
     if (end > MAX_ARRAY || keys == MAX_ARRAY / 4) {
       throw tooLarge();
     }
-    if (end > bytes.length) {
-      bytes = Arrays.copyOf(bytes, (int) Math.min(MAX_ARRAY, Math.max(end, 2L * bytes.length)));
+    if (end > bytes.byteSize()) {
+      bytes = temporary.allocate(Math.max(end, 2 * bytes.byteSize())).copyFrom(bytes);
     }
-    if (keys == ends.length) {
-      ends = Arrays.copyOf(ends, 2 * keys);
-      heads = Arrays.copyOf(heads, 2 * keys);
-      counts = Arrays.copyOf(counts, 2 * keys);
-      lastRows = Arrays.copyOf(lastRows, 2 * keys);
+    if (keys == ends.length()) {
+      ends = ends.doubled(temporary);
+      heads = heads.doubled(temporary);
+      counts = counts.doubled(temporary);
+      lastRows = lastRows.doubled(temporary);
     }
-    System.arraycopy(key, from, bytes, start, to - from);
-    ends[keys] = (int) end;
-    heads[keys] = head(key, from, to);
-    lastRows[keys] = -1;
+    MemorySegment.copy(key, from, bytes, ValueLayout.JAVA_BYTE, start, to - from);
+    ends.set(keys, (int) end);
+    heads.set(keys, head(key, from, to));
+    lastRows.set(keys, -1);
     keys++;
   }
 
@@ -226,46 +242,29 @@ public final class ValueIndexBuilder {
   }
 
   private void rehash() {
-    table = new int[2 * table.length];
+    table = IntArray.allocate(temporary, 2 * table.length());
     for (int id = 0; id < keys; id++) {
-      int at = hash(bytes, startOf(id), ends[id]) & (table.length - 1);
-      while (table[at] != 0) {
-        at = (at + 1) & (table.length - 1);
+      workspace.check();
+      int at = hash(keyCopy, 0, copyKey(id, keyCopy)) & (table.length() - 1);
+      while (table.get(at) != 0) {
+        at = (at + 1) & (table.length() - 1);
       }
-      table[at] = id + 1;
-    }
-  }
-
-  /// The keys' numbers in the order of the keys: merged runs of 1, 2, 4 and so on.
-  private int[] sorted() {
-    int[] from = new int[keys];
-    for (int id = 0; id < keys; id++) {
-      from[id] = id;
-    }
-    int[] to = new int[keys];
-    for (long run = 1; run < keys; run *= 2) {
-      for (long start = 0; start < keys; start += 2 * run) {
-        merge(from, to, start, Math.min(keys, start + run), Math.min(keys, start + 2 * run));
-      }
-      int[] swap = from;
-      from = to;
-      to = swap;
-    }
-    return from;
-  }
-
-  private void merge(int[] from, int[] to, long start, long middle, long end) {
-    int left = (int) start;
-    int right = (int) middle;
-    for (int i = (int) start; i < end; i++) {
-      boolean takeLeft = left < middle && (right >= end || compare(from[left], from[right]) <= 0);
-      to[i] = takeLeft ? from[left++] : from[right++];
+      table.set(at, id + 1);
     }
   }
 
   private int compare(int a, int b) {
-    return heads[a] != heads[b]
-        ? Long.compare(heads[a], heads[b])
-        : Arrays.compareUnsigned(bytes, startOf(a), ends[a], bytes, startOf(b), ends[b]);
+    if (heads.get(a) != heads.get(b)) {
+      return Long.compare(heads.get(a), heads.get(b));
+    }
+    return Arrays.compareUnsigned(
+        keyCopy, 0, copyKey(a, keyCopy), otherKeyCopy, 0, copyKey(b, otherKeyCopy));
+  }
+
+  /// Copies a key to the start of `to` and returns its length.
+  private int copyKey(int id, byte[] to) {
+    int length = ends.get(id) - startOf(id);
+    MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, startOf(id), to, 0, length);
+    return length;
   }
 }

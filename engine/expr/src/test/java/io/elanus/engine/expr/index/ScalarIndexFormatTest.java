@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -31,7 +32,8 @@ class ScalarIndexFormatTest {
                 byte[] text = texts.get(row).getBytes(StandardCharsets.UTF_8);
                 sink.add(row, text, 0, text.length);
               }
-            }));
+            },
+            Workspace.UNTRACKED));
   }
 
   private static byte[] bytesOf(ScalarIndex index) throws IOException {

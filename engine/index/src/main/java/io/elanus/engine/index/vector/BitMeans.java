@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.BitKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
@@ -24,7 +26,7 @@ final class BitMeans {
     this.k = k;
     this.bytes = (int) rows.strideBytes();
     this.context = context;
-    this.memory = VectorRows.allocate((long) bytes * k);
+    this.memory = context.allocate((long) bytes * k);
   }
 
   private long centroid(int c) {
@@ -39,12 +41,15 @@ final class BitMeans {
       MemorySegment.copy(NativeMemory.ALL, row, NativeMemory.ALL, centroid(c), bytes);
     }
     for (int i = 0; i < ITERATIONS; i++) {
-      update(assign(step), step);
+      try (Workspace iteration = context.workspace().phase()) {
+        iteration.reserveHeap(4L * sampled + 24L * k);
+        update(assign(step, iteration), step);
+      }
     }
     return memory;
   }
 
-  private void update(int[] nearest, int step) {
+  private void update(IntArray nearest, int step) {
     int[][] members = members(nearest);
     int[] counts = new int[8 * bytes];
     for (int c = 0; c < k; c++) {
@@ -53,6 +58,7 @@ final class BitMeans {
       }
       java.util.Arrays.fill(counts, 0);
       for (int member : members[c]) {
+        context.check();
         count(rows.addressOf(member * step), counts);
       }
       for (int b = 0; b < bytes; b++) {
@@ -74,33 +80,31 @@ final class BitMeans {
     }
   }
 
-  private int[][] members(int[] nearest) {
+  private int[][] members(IntArray nearest) {
     int[] sizes = new int[k];
-    for (int c : nearest) {
-      sizes[c]++;
+    for (int i = 0; i < nearest.length(); i++) {
+      sizes[nearest.get(i)]++;
     }
     int[][] members = new int[k][];
     for (int c = 0; c < k; c++) {
       members[c] = new int[sizes[c]];
     }
-    for (int i = nearest.length - 1; i >= 0; i--) {
-      members[nearest[i]][--sizes[nearest[i]]] = i;
+    for (int i = nearest.length() - 1; i >= 0; i--) {
+      members[nearest.get(i)][--sizes[nearest.get(i)]] = i;
     }
     return members;
   }
 
   /// The nearest centroid of every `step`th row.
-  int[] assign(int step) {
-    int[] nearest = new int[(rows.rows() + step - 1) / step];
+  IntArray assign(int step, Workspace workspace) {
+    IntArray nearest = IntArray.allocate(workspace, (rows.rows() + step - 1) / step);
     ParallelRows.run(
         0,
-        nearest.length,
+        nearest.length(),
         context,
         () ->
-            (from, to) -> {
-              for (int i = from; i < to; i++) {
-                nearest[i] = nearest(rows.addressOf(i * step));
-              }
+            i -> {
+              nearest.set(i, nearest(rows.addressOf(i * step)));
             });
     return nearest;
   }

@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
+import java.lang.foreign.MemorySegment;
 import java.util.concurrent.Executor;
 
 /// With what to build: `parallelism` tasks at once, one of them on the calling thread, the others
@@ -9,9 +11,25 @@ import java.util.concurrent.Executor;
 /// on the order in which threads insert; inverted lists don't.
 ///
 /// Immutable.
-public record BuildContext(long seed, Executor executor, int parallelism) {
+///
+/// @param workspace cancels the build and owns the memory of the index, which is invalid once it is
+///   closed
+public record BuildContext(long seed, Executor executor, int parallelism, Workspace workspace) {
+  /// Creates a context whose memory is not counted.
+  public BuildContext(long seed, Executor executor, int parallelism) {
+    this(seed, executor, parallelism, Workspace.UNTRACKED);
+  }
+
   /// Builds on the calling thread alone.
   public static BuildContext onCaller(long seed) {
     return new BuildContext(seed, Runnable::run, 1);
+  }
+
+  MemorySegment allocate(long sizeBytes) {
+    return workspace.allocate(sizeBytes);
+  }
+
+  void check() {
+    workspace.check();
   }
 }

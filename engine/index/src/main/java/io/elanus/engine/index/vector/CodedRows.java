@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.quantize.CodeQuery;
 import io.elanus.engine.index.vector.quantize.Coding;
@@ -39,16 +40,21 @@ abstract sealed class CodedRows permits CodesByRow, CodesByGroup {
 
   /// With room for the codes of all rows, to be written.
   static CodedRows allocate(
-      IndexType type, Coding coding, Quantizer quantizer, VectorRows rows, boolean isInLists) {
+      IndexType type,
+      Coding coding,
+      Quantizer quantizer,
+      VectorRows rows,
+      boolean isInLists,
+      Workspace workspace) {
     return isInLists && CodesByGroup.fits(coding)
         ? new CodesByGroup(
-            type, coding, quantizer, rows, VectorRows.allocate(CodesByGroup.bytes(coding, rows)))
+            type, coding, quantizer, rows, workspace.allocate(CodesByGroup.bytes(coding, rows)))
         : new CodesByRow(
-            type, coding, quantizer, rows, VectorRows.allocate(CodesByRow.bytes(coding, rows)));
+            type, coding, quantizer, rows, workspace.allocate(CodesByRow.bytes(coding, rows)));
   }
 
   long sizeBytes() {
-    return codes.byteSize() + 4L * quantizer.trained().length;
+    return codes.byteSize() + quantizer.trained().byteSize();
   }
 
   /// Rows to score by their vectors for `k` hits. A graph on the disk scores all that a walk of

@@ -1,6 +1,9 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.quantize.CodeQuery;
 import io.elanus.engine.index.vector.quantize.Coding;
 import io.elanus.engine.index.vector.quantize.Quantizer;
@@ -13,59 +16,76 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: workers write disjoint ranges.
 final class CodesBuilder {
   private static final int SAMPLE_ROWS = 8192;
+
+  /// At high dimensions the sample shrinks to this size, but not below [#MIN_SAMPLE_ROWS].
+  private static final long SAMPLE_BYTES = 64 << 20;
+
+  private static final int MIN_SAMPLE_ROWS = 2048;
   private static final int PRODUCTS_AT_ONCE = 256;
 
   private final VectorRows rows;
   private final @Nullable IvfLists lists;
-  private final int[] listAt;
+  private final IntArray listAt;
 
-  private CodesBuilder(VectorRows rows, @Nullable IvfLists lists) {
+  private CodesBuilder(VectorRows rows, @Nullable IvfLists lists, Workspace workspace) {
     this.rows = rows;
     this.lists = lists;
-    this.listAt = new int[lists == null ? 0 : rows.count()];
+    this.listAt = IntArray.allocate(workspace, lists == null ? 0 : rows.count());
     for (int list = 0; lists != null && list < lists.nlist; list++) {
-      java.util.Arrays.fill(listAt, lists.start(list), lists.start(list + 1), list);
+      for (int position = lists.start(list); position < lists.start(list + 1); position++) {
+        listAt.set(position, list);
+      }
     }
   }
 
   /// Codes of the rows in their order, or with `lists` in theirs.
   static CodedRows build(
       VectorRows rows, BuildParams params, @Nullable IvfLists lists, BuildContext context) {
-    return new CodesBuilder(rows, lists).build(params, context);
+    return new CodesBuilder(rows, lists, context.workspace()).build(params, context);
   }
 
   private CodedRows build(BuildParams params, BuildContext context) {
     Coding asked = java.util.Objects.requireNonNull(params.coding());
     Coding coding = CodingParams.fitted(params.type(), asked, rows.dim());
-    Quantizer quantizer = Quantizer.train(coding, rows.dim(), sample(), context.seed());
-    CodedRows coded = CodedRows.allocate(params.type(), coding, quantizer, rows, lists != null);
+    Quantizer quantizer;
+    try (Workspace training = context.workspace().phase()) {
+      quantizer = Quantizer.train(coding, sample(training), context.seed(), context.workspace());
+    }
+    CodedRows coded =
+        CodedRows.allocate(
+            params.type(), coding, quantizer, rows, lists != null, context.workspace());
     ParallelRows.run(
         0,
         rows.count(),
         context,
         () -> {
           float[] vector = new float[Quantizer.paddedDim(rows.dim())];
-          MemorySegment buffer = VectorRows.allocate(rows.queryBytes());
-          MemorySegment code = VectorRows.allocate(coded.codeBytes);
-          return (from, to) -> {
-            for (int position = from; position < to; position++) {
-              read(position, buffer, vector);
-              coded.encode(position, vector, code);
-            }
+          MemorySegment buffer = context.allocate(rows.queryBytes());
+          MemorySegment code = context.allocate(coded.codeBytes);
+          return position -> {
+            read(position, buffer, vector);
+            coded.encode(position, vector, code);
           };
         });
     if (lists != null && rows.isL2()) {
-      takeCentresOff(coded, lists);
+      takeCentresOff(coded, lists, context);
     }
     return coded;
   }
 
-  private float[][] sample() {
-    int count = Math.clamp(rows.count(), 1, SAMPLE_ROWS);
-    float[][] sample = new float[count][Quantizer.paddedDim(rows.dim())];
-    MemorySegment buffer = VectorRows.allocate(rows.queryBytes());
+  private RowMatrix sample(Workspace training) {
+    long stride = 4L * rows.dim();
+    int count =
+        Math.clamp(
+            rows.count(), 1, Math.clamp(SAMPLE_BYTES / stride, MIN_SAMPLE_ROWS, SAMPLE_ROWS));
+    RowMatrix sample =
+        new RowMatrix(training.allocate(stride * count).address(), stride, rows.dim(), count);
+    MemorySegment buffer = training.allocate(rows.queryBytes());
+    float[] vector = new float[rows.dim()];
     for (int i = 0; i < count && rows.count() > 0; i++) {
-      read((int) ((long) rows.count() * i / count), buffer, sample[i]);
+      training.check();
+      read((int) ((long) rows.count() * i / count), buffer, vector);
+      NativeMemory.copy(vector, 0, sample.addressOf(i), vector.length);
     }
     return sample;
   }
@@ -77,7 +97,7 @@ final class CodesBuilder {
     java.util.Arrays.fill(vector, 0);
     try {
       long at = rows.asQuery(row, buffer.address());
-      long centre = lists == null ? 0 : lists.matrix.addressOf(listAt[position]);
+      long centre = lists == null ? 0 : lists.matrix.addressOf(listAt.get(position));
       for (int i = 0; i < rows.dim(); i++) {
         float off = centre == 0 ? 0 : NativeMemory.floatAt(centre + 4L * i);
         vector[i] = factor * NativeMemory.floatAt(at + 4L * i) - off;
@@ -88,11 +108,12 @@ final class CodesBuilder {
   }
 
   /// The square of `query - centre - code` has `2 × centre × code`, which is no query's business.
-  private void takeCentresOff(CodedRows coded, IvfLists of) {
+  private void takeCentresOff(CodedRows coded, IvfLists of, BuildContext context) {
     CodeQuery aimed = new CodeQuery();
     float[] products = new float[PRODUCTS_AT_ONCE];
     for (int list = 0; list < of.nlist; list++) {
       if (of.start(list) < of.start(list + 1)) {
+        context.check();
         coded.aim(of.matrix.addressOf(list), aimed);
         coded.takeOff(aimed, of.start(list), of.start(list + 1), products);
       }

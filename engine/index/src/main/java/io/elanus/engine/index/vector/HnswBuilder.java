@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
@@ -20,8 +21,12 @@ final class HnswBuilder {
   private final LinkTable upperTable;
   private final HnswGraph graph;
   private final int entryRow;
+  private final Workspace temporary;
 
-  private HnswBuilder(VectorRows rows, int m, int efConstruction, long seed) {
+  private HnswBuilder(
+      VectorRows rows, int m, int efConstruction, BuildContext context, Workspace temporary) {
+    long seed = context.seed();
+    this.temporary = temporary;
     this.rows = rows;
     int count = rows.count();
     double scale = 1 / Math.log(m);
@@ -32,8 +37,8 @@ final class HnswBuilder {
       upperCount += level > 0 ? 1 : 0;
       listCount += level;
     }
-    MemorySegment upperRows = VectorRows.allocate(4L * upperCount);
-    MemorySegment upperStarts = VectorRows.allocate(4L * (upperCount + 1));
+    MemorySegment upperRows = context.allocate(4L * upperCount);
+    MemorySegment upperStarts = context.allocate(4L * (upperCount + 1));
     int slot = 0;
     int start = 0;
     int maxLevel = 0;
@@ -54,8 +59,8 @@ final class HnswBuilder {
       }
     }
     NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
-    table0 = new LinkTable(count, 2 * m);
-    upperTable = new LinkTable(listCount, m);
+    table0 = new LinkTable(count, 2 * m, context.workspace(), temporary);
+    upperTable = new LinkTable(listCount, m, context.workspace(), temporary);
     entryRow = entry;
     graph =
         new HnswGraph(
@@ -65,16 +70,17 @@ final class HnswBuilder {
 
   /// The graph over all rows.
   static HnswGraph build(VectorRows rows, int m, int efConstruction, BuildContext context) {
-    HnswBuilder builder = new HnswBuilder(rows, m, efConstruction, context.seed());
     int serial = Math.min(rows.count(), SERIAL_ROWS);
-    BuildContext alone = new BuildContext(context.seed(), context.executor(), 1);
-    try {
+    BuildContext alone =
+        new BuildContext(context.seed(), context.executor(), 1, context.workspace());
+    try (Workspace temporary = context.workspace().phase()) {
+      HnswBuilder builder = new HnswBuilder(rows, m, efConstruction, context, temporary);
       ParallelRows.run(0, serial, alone, builder::worker);
       ParallelRows.run(serial, rows.count(), context, builder::worker);
+      return builder.graph;
     } finally {
       rows.keepAlive();
     }
-    return builder.graph;
   }
 
   private static int levelOf(long seed, int row, double scale) {
@@ -88,11 +94,9 @@ final class HnswBuilder {
 
   private ParallelRows.Worker worker() {
     Inserter inserter = new Inserter();
-    return (from, to) -> {
-      for (int row = from; row < to; row++) {
-        if (row != entryRow) {
-          inserter.insert(row);
-        }
+    return row -> {
+      if (row != entryRow) {
+        inserter.insert(row);
       }
     };
   }
@@ -102,11 +106,11 @@ final class HnswBuilder {
   /// Confined to the caller.
   private final class Inserter {
     private final Scratch scratch = new Scratch();
-    private final MemorySegment query = VectorRows.allocate(rows.queryBytes());
+    private final MemorySegment query = temporary.allocate(rows.queryBytes());
     private final HnswWalk walk = new HnswWalk(graph, rows, scratch);
     private final int ef = Math.clamp(graph.rows, 1, Math.max(graph.efConstruction, graph.m));
-    private final LinkSelection chosen = new LinkSelection(rows, ef + 1);
-    private final LinkSelection shrinking = new LinkSelection(rows, graph.width0 + 1);
+    private final LinkSelection chosen = new LinkSelection(rows, ef + 1, temporary);
+    private final LinkSelection shrinking = new LinkSelection(rows, graph.width0 + 1, temporary);
 
     void insert(int row) {
       try {

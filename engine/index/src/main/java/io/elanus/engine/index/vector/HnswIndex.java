@@ -140,6 +140,7 @@ public final class HnswIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
+    scratch.aimed.trim();
     scratches.give(scratch);
   }
 

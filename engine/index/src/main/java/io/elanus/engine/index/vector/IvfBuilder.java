@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -19,41 +21,47 @@ final class IvfBuilder {
     int sampled = nlist * SAMPLE_ROWS_A_LIST;
     if (rows.isBinary()) {
       BitMeans means = new BitMeans(rows.matrix(), nlist, context);
-      try {
+      try (Workspace training = context.workspace().phase()) {
         MemorySegment centroids = means.train(Math.max(1, rows.count() / sampled));
-        return group(rows, nlist, centroids, means.assign(1), true);
+        return group(rows, nlist, centroids, means.assign(1, training), true, context);
       } finally {
         rows.keepAlive();
       }
     }
     boolean unit = rows.metric() == MetricType.COSINE;
-    RowSample sample = RowSample.draw(rows, sampled, context.seed());
-    KMeans means = new KMeans(sample.matrix(), nlist, unit, context);
-    try {
-      MemorySegment centroids = means.train();
-      return group(rows, nlist, centroids, means.assign(rows), params.coding() == null);
+    try (Workspace training = context.workspace().phase()) {
+      RowSample sample = RowSample.draw(rows, sampled, context.seed(), training);
+      KMeans means = new KMeans(sample.matrix(), nlist, unit, context);
+      MemorySegment centroids = means.train(training);
+      return group(
+          rows, nlist, centroids, means.assign(rows, training), params.coding() == null, context);
     } finally {
-      java.lang.ref.Reference.reachabilityFence(sample);
       rows.keepAlive();
     }
   }
 
   private static IvfLists group(
-      VectorRows rows, int nlist, MemorySegment centroids, int[] lists, boolean withVectors) {
+      VectorRows rows,
+      int nlist,
+      MemorySegment centroids,
+      IntArray lists,
+      boolean withVectors,
+      BuildContext context) {
     int[] next = new int[nlist + 1];
-    for (int list : lists) {
-      next[list + 1]++;
+    for (int row = 0; row < lists.length(); row++) {
+      next[lists.get(row) + 1]++;
     }
-    MemorySegment starts = VectorRows.allocate(4L * (nlist + 1));
+    MemorySegment starts = context.allocate(4L * (nlist + 1));
     for (int i = 0; i < nlist; i++) {
       next[i + 1] += next[i];
       NativeMemory.putInt(starts.address() + 4L * (i + 1), next[i + 1]);
     }
-    MemorySegment ids = VectorRows.allocate(4L * lists.length);
+    MemorySegment ids = context.allocate(4L * lists.length());
     long stride = rows.matrix().strideBytes();
-    MemorySegment vectors = VectorRows.allocate(withVectors ? stride * lists.length : 0);
-    for (int row = 0; row < lists.length; row++) {
-      int position = next[lists[row]]++;
+    MemorySegment vectors = context.allocate(withVectors ? stride * lists.length() : 0);
+    for (int row = 0; row < lists.length(); row++) {
+      context.check();
+      int position = next[lists.get(row)]++;
       NativeMemory.putInt(ids.address() + 4L * position, row);
       long to = vectors.address() + stride * position;
       if (!withVectors) {

@@ -111,6 +111,7 @@ public final class IvfIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
+    scratch.aimed.trim();
     scratches.give(scratch);
   }
 
@@ -156,6 +157,7 @@ public final class IvfIndex implements VectorIndex {
       }
       scratch.queries.clear();
     }
+    scratch.aimed.trim();
     scratches.give(scratch);
     for (int q = from; q < to; q++) {
       if (outs[q].isFull()) {

@@ -1,9 +1,12 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 
 /// Lloyd's iterations over a sample. The nearest centroid is the one with the largest `x·c -
 /// |c|²/2`, which needs one inner product a pair; with unit centroids that is the largest cosine.
@@ -27,13 +30,13 @@ final class KMeans {
     this.unit = unit;
     this.context = context;
     int dim = sample.dim();
-    memory = VectorRows.allocate(4L * dim * k);
+    memory = context.allocate(4L * dim * k);
     centroids = new RowMatrix(memory.address(), 4L * dim, dim, k);
     halfNorms = new float[k];
   }
 
   /// The trained centroids, `k × dim`.
-  MemorySegment train() {
+  MemorySegment train(Workspace training) {
     for (int c = 0; c < k; c++) {
       // The sample is in row order and its rows were drawn evenly, so equal steps are a fair start.
       int row = (int) ((long) c * sample.rows() / k);
@@ -45,31 +48,41 @@ final class KMeans {
           sample.strideBytes());
     }
     finishCentroids();
+    IntArray nearest = IntArray.allocate(training, sample.rows());
+    MemorySegment sums = training.allocate(8L * k * sample.dim());
     for (int i = 0; i < ITERATIONS; i++) {
-      update(assign(sample));
+      update(assign(nearest, 0, (row, _) -> sample.addressOf(row)), sums);
     }
     return memory;
   }
 
-  private void update(int[] nearest) {
+  private void update(IntArray nearest, MemorySegment sums) {
     int dim = sample.dim();
-    double[] sums = new double[k * dim];
+    sums.fill((byte) 0);
     int[] counts = new int[k];
-    for (int row = 0; row < nearest.length; row++) {
-      int c = nearest[row];
+    for (int row = 0; row < nearest.length(); row++) {
+      context.check();
+      int c = nearest.get(row);
       counts[c]++;
       long at = sample.addressOf(row);
-      for (int i = 0, s = c * dim; i < dim; i++, s++) {
-        sums[s] += NativeMemory.floatAt(at + 4L * i);
+      for (int i = 0; i < dim; i++) {
+        long s = (long) c * dim + i;
+        sums.setAtIndex(
+            ValueLayout.JAVA_DOUBLE,
+            s,
+            sums.getAtIndex(ValueLayout.JAVA_DOUBLE, s) + NativeMemory.floatAt(at + 4L * i));
       }
     }
     int[] weights = counts.clone();
     for (int c = 0; c < k; c++) {
+      context.check();
       int from = counts[c] > 0 ? c : halveLargest(weights);
       // An empty cluster takes half of the largest one, a hair's breadth beside it.
       float shift = from == c ? 0 : 1e-3f;
       for (int i = 0; i < dim; i++) {
-        float mean = (float) (sums[from * dim + i] / counts[from]);
+        float mean =
+            (float)
+                (sums.getAtIndex(ValueLayout.JAVA_DOUBLE, (long) from * dim + i) / counts[from]);
         float sign = (i & 1) == 0 ? 1 : -1;
         NativeMemory.putFloat(centroids.addressOf(c) + 4L * i, mean * (1 + sign * shift));
       }
@@ -104,13 +117,9 @@ final class KMeans {
     }
   }
 
-  private int[] assign(RowMatrix rows) {
-    return assign(rows.rows(), 0, (row, buffer) -> rows.addressOf(row));
-  }
-
   /// The nearest centroid of each row.
-  int[] assign(VectorRows rows) {
-    return assign(rows.count(), rows.queryBytes(), rows::asQuery);
+  IntArray assign(VectorRows rows, Workspace workspace) {
+    return assign(IntArray.allocate(workspace, rows.count()), rows.queryBytes(), rows::asQuery);
   }
 
   /// Where a row lies as float32 numbers: in place or copied to the buffer.
@@ -118,20 +127,17 @@ final class KMeans {
     long at(int row, long buffer);
   }
 
-  private int[] assign(int rows, int bufferBytes, WideRow wide) {
-    int[] nearest = new int[rows];
+  private IntArray assign(IntArray nearest, int bufferBytes, WideRow wide) {
     ParallelRows.run(
         0,
-        rows,
+        nearest.length(),
         context,
         () -> {
           float[] dots = new float[k];
-          MemorySegment buffer = VectorRows.allocate(bufferBytes);
-          return (from, to) -> {
+          MemorySegment buffer = context.allocate(bufferBytes);
+          return row -> {
             try {
-              for (int row = from; row < to; row++) {
-                nearest[row] = nearest(wide.at(row, buffer.address()), dots);
-              }
+              nearest.set(row, nearest(wide.at(row, buffer.address()), dots));
             } finally {
               java.lang.ref.Reference.reachabilityFence(buffer);
             }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
 import java.lang.foreign.MemorySegment;
 
 /// Chooses which candidates a node keeps as neighbours: from best to worst, a candidate stays when
@@ -15,6 +16,7 @@ final class LinkSelection {
   private static final int BATCH = 4;
 
   private final VectorRows rows;
+  private final Workspace workspace;
   private final float[] similarities = new float[BATCH];
   private final int[] batch = new int[BATCH];
   private final MemorySegment wideRow;
@@ -25,9 +27,10 @@ final class LinkSelection {
   int count;
   private int[] kept;
 
-  LinkSelection(VectorRows rows, int capacity) {
+  LinkSelection(VectorRows rows, int capacity, Workspace workspace) {
+    this.workspace = workspace;
     this.rows = rows;
-    wideRow = VectorRows.allocate(rows.queryBytes());
+    wideRow = workspace.allocate(rows.queryBytes());
     ids = new int[capacity];
     rowIds = new int[capacity];
     sims = new float[capacity];
@@ -74,6 +77,7 @@ final class LinkSelection {
   void select(int limit) {
     int n = 0;
     for (int i = 0; i < count && n < limit; i++) {
+      workspace.check();
       if (!isShadowed(i, n)) {
         kept[n++] = i;
       }

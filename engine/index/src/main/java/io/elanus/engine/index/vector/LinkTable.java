@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
@@ -15,15 +17,19 @@ final class LinkTable {
   final int width;
   final MemorySegment links;
   private final MemorySegment similarities;
-  private final short[] diverse;
+  private final IntArray diverse;
   private final Object[] stripes = new Object[STRIPES];
 
-  LinkTable(int lists, int width) {
+  /// The links are allocated in `result`, everything else in `temporary`.
+  LinkTable(int lists, int width, Workspace result, Workspace temporary) {
     this.width = width;
-    links = VectorRows.allocate(4L * lists * width);
-    links.fill((byte) -1);
-    similarities = VectorRows.allocate(4L * lists * width);
-    diverse = new short[lists];
+    links = result.allocate(4L * lists * width);
+    for (int list = 0; list < lists; list++) {
+      result.check();
+      links.asSlice(4L * list * width, 4L * width).fill((byte) -1);
+    }
+    similarities = temporary.allocate(4L * lists * width);
+    diverse = IntArray.allocate(temporary, lists);
     for (int i = 0; i < STRIPES; i++) {
       stripes[i] = new Object();
     }
@@ -34,11 +40,11 @@ final class LinkTable {
   }
 
   int diverseOf(int list) {
-    return diverse[list];
+    return diverse.get(list);
   }
 
   void setDiverse(int list, int count) {
-    diverse[list] = (short) count;
+    diverse.set(list, count);
   }
 
   int idAt(int list, int i) {

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -33,19 +34,22 @@ public final class MinHashIndex implements VectorIndex {
     this.entries = entries;
   }
 
-  static MinHashIndex build(Column column, BandParams params) {
+  static MinHashIndex build(Column column, BandParams params, Workspace workspace) {
     Signatures rows = new Signatures(column, params);
-    MemorySegment entries = VectorRows.allocate(entryBytes(column, params));
+    MemorySegment entries = workspace.allocate(entryBytes(column, params));
+    workspace.reserveHeap(8L * rows.count());
     long[] ofBand = new long[rows.count()];
     byte[] signature = new byte[column.type().widthBytes(column.dim())];
     for (int band = 0; band < rows.bands; band++) {
       for (int row = 0; row < ofBand.length; row++) {
+        workspace.check();
         rows.copy(row, signature);
         ofBand[row] = key(signature, band, rows.bandBytes) | row;
       }
       Arrays.sort(ofBand);
       MemorySegment.copy(ofBand, 0, entries, ENTRY, 8L * band * ofBand.length, ofBand.length);
     }
+    workspace.releaseHeap(8L * rows.count());
     return new MinHashIndex(column, params, entries);
   }
 

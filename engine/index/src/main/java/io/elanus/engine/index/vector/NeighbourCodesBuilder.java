@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.CodeKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
@@ -33,26 +34,22 @@ final class NeighbourCodesBuilder {
   static NeighbourCodes build(VectorRows rows, HnswGraph graph, BuildContext context) {
     NeighbourCodesBuilder builder = new NeighbourCodesBuilder(rows, graph, context);
     builder.train();
-    MemorySegment codes = VectorRows.allocate((long) rows.count() * builder.subspaces);
+    MemorySegment codes = context.allocate((long) rows.count() * builder.subspaces);
     builder.encode(codes);
     return builder.write(codes);
   }
 
   private void train() {
-    RowSample sample = RowSample.draw(rows, SAMPLE_ROWS, context.seed());
-    try {
+    try (Workspace training = context.workspace().phase()) {
+      RowSample sample = RowSample.draw(rows, SAMPLE_ROWS, context.seed(), training);
       ParallelRows.run(
           0,
           subspaces,
           context,
           () ->
-              (from, to) -> {
-                for (int s = from; s < to; s++) {
-                  trainSubspace(sample, s);
-                }
+              s -> {
+                trainSubspace(sample, s);
               });
-    } finally {
-      java.lang.ref.Reference.reachabilityFence(sample);
     }
   }
 
@@ -109,14 +106,12 @@ final class NeighbourCodesBuilder {
         context,
         () -> {
           float[] vector = new float[subspaces * subDim];
-          MemorySegment buffer = VectorRows.allocate(rows.queryBytes());
-          return (from, to) -> {
-            for (int row = from; row < to; row++) {
-              read(row, buffer, vector);
-              for (int s = 0; s < subspaces; s++) {
-                int code = NeighbourCodes.nearest(centroids, vector, s, subDim);
-                codes.set(ValueLayout.JAVA_BYTE, (long) row * subspaces + s, (byte) code);
-              }
+          MemorySegment buffer = context.allocate(rows.queryBytes());
+          return row -> {
+            read(row, buffer, vector);
+            for (int s = 0; s < subspaces; s++) {
+              int code = NeighbourCodes.nearest(centroids, vector, s, subDim);
+              codes.set(ValueLayout.JAVA_BYTE, (long) row * subspaces + s, (byte) code);
             }
           };
         });
@@ -136,20 +131,18 @@ final class NeighbourCodesBuilder {
 
   private NeighbourCodes write(MemorySegment codes) {
     int dim = rows.dim();
-    MemorySegment codebooks = VectorRows.allocate(NeighbourCodes.codebookBytes(dim, subDim));
+    MemorySegment codebooks = context.allocate(NeighbourCodes.codebookBytes(dim, subDim));
     NativeMemory.copy(centroids, 0, codebooks.address(), centroids.length);
     int blockBytes = NeighbourCodes.blockBytes(dim, subDim, graph.m);
-    MemorySegment blocks = VectorRows.allocate((long) blockBytes * rows.count());
+    MemorySegment blocks = context.allocate((long) blockBytes * rows.count());
     NeighbourCodes built = new NeighbourCodes(dim, subDim, graph.m, blocks, codebooks);
     ParallelRows.run(
         0,
         rows.count(),
         context,
         () ->
-            (from, to) -> {
-              for (int row = from; row < to; row++) {
-                writeBlock(built, row, codes);
-              }
+            row -> {
+              writeBlock(built, row, codes);
             });
     return built;
   }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
@@ -22,11 +23,12 @@ record NodeBlocks(MemorySegment memory, int linkBytes, int strideBytes) {
   }
 
   /// Copies links and vectors.
-  static NodeBlocks write(VectorRows rows, HnswGraph graph) {
+  static NodeBlocks write(VectorRows rows, HnswGraph graph, Workspace workspace) {
     int stride = strideBytes(rows, graph.m);
-    NodeBlocks blocks = of(rows, graph.m, VectorRows.allocate((long) stride * rows.count()));
+    NodeBlocks blocks = of(rows, graph.m, workspace.allocate((long) stride * rows.count()));
     try {
       for (int row = 0; row < rows.count(); row++) {
+        workspace.check();
         long to = blocks.memory.address() + (long) stride * row;
         copy(graph.list0(row), to, blocks.linkBytes);
         copy(rows.matrix().addressOf(row), to + blocks.linkBytes, rows.matrix().strideBytes());

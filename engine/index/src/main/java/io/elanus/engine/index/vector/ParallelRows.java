@@ -18,17 +18,19 @@ final class ParallelRows {
 
   private final AtomicInteger next;
   private final int to;
+  private final BuildContext context;
   private final Phaser running = new Phaser(1);
   private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
 
-  private ParallelRows(int from, int to) {
+  private ParallelRows(int from, int to, BuildContext context) {
+    this.context = context;
     this.next = new AtomicInteger(from);
     this.to = to;
   }
 
-  /// Work on the rows `from .. to`, on one thread at a time.
+  /// Work on one row, on one thread at a time.
   interface Worker {
-    void work(int from, int to);
+    void work(int row);
   }
 
   /// Makes a worker for each thread.
@@ -39,7 +41,7 @@ final class ParallelRows {
   /// Runs until every row was worked on; rethrows the first failure. A helper that starts after the
   /// last range was taken does nothing, so an executor that never runs it holds nobody up.
   static void run(int from, int to, BuildContext context, WorkerFactory factory) {
-    ParallelRows rows = new ParallelRows(from, to);
+    ParallelRows rows = new ParallelRows(from, to, context);
     int helpers = Math.min(context.parallelism() - 1, (to - from) / RANGE);
     for (int i = 0; i < helpers; i++) {
       try {
@@ -70,30 +72,34 @@ final class ParallelRows {
   }
 
   private void work(WorkerFactory factory) {
-    boolean isDone = false;
     try {
       Worker worker = factory.make();
       for (int from = next.getAndAdd(RANGE); from < to; from = next.getAndAdd(RANGE)) {
-        if (Thread.currentThread().isInterrupted()) {
-          throw DbException.described(ErrorCode.CANCELED, "index build was interrupted");
+
+        // Checked per row, because extreme parameters make a single row slow.
+        for (int row = from; row < Math.min(to, from + RANGE); row++) {
+          context.check();
+          if (Thread.currentThread().isInterrupted()) {
+            throw DbException.described(ErrorCode.CANCELED, "index build was interrupted");
+          }
+          worker.work(row);
         }
-        worker.work(from, Math.min(to, from + RANGE));
       }
-      isDone = true;
     } catch (RuntimeException e) {
-      failure.compareAndSet(null, e);
-    } finally {
-      if (!isDone) {
-        // Also after an Error, which goes on to the thread's owner: the rows of this range are
-        // lost.
-        failure.compareAndSet(null, new IllegalStateException("a build thread died"));
-        next.set(to);
-      }
+      fail(e);
+    } catch (Error e) {
+      // Escaping would free the workspace under the helpers, or report the process as unhealthy.
+      fail(new IllegalStateException("a build thread failed: " + e, e));
     }
   }
 
+  private void fail(RuntimeException cause) {
+    failure.compareAndSet(null, cause);
+    next.set(to);
+  }
+
   /// Waits for the helpers whatever happens: they read memory that the caller frees once this
-  /// returns. They are done within a range of rows after the first failure.
+  /// returns. They are done within one range of rows after the first failure.
   private void await() {
     running.awaitAdvance(running.arrive());
   }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
@@ -9,14 +10,15 @@ import java.util.SplittableRandom;
 ///
 /// Immutable.
 record RowSample(MemorySegment memory, RowMatrix matrix) {
-  static RowSample draw(VectorRows rows, int limit, long seed) {
+  static RowSample draw(VectorRows rows, int limit, long seed, Workspace workspace) {
     int count = rows.count();
     int n = Math.clamp(limit, 1, Math.max(1, count));
     long stride = 4L * rows.dim();
-    MemorySegment memory = VectorRows.allocate(stride * n);
+    MemorySegment memory = workspace.allocate(stride * n);
     SplittableRandom random = new SplittableRandom(seed);
     int taken = 0;
     for (int row = 0; row < count && taken < n; row++) {
+      workspace.check();
       if (random.nextInt(count - row) < n - taken) {
         copyRow(rows, row, memory.address() + stride * taken++);
       }

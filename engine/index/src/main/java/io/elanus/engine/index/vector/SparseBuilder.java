@@ -1,9 +1,10 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
-import java.util.Arrays;
 
 /// Turns the rows of a sparse column into postings: counts each term, then writes each entry to its
 /// place.
@@ -12,62 +13,70 @@ import java.util.Arrays;
 final class SparseBuilder {
   private final SparseRows rows;
   private final boolean hasLengths;
-  private int[] terms = new int[0];
-  private int[] next = new int[0];
+  private final Workspace workspace;
+  private final TermTable terms;
 
-  private SparseBuilder(SparseRows rows, boolean hasLengths) {
+  private SparseBuilder(SparseRows rows, boolean hasLengths, Workspace workspace, TermTable terms) {
     this.rows = rows;
     this.hasLengths = hasLengths;
+    this.workspace = workspace;
+    this.terms = terms;
   }
 
-  static SparsePostings build(SparseRows rows, MetricType metric) {
-    try {
-      return new SparseBuilder(rows, metric == MetricType.BM25).build();
+  static SparsePostings build(SparseRows rows, MetricType metric, Workspace workspace) {
+    try (Workspace temporary = workspace.phase()) {
+      return new SparseBuilder(rows, metric == MetricType.BM25, workspace, new TermTable(temporary))
+          .build(temporary);
     } finally {
       rows.keepAlive();
     }
   }
 
-  private SparsePostings build() {
-    int postings = (int) ((rows.entries(rows.count()) - rows.entries(0)) / SparseRows.ENTRY_BYTES);
-    findTerms(postings);
-    int[] guideStarts = guideStarts(postings);
-    int guides = guideStarts[terms.length];
-    long lengths = hasLengths ? rows.count() : 0;
-    long[] sizes = {
-      terms.length, terms.length + 1L, postings, postings, terms.length + 1L, guides, lengths
+  private SparsePostings build(Workspace temporary) {
+    long first = rows.entries(0);
+    int postings = (int) ((rows.entries(rows.count()) - first) / SparseRows.ENTRY_BYTES);
+    for (long i = 0; i < postings; i++) {
+      workspace.check();
+      terms.add(NativeMemory.intAt(first + SparseRows.ENTRY_BYTES * i));
+    }
+    int size = terms.size();
+    IntArray order =
+        IntArray.sortedIndexes(
+            temporary, size, (a, b) -> Integer.compareUnsigned(terms.term(a), terms.term(b)));
+    IntArray sorted = IntArray.allocate(workspace, size);
+    IntArray starts = IntArray.allocate(workspace, size + 1);
+    IntArray guideStarts = IntArray.allocate(workspace, size + 1);
+    IntArray next = IntArray.allocate(temporary, size);
+    for (int i = 0; i < size; i++) {
+      workspace.check();
+      int id = order.get(i);
+      sorted.set(i, terms.term(id));
+      next.set(id, starts.get(i));
+      starts.set(i + 1, starts.get(i) + terms.count(id));
+      guideStarts.set(i + 1, Math.addExact(guideStarts.get(i), guideBytes(terms.count(id)) / 4));
+    }
+    MemorySegment[] parts = {
+      sorted.memory(),
+      starts.memory(),
+      workspace.allocate(4L * postings),
+      workspace.allocate(4L * postings),
+      guideStarts.memory(),
+      workspace.allocate(4L * guideStarts.get(size)),
+      workspace.allocate(hasLengths ? 4L * rows.count() : 0)
     };
-    MemorySegment[] parts = new MemorySegment[SparsePostings.PARTS];
-    for (int i = 0; i < parts.length; i++) {
-      parts[i] = VectorRows.allocate(4 * sizes[i]);
-    }
-    for (int i = 0; i < terms.length; i++) {
-      NativeMemory.putInt(parts[0].address() + 4L * i, terms[i] ^ Integer.MIN_VALUE);
-      NativeMemory.putInt(parts[1].address() + 4L * i, next[i]);
-    }
-    NativeMemory.putInt(parts[1].address() + 4L * terms.length, postings);
-    NativeMemory.copy(guideStarts, parts[4].address());
-    fill(parts);
+    fill(parts, next);
     SparsePostings filled = new SparsePostings(parts);
-    for (int i = 0; i < terms.length; i++) {
+    for (int i = 0; i < size; i++) {
+      workspace.check();
       fillGuide(filled, i);
     }
     return filled;
   }
 
-  /// Where each term's guide begins, and where the last one ends, in units of 4 bytes.
-  private int[] guideStarts(int postings) {
-    int[] starts = new int[terms.length + 1];
-    for (int i = 0; i < terms.length; i++) {
-      int count = (i + 1 < terms.length ? next[i + 1] : postings) - next[i];
-      int cellBytes = SparsePostings.CELL_BYTES * SparsePostings.cells(count, rows.count());
-      int bytes =
-          SparsePostings.BOUND_BYTES
-              + cellBytes
-              + Long.BYTES * SparsePostings.words(count, rows.count());
-      starts[i + 1] = Math.addExact(starts[i], bytes / 4);
-    }
-    return starts;
+  private int guideBytes(int postings) {
+    return SparsePostings.BOUND_BYTES
+        + SparsePostings.CELL_BYTES * SparsePostings.cells(postings, rows.count())
+        + Long.BYTES * SparsePostings.words(postings, rows.count());
   }
 
   private void fillGuide(SparsePostings filled, int term) {
@@ -101,36 +110,15 @@ final class SparseBuilder {
     }
   }
 
-  /// Sets `terms`, with the highest bit turned so that they rise as signed numbers, and `next`, the
-  /// first posting of each.
-  private void findTerms(int postings) {
-    int[] all = new int[postings];
-    long first = rows.entries(0);
-    for (int i = 0; i < postings; i++) {
-      all[i] = NativeMemory.intAt(first + 8L * i) ^ Integer.MIN_VALUE;
-    }
-    Arrays.sort(all);
-    int distinct = 0;
-    int[] starts = new int[postings];
-    for (int i = 0; i < postings; i++) {
-      if (i == 0 || all[i] != all[i - 1]) {
-        starts[distinct] = i;
-        all[distinct++] = all[i];
-      }
-    }
-    terms = Arrays.copyOf(all, distinct);
-    next = Arrays.copyOf(starts, distinct);
-  }
-
-  private void fill(MemorySegment[] parts) {
+  private void fill(MemorySegment[] parts, IntArray next) {
     for (int row = 0; row < rows.count(); row++) {
       if (hasLengths) {
         NativeMemory.putFloat(parts[6].address() + 4L * row, rows.length(row));
       }
       long end = rows.entries(row + 1);
       for (long at = rows.entries(row); at < end; at += SparseRows.ENTRY_BYTES) {
-        int term = Arrays.binarySearch(terms, NativeMemory.intAt(at) ^ Integer.MIN_VALUE);
-        int posting = next[term]++;
+        workspace.check();
+        int posting = next.getAndIncrement(terms.idOf(NativeMemory.intAt(at)));
         float value = NativeMemory.floatAt(at + 4);
         NativeMemory.putInt(parts[2].address() + 4L * posting, row);
         NativeMemory.putFloat(parts[3].address() + 4L * posting, value);

@@ -3,6 +3,8 @@ package io.elanus.engine.index.vector;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.quantize.Coding;
+import io.elanus.engine.index.vector.quantize.Quantizer;
 
 /// Builds an index over a vector column without nulls.
 ///
@@ -18,6 +20,12 @@ public final class VectorIndexBuilder {
   private static final int TRIAL_K = 10;
   private static final double MIN_FOUND = 0.85;
 
+  /// Fixed heap per build thread.
+  private static final long THREAD_BYTES = 192 << 10;
+
+  /// Concurrent searches whose lookup tables must fit for a quantized index to be built.
+  private static final int SEARCHES = 3;
+
   private VectorIndexBuilder() {}
 
   /// Blocks until the index is there; work is spread as `context` says.
@@ -25,12 +33,39 @@ public final class VectorIndexBuilder {
       BuildParams params, MetricType metric, Column vectors, BuildContext context) {
     if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR) {
       SparseRows rows = SparseRows.of(vectors);
-      return new SparseIndex(rows, metric, SparseBuilder.build(rows, metric));
+      return new SparseIndex(rows, metric, SparseBuilder.build(rows, metric, context.workspace()));
     }
     if (metric == MetricType.MHJACCARD) {
-      return MinHashIndex.build(vectors, params.bands());
+      return MinHashIndex.build(vectors, params.bands(), context.workspace());
     }
-    VectorRows rows = VectorRows.of(vectors, metric);
+    VectorRows rows = VectorRows.forBuild(vectors, metric, context.workspace());
+    long heapBytes = heapBytes(rows, params, context.parallelism());
+    context.workspace().reserveHeap(heapBytes);
+    try {
+      return dense(rows, params, context);
+    } finally {
+      context.workspace().releaseHeap(heapBytes);
+    }
+  }
+
+  /// Estimates the heap that a dense build needs. Everything else is off the heap.
+  private static long heapBytes(VectorRows rows, BuildParams params, int threads) {
+    long candidates = Math.min(rows.count(), params.efConstruction());
+    long perThread =
+        THREAD_BYTES + 32L * rows.dim() + rows.count() / 8 + 32 * candidates + 160L * params.m();
+    long lists = (16L + 4L * threads) * Math.min(params.nlist(), rows.count());
+    Coding coding = params.coding();
+    // An index whose lookup tables do not fit would build, and then exhaust the heap in searches.
+    long tables =
+        coding == null
+            ? 0
+            : SEARCHES
+                * Quantizer.queryTableBytes(
+                    CodingParams.fitted(params.type(), coding, rows.dim()), rows.dim());
+    return threads * perThread + lists + tables;
+  }
+
+  private static VectorIndex dense(VectorRows rows, BuildParams params, BuildContext context) {
     return switch (params.type()) {
       case FLAT -> new FlatIndex(rows);
       case HNSW -> new HnswIndex(rows, graph(rows, params, context));
@@ -46,11 +81,11 @@ public final class VectorIndexBuilder {
       case DISKANN -> {
         HnswGraph graph = graph(rows, params, context);
         CodedRows codes = CodesBuilder.build(rows, params, null, context);
-        yield new HnswIndex(rows, graph, codes, NodeBlocks.write(rows, graph));
+        yield new HnswIndex(rows, graph, codes, NodeBlocks.write(rows, graph, context.workspace()));
       }
       case AUTOINDEX -> auto(rows, params, context);
       case BIN_FLAT, BIN_IVF_FLAT, SPARSE_INVERTED_INDEX, SPARSE_WAND, MINHASH_LSH ->
-          throw new IllegalStateException(params.type() + " over " + vectors.type());
+          throw new IllegalStateException(params.type() + " over " + rows.column().type());
     };
   }
 

@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.PageAdvice;
@@ -250,9 +251,10 @@ public final class VectorIndexFormat {
     for (int i = 0; i < values.length; i++) {
       ints.set(INT, 4L * i, values[i]);
     }
-    float[] trained = codes.quantizer.trained();
-    MemorySegment numbers = VectorRows.allocate(4L * trained.length);
-    MemorySegment.copy(trained, 0, numbers, FLOAT, 0, trained.length);
+    MemorySegment numbers = codes.quantizer.trained();
+    if (!numbers.isNative()) {
+      numbers = VectorRows.allocate(numbers.byteSize()).copyFrom(numbers);
+    }
     sections.add(new Section(CODING, ints));
     sections.add(new Section(TRAINED, numbers));
     sections.add(new Section(CODES, codes.codes));
@@ -409,7 +411,7 @@ public final class VectorIndexFormat {
                 vectors.dim()));
       }
       MetricType metric = metricOf(intAt(16) & 0xFFFF);
-      MemorySegment norms = metric == MetricType.COSINE ? kept(section(NORMS, 4L * rows)) : null;
+      MemorySegment norms = metric == MetricType.COSINE ? section(NORMS, 4L * rows) : null;
       return index(rows, metric, norms);
     }
 
@@ -441,7 +443,9 @@ public final class VectorIndexFormat {
         return new SparseIndex(
             sparse,
             metric,
-            isGuided ? postings(rows, metric) : SparseBuilder.build(sparse, metric));
+            isGuided
+                ? postings(rows, metric)
+                : SparseBuilder.build(sparse, metric, Workspace.UNTRACKED));
       }
       if ((metric == MetricType.MHJACCARD) != (intAt(12) == MINHASH)) {
         throw damaged("kind " + intAt(12) + " by " + metric);
@@ -583,19 +587,11 @@ public final class VectorIndexFormat {
       boolean isInGroups = intAt(12) == IVF_GROUPS;
       long length = isInGroups ? CodesByGroup.bytes(coding, rows) : CodesByRow.bytes(coding, rows);
       Quantizer quantizer = Quantizer.of(coding, dim, trained);
-      MemorySegment codes = kept(section(CODES, length));
+      MemorySegment codes = section(CODES, length);
       IndexType type = CODED.get(values[0]);
       return isInGroups
           ? new CodesByGroup(type, coding, quantizer, rows, codes)
           : new CodesByRow(type, coding, quantizer, rows, codes);
-    }
-
-    /// A small section that each search reads all over. That of a graph on the disk stays in
-    /// memory, whatever becomes of the mapped rest.
-    private MemorySegment kept(MemorySegment section) {
-      return intAt(12) == DISKANN
-          ? VectorRows.allocate(section.byteSize()).copyFrom(section)
-          : section;
     }
 
     private HnswGraph graph(int rows, int linkSection, long linkStrideBytes) {
@@ -611,9 +607,9 @@ public final class VectorIndexFormat {
           shape,
           new MemorySegment[] {
             section(linkSection, linkStrideBytes * rows),
-            kept(section(UPPER_ROWS, 4L * upper)),
-            kept(starts),
-            kept(section(UPPER_LINKS, 4L * m * lists))
+            section(UPPER_ROWS, 4L * upper),
+            starts,
+            section(UPPER_LINKS, 4L * m * lists)
           },
           linkStrideBytes);
     }

@@ -4,6 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.BitKernels;
@@ -58,12 +59,17 @@ final class VectorRows {
   /// Reads the column in place when it is native, copies it to native memory when it is on the
   /// heap. For COSINE the inverse norms are computed.
   static VectorRows of(Column column, MetricType metric) {
+    return forBuild(column, metric, Workspace.UNTRACKED);
+  }
+
+  /// Like [#of(Column, MetricType)], with the norms in `workspace`.
+  static VectorRows forBuild(Column column, MetricType metric, Workspace workspace) {
     VectorRows rows = of(column, metric, null);
     if (metric != MetricType.COSINE) {
       return rows;
     }
-    MemorySegment norms = allocate(4L * column.rows());
-    MemorySegment wide = allocate(4L * column.dim());
+    MemorySegment norms = workspace.allocate(4L * column.rows());
+    MemorySegment wide = workspace.allocate(4L * column.dim());
     try {
       NormWriter writer = new NormWriter(column.type(), wide.address());
       writer.write(rows.matrix, 0, column.rows(), norms.address());

@@ -29,10 +29,8 @@ class ParallelRowsTest {
   }
 
   private static ParallelRows.Worker mark(AtomicIntegerArray seen) {
-    return (from, to) -> {
-      for (int row = from; row < to; row++) {
-        seen.incrementAndGet(row);
-      }
+    return row -> {
+      seen.incrementAndGet(row);
     };
   }
 
@@ -68,9 +66,9 @@ class ParallelRowsTest {
                   100_000,
                   new BuildContext(0, pool, 4),
                   () ->
-                      (from, to) -> {
-                        if (from >= 50_000) {
-                          throw new ArithmeticException("row " + from);
+                      row -> {
+                        if (row >= 50_000) {
+                          throw new ArithmeticException("row " + row);
                         }
                       }));
     }
@@ -79,22 +77,15 @@ class ParallelRowsTest {
   @Test
   void anErrorOfAHelperFailsTheWhole() throws Exception {
     // The helper runs inside execute, so it takes every row before the caller gets one.
-    java.util.concurrent.Executor inline =
-        task -> {
-          try {
-            task.run();
-          } catch (StackOverflowError expected) {
-            assertThat(expected).hasMessage("helper");
-          }
-        };
+
     assertThatExceptionOfType(IllegalStateException.class)
         .isThrownBy(() ->
             ParallelRows.run(
                 0,
                 1000,
-                new BuildContext(0, inline, 2),
+                new BuildContext(0, Runnable::run, 2),
                 () ->
-                    (from, to) -> {
+                    row -> {
                       throw new StackOverflowError("helper");
                     }));
   }
@@ -114,7 +105,7 @@ class ParallelRowsTest {
               ParallelRows.WorkerFactory factory =
                   () -> {
                     boolean isHelper = !Thread.currentThread().getName().equals("caller");
-                    return (from, to) -> {
+                    return row -> {
                       if (isHelper) {
                         helperWorks.countDown();
                         awaitUninterruptibly(helperMayLeave);

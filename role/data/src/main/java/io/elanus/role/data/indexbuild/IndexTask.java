@@ -3,6 +3,7 @@ package io.elanus.role.data.indexbuild;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
@@ -34,9 +35,11 @@ public final class IndexTask {
   private final ObjectStore store;
   private final Executor helpers;
   private final int parallelism;
+  private final Workspace workspace;
 
   /// Uses up to `parallelism - 1` threads of `helpers` besides the caller's.
-  public IndexTask(ObjectStore store, Executor helpers, int parallelism) {
+  public IndexTask(ObjectStore store, Executor helpers, int parallelism, Workspace workspace) {
+    this.workspace = workspace;
     this.store = store;
     this.helpers = helpers;
     this.parallelism = parallelism;
@@ -60,8 +63,10 @@ public final class IndexTask {
       if (column == null) {
         return new SegmentIndexMeta(index.id(), field.id(), "", 0, segment.rows());
       }
-      ScalarIndex built = IndexKeys.build(field, column, index.buildParams());
-      store.put(request.path(), channel -> ScalarIndexFormat.write(built, channel));
+      ScalarIndex built = IndexKeys.build(field, column, index.buildParams(), workspace);
+      store.put(
+          request.path(),
+          channel -> ScalarIndexFormat.write(built, workspace.cancellable(channel)));
       return new SegmentIndexMeta(
           index.id(), field.id(), request.path(), built.sizeBytes(), segment.rows());
     } finally {
@@ -87,8 +92,11 @@ public final class IndexTask {
       long seed = request.segment().id().value() * 31 + index.id().value();
       VectorIndex built =
           VectorIndexBuilder.build(
-              build, metric, vectors, new BuildContext(seed, helpers, parallelism));
-      store.put(request.path(), channel -> VectorIndexFormat.write(built, listed != null, channel));
+              build, metric, vectors, new BuildContext(seed, helpers, parallelism, workspace));
+      store.put(
+          request.path(),
+          channel ->
+              VectorIndexFormat.write(built, listed != null, workspace.cancellable(channel)));
       return new SegmentIndexMeta(
           index.id(),
           index.fieldId(),

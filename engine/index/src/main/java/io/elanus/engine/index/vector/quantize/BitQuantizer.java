@@ -1,7 +1,9 @@
 package io.elanus.engine.index.vector.quantize;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +35,16 @@ final class BitQuantizer extends Quantizer {
     return new BitQuantizer(Coding.Kind.RABITQ, dim, Rotation.randomSigns(dim, seed));
   }
 
-  static BitQuantizer train(Coding.Kind kind, int dim, float[][] sample) {
+  static BitQuantizer train(Coding.Kind kind, RowMatrix sample, Cancellation cancellation) {
+    int dim = sample.dim();
     int levels = kind == Coding.Kind.SQ4U ? 15 : 63;
-    return new BitQuantizer(kind, dim, Ranges.of(dim, sample, levels, kind == Coding.Kind.SQ4U));
+    return new BitQuantizer(
+        kind, dim, Ranges.of(sample, cancellation, levels, kind == Coding.Kind.SQ4U));
   }
 
   @Override
-  public float[] trained() {
-    return trained;
+  public MemorySegment trained() {
+    return MemorySegment.ofArray(trained);
   }
 
   @Override

@@ -1,9 +1,11 @@
 package io.elanus.engine.index.vector.quantize;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.index.vector.kernel.NarrowKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Arrays;
@@ -43,9 +45,10 @@ final class NumberQuantizer extends Quantizer {
     };
   }
 
-  static NumberQuantizer train(Coding.Kind kind, int dim, float[][] sample) {
+  static NumberQuantizer train(Coding.Kind kind, RowMatrix sample, Cancellation cancellation) {
+    int dim = sample.dim();
     if (kind == Coding.Kind.SQ8) {
-      return new NumberQuantizer(kind, dim, Ranges.of(dim, sample, 255, false));
+      return new NumberQuantizer(kind, dim, Ranges.of(sample, cancellation, 255, false));
     }
     float[] trained = new float[2 * dim];
     Arrays.fill(trained, dim, 2 * dim, 1);
@@ -53,8 +56,8 @@ final class NumberQuantizer extends Quantizer {
   }
 
   @Override
-  public float[] trained() {
-    return trained;
+  public MemorySegment trained() {
+    return MemorySegment.ofArray(trained);
   }
 
   @Override

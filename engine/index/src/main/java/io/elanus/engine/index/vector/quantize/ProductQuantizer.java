@@ -1,7 +1,9 @@
 package io.elanus.engine.index.vector.quantize;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
+import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.SplittableRandom;
@@ -24,9 +26,13 @@ final class ProductQuantizer extends Quantizer {
   private final int[] stageBits;
   private final int[] starts;
   private final int codeBytes;
-  private final float[] trained;
 
-  ProductQuantizer(Coding coding, int dim, float[] trained) {
+  /// Off the heap: a kilobyte per dimension and stage, in every loaded segment.
+  private final MemorySegment trained;
+
+  private final long address;
+
+  ProductQuantizer(Coding coding, int dim, MemorySegment trained) {
     this.dim = dim;
     this.parts = coding.parts();
     this.width = dim / parts;
@@ -34,6 +40,7 @@ final class ProductQuantizer extends Quantizer {
     this.starts = starts(stageBits, parts, width);
     this.codeBytes = codeBytes(coding, dim);
     this.trained = trained;
+    this.address = trained.address();
   }
 
   /// The bits of each stage, at most eight.
@@ -73,78 +80,107 @@ final class ProductQuantizer extends Quantizer {
     return bytes;
   }
 
-  static ProductQuantizer trained(Coding coding, int dim, float[][] sample, long seed) {
+  static ProductQuantizer trained(Coding coding, RowMatrix sample, long seed, Workspace workspace) {
+    int dim = sample.dim();
     ProductQuantizer made =
-        new ProductQuantizer(coding, dim, new float[(int) countOf(coding, dim)]);
-    float[][] left = new float[sample.length][];
-    for (int i = 0; i < left.length; i++) {
-      left[i] = sample[i].clone();
-    }
-    SplittableRandom random = new SplittableRandom(seed);
-    for (int stage = 0; stage < made.stageBits.length; stage++) {
-      for (int part = 0; part < made.parts; part++) {
-        made.trainPart(stage, part, left, random);
+        new ProductQuantizer(coding, dim, workspace.allocate(4 * countOf(coding, dim)));
+    try (Workspace training = workspace.phase()) {
+      Trainer trainer = made.new Trainer(sample, seed, training);
+      for (int stage = 0; stage < made.stageBits.length; stage++) {
+        for (int part = 0; part < made.parts; part++) {
+          trainer.train(stage, part);
+        }
       }
     }
     return made;
   }
 
-  private void trainPart(int stage, int part, float[][] left, SplittableRandom random) {
-    int count = 1 << stageBits[stage];
-    int start = starts[stage * parts + part];
-    int from = part * width;
-    for (int k = 0; k < count; k++) {
-      draw(start, count, k, left[random.nextInt(left.length)], from);
+  /// Runs k-means for one codebook at a time and leaves the residuals in the sample.
+  private final class Trainer {
+    private final RowMatrix sample;
+    private final SplittableRandom random;
+    private final Workspace workspace;
+    private final MemorySegment sums;
+    private final float[] vector = new float[width];
+    private final float[] distances = new float[256];
+    private final float[] coordinates = new float[256];
+
+    Trainer(RowMatrix sample, long seed, Workspace workspace) {
+      this.sample = sample;
+      this.random = new SplittableRandom(seed);
+      this.workspace = workspace;
+      this.sums = workspace.allocate(8L * 256 * width);
     }
-    int[] nearest = new int[left.length];
-    float[] distances = new float[count];
-    for (int i = 0; i < ITERATIONS; i++) {
-      for (int row = 0; row < left.length; row++) {
-        nearest[row] = nearest(left[row], from, start, count, distances);
+
+    void train(int stage, int part) {
+      int count = 1 << stageBits[stage];
+      int start = starts[stage * parts + part];
+      for (int k = 0; k < count; k++) {
+        draw(part, start, count, k);
       }
-      move(start, count, from, left, nearest, random);
+      for (int i = 0; i < ITERATIONS; i++) {
+        iterate(part, start, count);
+      }
+      for (int row = 0; row < sample.rows(); row++) {
+        read(row, part);
+        subtract(vector, 0, start, count, nearest(vector, 0, start, count, distances, coordinates));
+        NativeMemory.copy(vector, 0, sample.addressOf(row) + 4L * part * width, width);
+      }
     }
-    for (float[] vector : left) {
-      subtract(vector, from, start, count, nearest(vector, from, start, count, distances));
-    }
-  }
 
-  private void draw(int start, int count, int k, float[] vector, int from) {
-    for (int j = 0; j < width; j++) {
-      trained[start + j * count + k] = vector[from + j];
+    private void read(int row, int part) {
+      workspace.check();
+      NativeMemory.copyOut(sample.addressOf(row) + 4L * part * width, vector, width);
     }
-  }
 
-  private void move(
-      int start, int count, int from, float[][] left, int[] nearest, SplittableRandom random) {
-    double[] sums = new double[width * count];
-    int[] members = new int[count];
-    for (int row = 0; row < left.length; row++) {
-      int k = nearest[row];
-      members[k]++;
+    private void draw(int part, int start, int count, int k) {
+      read(random.nextInt(sample.rows()), part);
       for (int j = 0; j < width; j++) {
-        sums[j * count + k] += left[row][from + j];
+        NativeMemory.putFloat(addressOf(start + j * count + k), vector[j]);
       }
     }
-    for (int k = 0; k < count; k++) {
-      if (members[k] == 0) {
-        draw(start, count, k, left[random.nextInt(left.length)], from);
-        continue;
+
+    private void iterate(int part, int start, int count) {
+      sums.fill((byte) 0);
+      int[] members = new int[count];
+      for (int row = 0; row < sample.rows(); row++) {
+        read(row, part);
+        int k = nearest(vector, 0, start, count, distances, coordinates);
+        members[k]++;
+        for (int j = 0; j < width; j++) {
+          sums.setAtIndex(ValueLayout.JAVA_DOUBLE, (long) k * width + j, sum(k, j) + vector[j]);
+        }
       }
-      for (int j = 0; j < width; j++) {
-        trained[start + j * count + k] = (float) (sums[j * count + k] / members[k]);
+      for (int k = 0; k < count; k++) {
+        if (members[k] == 0) {
+          draw(part, start, count, k);
+          continue;
+        }
+        for (int j = 0; j < width; j++) {
+          NativeMemory.putFloat(addressOf(start + j * count + k), (float) (sum(k, j) / members[k]));
+        }
       }
+    }
+
+    private double sum(int k, int j) {
+      return sums.getAtIndex(ValueLayout.JAVA_DOUBLE, (long) k * width + j);
     }
   }
 
-  /// Distances to all centroids are made coordinate by coordinate, many centroids an instruction.
-  private int nearest(float[] vector, int from, int start, int count, float[] distances) {
+  private long addressOf(int index) {
+    return address + 4L * index;
+  }
+
+  /// Computes the distances to all centroids coordinate by coordinate. The coordinates are copied
+  /// to the heap first, where the compiler vectorizes the loop.
+  private int nearest(
+      float[] vector, int from, int start, int count, float[] distances, float[] coordinates) {
     Arrays.fill(distances, 0, count, 0);
     for (int j = 0; j < width; j++) {
       float value = vector[from + j];
-      int row = start + j * count;
+      NativeMemory.copyOut(addressOf(start + j * count), coordinates, count);
       for (int k = 0; k < count; k++) {
-        float d = value - trained[row + k];
+        float d = value - coordinates[k];
         distances[k] += d * d;
       }
     }
@@ -157,12 +193,12 @@ final class ProductQuantizer extends Quantizer {
 
   private void subtract(float[] vector, int from, int start, int count, int k) {
     for (int j = 0; j < width; j++) {
-      vector[from + j] -= trained[start + j * count + k];
+      vector[from + j] -= NativeMemory.floatAt(addressOf(start + j * count + k));
     }
   }
 
   @Override
-  public float[] trained() {
+  public MemorySegment trained() {
     return trained;
   }
 
@@ -170,13 +206,14 @@ final class ProductQuantizer extends Quantizer {
   public float encode(float[] vector, long to) {
     float[] original = Arrays.copyOf(vector, dim);
     float[] distances = new float[256];
+    float[] coordinates = new float[256];
     long at = to;
     for (int stage = 0; stage < stageBits.length; stage++) {
       int bits = stageBits[stage];
       int perByte = perByte(bits);
       for (int part = 0; part < parts; part++) {
         int start = starts[stage * parts + part];
-        int k = nearest(vector, part * width, start, 1 << bits, distances);
+        int k = nearest(vector, part * width, start, 1 << bits, distances, coordinates);
         subtract(vector, part * width, start, 1 << bits, k);
         long address = at + part / perByte;
         int old = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, address);
@@ -214,16 +251,18 @@ final class ProductQuantizer extends Quantizer {
   private void fill(CodeQuery out, int stage, int part, int table, int shift) {
     int count = 1 << stageBits[stage];
     int start = starts[stage * parts + part];
-    float[] products = count == 256 ? out.table : new float[count];
-    int to = count == 256 ? table : 0;
+    float[] products = out.partProducts;
+    Arrays.fill(products, 0, count, 0);
     for (int j = 0; j < width; j++) {
       float value = out.vector[part * width + j];
-      int row = start + j * count;
+      float[] coordinates = out.numbers(addressOf(start + j * count), count);
       for (int k = 0; k < count; k++) {
-        products[to + k] += value * trained[row + k];
+        products[k] += value * coordinates[k];
       }
     }
-    if (count < 256) {
+    if (count == 256) {
+      System.arraycopy(products, 0, out.table, table, count);
+    } else {
       for (int value = 0; value < 256; value++) {
         out.table[table + value] += products[value >> shift & count - 1];
       }

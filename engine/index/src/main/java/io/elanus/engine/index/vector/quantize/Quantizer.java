@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.quantize;
 
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
@@ -11,23 +12,37 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: immutable once trained.
 public abstract sealed class Quantizer permits BitQuantizer, NumberQuantizer, ProductQuantizer {
-  /// Learns from a sample: `sample[i]` is a vector of `dim` numbers; there is one at least.
-  public static Quantizer train(Coding coding, int dim, float[][] sample, long seed) {
+  /// Trains a quantizer whose codebooks live in `workspace`.
+  ///
+  /// @param sample at least one float32 vector; overwritten by the training
+  public static Quantizer train(Coding coding, RowMatrix sample, long seed, Workspace workspace) {
     return switch (coding.kind()) {
-      case SQ4U, SQ6 -> BitQuantizer.train(coding.kind(), dim, sample);
-      case SQ8, FP16, BF16 -> NumberQuantizer.train(coding.kind(), dim, sample);
-      case PQ -> ProductQuantizer.trained(coding, dim, sample, seed);
-      case RABITQ -> BitQuantizer.rotated(dim, seed);
+      case SQ4U, SQ6 -> BitQuantizer.train(coding.kind(), sample, workspace.cancellation());
+      case SQ8, FP16, BF16 ->
+          NumberQuantizer.train(coding.kind(), sample, workspace.cancellation());
+      case PQ -> ProductQuantizer.trained(coding, sample, seed, workspace);
+      case RABITQ -> BitQuantizer.rotated(sample.dim(), seed);
     };
   }
 
-  /// One that was stored as its [#trained] numbers.
-  public static Quantizer of(Coding coding, int dim, MemorySegment trained) {
-    float[] numbers = trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED);
+  /// Returns the heap that the lookup table of one query takes.
+  public static long queryTableBytes(Coding coding, int dim) {
     return switch (coding.kind()) {
-      case SQ4U, SQ6, RABITQ -> new BitQuantizer(coding.kind(), dim, numbers);
-      case SQ8, FP16, BF16 -> new NumberQuantizer(coding.kind(), dim, numbers);
-      case PQ -> new ProductQuantizer(coding, dim, numbers);
+      case SQ8, FP16, BF16 -> 0;
+      case SQ4U, SQ6, PQ, RABITQ -> 256L * Float.BYTES * codeBytes(coding, dim);
+    };
+  }
+
+  /// One that was stored as its [#trained] numbers, which are native and must outlive it.
+  public static Quantizer of(Coding coding, int dim, MemorySegment trained) {
+
+    return switch (coding.kind()) {
+      case SQ4U, SQ6, RABITQ ->
+          new BitQuantizer(coding.kind(), dim, trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
+      case SQ8, FP16, BF16 ->
+          new NumberQuantizer(
+              coding.kind(), dim, trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
+      case PQ -> new ProductQuantizer(coding, dim, trained);
     };
   }
 
@@ -60,7 +75,7 @@ public abstract sealed class Quantizer permits BitQuantizer, NumberQuantizer, Pr
   }
 
   /// What was learned, to be stored.
-  public abstract float[] trained();
+  public abstract MemorySegment trained();
 
   /// Whether estimates want a factor a row, see [#scale].
   public boolean isScaled() {

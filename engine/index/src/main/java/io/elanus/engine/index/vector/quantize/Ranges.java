@@ -1,5 +1,8 @@
 package io.elanus.engine.index.vector.quantize;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.util.Arrays;
 
 /// Ranges of the numbers in each dimension, cut into equal steps. The outermost few of a sample
@@ -13,15 +16,17 @@ final class Ranges {
   private Ranges() {}
 
   /// The lows of all dimensions, then their steps; the same for all when `isUniform`.
-  static float[] of(int dim, float[][] sample, int levels, boolean isUniform) {
+  static float[] of(RowMatrix sample, Cancellation cancellation, int levels, boolean isUniform) {
+    int dim = sample.dim();
     float[] trained = new float[2 * dim];
-    float[] values = new float[sample.length];
+    float[] values = new float[sample.rows()];
     float least = Float.POSITIVE_INFINITY;
     float most = Float.NEGATIVE_INFINITY;
     for (int i = 0; i < dim; i++) {
-      for (int row = 0; row < sample.length; row++) {
-        values[row] = sample[row][i];
+      for (int row = 0; row < sample.rows(); row++) {
+        values[row] = NativeMemory.floatAt(sample.addressOf(row) + 4L * i);
       }
+      cancellation.check();
       Arrays.sort(values);
       int outside = values.length / OUTSIDE;
       float low = values[outside];
