@@ -117,7 +117,8 @@ public interface DataCoordService {
       int executing,
       int failed,
       int done,
-      List<MergedSegments> merges) {}
+      List<MergedSegments> merges,
+      String failReason) {}
 
   /// `targets` have the rows that `sources` had; segment -1 when none were left.
   record MergedSegments(List<SegmentId> sources, List<SegmentId> targets) {}

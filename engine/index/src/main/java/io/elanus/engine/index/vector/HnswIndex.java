@@ -140,7 +140,6 @@ public final class HnswIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
-    scratch.aimed.trim();
     scratches.give(scratch);
   }
 

@@ -111,7 +111,6 @@ public final class IvfIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
-    scratch.aimed.trim();
     scratches.give(scratch);
   }
 
@@ -157,7 +156,6 @@ public final class IvfIndex implements VectorIndex {
       }
       scratch.queries.clear();
     }
-    scratch.aimed.trim();
     scratches.give(scratch);
     for (int q = from; q < to; q++) {
       if (outs[q].isFull()) {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.imports;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -9,7 +10,6 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.segments.Backoff;
 import io.elanus.role.coord.segments.CollectionSegments;
 import io.elanus.role.coord.segments.NodeSlots;
 import io.elanus.role.coord.segments.Outcome;
@@ -62,13 +62,7 @@ final class ImportRun {
   private static final Duration TIMEOUT = Duration.ofHours(3);
 
   private static final Duration SERVED_PAUSE = Duration.ofMillis(100);
-  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
-
-  /// Of one file, when the trouble isn't the file's own.
-  private static final int MAX_ATTEMPTS = 10;
-
-  /// One that took [#TIMEOUT] counts for more: the next will hardly be faster.
-  private static final int TIMED_OUT_ATTEMPTS = 5;
+  private static final Duration STORE_PAUSE = Duration.ofSeconds(1);
 
   /// Coordinators that ended while a file was worked on. A file may be what ends its process, and
   /// would do so for ever.
@@ -87,7 +81,8 @@ final class ImportRun {
   private final Consumer<ImportRun> finished;
   private final TreeMap<Integer, ImportedFile> files = new TreeMap<>();
   private final TreeSet<Integer> underWay = new TreeSet<>();
-  private final TreeMap<Integer, Integer> attempts = new TreeMap<>();
+  private final FileAttempts attempts = new FileAttempts();
+  private final Cancellation cancellation = new Cancellation();
 
   /// How many earlier coordinators had begun a file's next step.
   private final TreeMap<Integer, Integer> interrupted = new TreeMap<>();
@@ -155,6 +150,7 @@ final class ImportRun {
 
   void close() {
     closed = true;
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
     if (wake != null) {
       wake.cancel();
     }
@@ -416,7 +412,7 @@ final class ImportRun {
         .addKeyValue("reason", error.getMessage())
         .log("import job not stored");
     if (!world.store().isDeposed() && !closed) {
-      wakeIn(BACKOFF.first());
+      wakeIn(STORE_PAUSE);
     }
   }
 
@@ -432,6 +428,7 @@ final class ImportRun {
           .log("import job goes on");
     }
     if (job.phase().isFinished()) {
+      cancellation.cancel(DbException.of(ErrorCode.CANCELED));
       finished.accept(this);
     } else {
       step();
@@ -591,13 +588,17 @@ final class ImportRun {
           DataNodeService service = world.nodes().node(node);
           return begin(index).thenCompose(_ -> call.on(service, context));
         };
+    Cancellation attempt = new Cancellation();
+    Cancellation.Registration link = cancellation.onCancel(attempt::cancel);
     world
         .work()
-        .call(
+        .callTask(
             what,
             TIMEOUT,
+            attempt,
             onNode,
             (Outcome<T> outcome) -> {
+              link.close();
               slots.free(node);
               switch (outcome) {
                 case Outcome.Done<T>(var value) -> answered.accept(value);
@@ -605,7 +606,7 @@ final class ImportRun {
                     failed(
                         index,
                         error,
-                        error.code() == ErrorCode.DEADLINE_EXCEEDED ? TIMED_OUT_ATTEMPTS : 1);
+                        error.code() == ErrorCode.DEADLINE_EXCEEDED ? FileAttempts.TIMED_OUT : 1);
               }
             });
   }
@@ -624,8 +625,7 @@ final class ImportRun {
     if (closed || job.phase().isFinished()) {
       return;
     }
-    int count = attempts.merge(index, asAttempts, Integer::sum);
-    if (!isCommitted() && (error.code() == ErrorCode.IMPORT_FAILED || count >= MAX_ATTEMPTS)) {
+    if (attempts.fail(index, error, asAttempts) && !isCommitted()) {
       failure = failure == null ? String.valueOf(error.getMessage()) : failure;
       step();
       return;
@@ -635,7 +635,7 @@ final class ImportRun {
         .addKeyValue("file", path(index))
         .addKeyValue("reason", error.getMessage())
         .log("file not imported, will try again");
-    world.work().after(BACKOFF.after(count), () -> ended(index));
+    world.work().after(attempts.pause(index), () -> ended(index));
   }
 
   private void ended(int index) {

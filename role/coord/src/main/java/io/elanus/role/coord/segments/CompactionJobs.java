@@ -92,10 +92,10 @@ final class CompactionJobs {
                   step.inputs(),
                   state.storedTo(first.meta().place().vchannel()),
                   job.sortedBy());
-          scheduler.submit(plan, new Step(job.id(), i));
+          scheduler.resume(plan, new Step(job.id(), i));
         } else {
           CompactionJob now = jobs.getOrDefault(job.id(), job);
-          save(now.with(i, List.of(), CompactionJob.State.FAILED));
+          save(now.failed(i, "its segments were compacted or dropped"));
         }
       }
     }
@@ -140,7 +140,7 @@ final class CompactionJobs {
 
   private void submit(CompactionJob job, List<CompactionPlan> plans) {
     for (int i = 0; i < plans.size(); i++) {
-      scheduler.submit(plans.get(i), new Step(job.id(), i));
+      scheduler.submitRequested(plans.get(i), new Step(job.id(), i));
     }
   }
 
@@ -202,7 +202,7 @@ final class CompactionJobs {
   CompactionStatus status(long id) {
     CompactionJob job = jobs.get(id);
     if (job == null) {
-      return new CompactionStatus(null, true, 0, 0, 0, List.of());
+      return new CompactionStatus(null, true, 0, 0, 0, List.of(), "");
     }
     int executing = job.count(CompactionJob.State.EXECUTING);
     List<MergedSegments> merges =
@@ -216,7 +216,8 @@ final class CompactionJobs {
         executing,
         job.count(CompactionJob.State.FAILED),
         merges.size(),
-        merges);
+        merges,
+        job.failReason());
   }
 
   /// A step's part in the swap.
@@ -247,7 +248,7 @@ final class CompactionJobs {
     public void failed(DbException error) {
       CompactionJob job = jobs.get(id);
       if (job != null) {
-        save(job.with(step, List.of(), CompactionJob.State.FAILED));
+        save(job.failed(step, String.valueOf(error.getMessage())));
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.segments;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -41,6 +42,10 @@ final class CompactionScheduler {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
   private static final Duration TIMEOUT = Duration.ofHours(1);
   private static final int MAX_TASKS = 10_000;
+  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
+
+  /// How often a compaction waits for memory that is in use before it fails.
+  private static final int MAX_MEMORY_WAITS = 6;
 
   /// Hears of what compactions did.
   interface Observer {
@@ -56,6 +61,8 @@ final class CompactionScheduler {
     final CompactionPlan plan;
     final Ending ending;
     @Nullable NodeId node;
+    Cancellation cancellation = new Cancellation();
+    int memoryWaits;
 
     Task(CompactionPlan plan, Ending ending) {
       this.plan = plan;
@@ -80,8 +87,6 @@ final class CompactionScheduler {
     void failed(DbException error);
   }
 
-  private record Cooling(int failures, long notBeforeNanos) {}
-
   private final LoopWork work;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
@@ -90,10 +95,10 @@ final class CompactionScheduler {
   private final SegmentsConfig.Compaction config;
   private final Observer observer;
   private final Supplier<Set<SegmentId>> untouchable;
-  private final Backoff backoff = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
+  private final AttemptTracker attempts;
   private final NodeSlots slots;
   private final Set<Task> tasks = new LinkedHashSet<>();
-  private final TreeMap<SegmentId, Cooling> cooling = new TreeMap<>();
+
   private final TreeSet<CollectionId> toReview = new TreeSet<>();
 
   /// What waits until no compaction of a collection is under way.
@@ -116,12 +121,14 @@ final class CompactionScheduler {
     this.config = config;
     this.observer = observer;
     this.untouchable = untouchable;
+    this.attempts = new AttemptTracker(parts, BACKOFF);
     this.slots = new NodeSlots(work, nodes);
   }
 
   void close() {
     closed = true;
     slots.close();
+    tasks.forEach(CompactionScheduler::cancel);
     if (reviewTimer != null) {
       reviewTimer.cancel();
     }
@@ -160,12 +167,13 @@ final class CompactionScheduler {
       CompactionPlanner planner =
           new CompactionPlanner(
               config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
-      for (CompactionPlan plan : planner.plan(busy())) {
+      boolean awaitsRetry = awaitsRetry(id);
+      for (CompactionPlan plan : planner.plan(busy(id))) {
         if (tasks.size() < MAX_TASKS) {
           submit(plan, Ending.NONE);
         }
       }
-      if (isCooling(id) || planner.hasEarlyOnes()) {
+      if (awaitsRetry || planner.hasEarlyOnes()) {
         toReview.add(id);
       }
     }
@@ -174,19 +182,20 @@ final class CompactionScheduler {
     }
   }
 
-  private boolean isCooling(CollectionId id) {
-    return cooling.keySet().stream().anyMatch(s -> segments.of(id).record(s) != null);
+  private boolean awaitsRetry(CollectionId id) {
+    return segments.of(id).live().stream()
+        .mapToLong(record -> attempts.delayNanos(record, TaskAttempts.COMPACTION))
+        .anyMatch(delay -> delay > 0 && delay != AttemptTracker.NEVER);
   }
 
-  /// Segments that no plan may take, or whose last compaction failed a short while ago.
-  private Set<SegmentId> busy() {
+  /// Returns the segments that no plan may take, or whose failed compaction is not due again.
+  private Set<SegmentId> busy(CollectionId id) {
     Set<SegmentId> busy = taken();
-    long now = work.nanoTime();
-    cooling.forEach((segment, rest) -> {
-      if (rest.notBeforeNanos() - now > 0) {
-        busy.add(segment);
+    for (SegmentRecord record : segments.of(id).live()) {
+      if (attempts.delayNanos(record, TaskAttempts.COMPACTION) > 0) {
+        busy.add(record.id());
       }
-    });
+    }
     return busy;
   }
 
@@ -230,13 +239,57 @@ final class CompactionScheduler {
     slots.free(Objects.requireNonNull(task.node));
   }
 
-  void submit(CompactionPlan plan, Ending ending) {
+  /// Runs a plan that a user has just requested, whatever became of earlier attempts.
+  void submitRequested(CompactionPlan plan, Ending ending) {
+    attempts.reset(plan.collection(), plan.inputs(), TaskAttempts.COMPACTION, () -> {});
+    submit(plan, ending);
+  }
+
+  /// Runs a plan that a restart interrupted, or fails it if its attempts are used up.
+  void resume(CompactionPlan plan, Ending ending) {
+    for (SegmentId input : plan.inputs()) {
+      SegmentRecord record = segments.of(plan.collection()).record(input);
+      String failure =
+          record == null ? null : attempts.failureOf(record, TaskAttempts.COMPACTION, false);
+      if (failure != null) {
+        ending.failed(DbException.verbatim(ErrorCode.SERVICE_INTERNAL, failure));
+        return;
+      }
+    }
+    submit(plan, ending);
+  }
+
+  private void submit(CompactionPlan plan, Ending ending) {
     Task task = new Task(plan, ending);
     tasks.add(task);
+    enqueue(task);
+  }
+
+  private void enqueue(Task task) {
     slots.submit(node -> {
       task.node = node;
-      name(task, node, outputsOf(plan), new ArrayList<>());
+      task.cancellation = new Cancellation();
+      name(task, node, outputsOf(task.plan), new ArrayList<>());
     });
+  }
+
+  /// Cancels the compactions whose collection or inputs were dropped.
+  void cancelObsolete() {
+    attempts.prune();
+    for (Task task : tasks) {
+      CollectionId id = task.plan.collection();
+      if (catalog.collection(id) == null
+          || task.plan.inputs().stream()
+              .map(segments.of(id)::record)
+              .anyMatch(record -> record == null || record.isDropped())) {
+        cancel(task);
+      }
+    }
+  }
+
+  private static void cancel(Task task) {
+    task.cancellation.cancel(
+        DbException.described(ErrorCode.CANCELED, "the compaction is no longer needed"));
   }
 
   private int outputsOf(CompactionPlan plan) {
@@ -256,7 +309,12 @@ final class CompactionScheduler {
   /// Sends the task when each of its outputs has an id.
   private void name(Task task, NodeId node, int count, List<SegmentId> outputs) {
     if (outputs.size() == count) {
-      send(task, node, outputs);
+      attempts.begin(
+          task.plan.collection(),
+          task.plan.inputs(),
+          TaskAttempts.COMPACTION,
+          () -> send(task, node, outputs),
+          error -> failed(task, error));
       return;
     }
     ids.next(
@@ -264,7 +322,7 @@ final class CompactionScheduler {
           outputs.add(new SegmentId(id));
           name(task, node, count, outputs);
         },
-        error -> failed(task, error));
+        error -> failed(task, AttemptTracker.outage(error)));
   }
 
   private void send(Task task, NodeId node, List<SegmentId> ids) {
@@ -290,9 +348,10 @@ final class CompactionScheduler {
     }
     Compact request =
         new Compact(collection, inputs, List.copyOf(deltas.values()), outputs, plan.sortedBy());
-    work.call(
+    work.callTask(
         "compact into segments " + ids,
         TIMEOUT.multipliedBy(ids.size()),
+        task.cancellation,
         context -> nodes.node(node).compact(context, request),
         (Outcome<Compacted> outcome) -> {
           switch (outcome) {
@@ -355,7 +414,7 @@ final class CompactionScheduler {
         .addKeyValue("inputs", task.plan.inputs())
         .addKeyValue("outputs", live)
         .log("segments compacted");
-    task.plan.inputs().forEach(cooling::remove);
+    attempts.prune();
     observer.swapped(task.plan);
     ended(task);
   }
@@ -366,19 +425,22 @@ final class CompactionScheduler {
         .addKeyValue("inputs", task.plan.inputs())
         .addKeyValue("reason", error.getMessage())
         .log("compaction failed");
-    CollectionSegments state = segments.of(task.plan.collection());
-    for (SegmentId input : task.plan.inputs()) {
-      SegmentRecord record = state.record(input);
-      if (record == null || !record.isLive()) {
-        cooling.remove(input);
-        continue;
-      }
-      Cooling before = cooling.get(input);
-      int failures = before == null ? 1 : before.failures() + 1;
-      cooling.put(
-          input, new Cooling(failures, work.nanoTime() + backoff.after(failures).toNanos()));
-    }
-    task.ending.failed(error);
-    ended(task);
+    NodeId node = Objects.requireNonNull(task.node);
+    attempts.fail(
+        task.plan.collection(),
+        task.plan.inputs(),
+        TaskAttempts.COMPACTION,
+        node,
+        error,
+        () -> {
+          attempts.prune();
+          if (error.code() == ErrorCode.RATE_LIMIT && ++task.memoryWaits <= MAX_MEMORY_WAITS) {
+            slots.free(node);
+            work.after(BACKOFF.after(task.memoryWaits), () -> enqueue(task));
+          } else {
+            task.ending.failed(error);
+            ended(task);
+          }
+        });
   }
 }

@@ -1,6 +1,6 @@
 package io.elanus.role.coord.segments;
 
-import io.elanus.base.error.Blame;
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
@@ -18,7 +18,11 @@ import io.elanus.wire.service.DataNodeService.IndexBuilt;
 import io.elanus.wire.service.NodeLinks;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -28,8 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Has every index that needs a file built for every live segment. What is to be done follows from
-/// the catalog and the stored segments alone, so a restart resumes; a failed build runs again after
-/// a growing pause, unless the index itself is refused.
+/// the catalog and the stored segments alone, so a restart resumes; [AttemptTracker] decides when a
+/// failed build runs again. Builds that are no longer needed are cancelled.
+///
+/// Collections take turns. When long builds hold all slots of a node, a collection without a
+/// running build gets an extra slot.
 ///
 /// Owned by: the coordinator's data loop.
 final class IndexScheduler {
@@ -37,8 +44,16 @@ final class IndexScheduler {
   private static final Duration MAX_PAUSE = Duration.ofMinutes(1);
   private static final Duration NO_NODE_PAUSE = Duration.ofSeconds(1);
 
-  /// Failures from which on a build is shown as failed, though it is tried again.
-  private static final int SHOWN_AS_FAILED = 3;
+  /// A build that has run this long no longer holds up other collections.
+  private static final Duration LONG_BUILD = Duration.ofSeconds(5);
+
+  private static final int EXTRA_SLOTS = 6;
+
+  /// Builds with this many failures start [#SUSPECT_GAP] apart, so that one which kills the process
+  /// does not use up the attempts of the others.
+  private static final int SUSPECT_FAILURES = 2;
+
+  private static final Duration SUSPECT_GAP = Duration.ofMinutes(1);
 
   record Task(CollectionId collection, SegmentId segment, IndexId index)
       implements Comparable<Task> {
@@ -49,7 +64,8 @@ final class IndexScheduler {
     }
   }
 
-  private record Failure(int count, String reason, boolean isFinal, long notBeforeNanos) {}
+  private record Build(
+      NodeId node, long startedNanos, boolean isSuspect, Cancellation cancellation) {}
 
   private final LoopWork work;
   private final CatalogView catalog;
@@ -58,10 +74,13 @@ final class IndexScheduler {
   private final IdSource ids;
   private final SegmentsConfig.Indexing config;
   private final BiConsumer<CollectionId, SegmentRecord> indexed;
-  private final Backoff backoff;
+  private final AttemptTracker attempts;
   private final TreeSet<Task> pending = new TreeSet<>();
-  private final TreeMap<Task, NodeId> running = new TreeMap<>();
-  private final TreeMap<Task, Failure> failures = new TreeMap<>();
+  private final TreeMap<Task, Build> running = new TreeMap<>();
+
+  /// The collection whose build started last.
+  private CollectionId lastServed = new CollectionId(0);
+
   private Timers.@Nullable Cancellable retry;
   private boolean closed;
 
@@ -85,12 +104,13 @@ final class IndexScheduler {
     this.ids = parts.ids();
     this.config = config;
     this.indexed = indexed;
-    this.backoff = new Backoff(config.retryPause(), MAX_PAUSE);
+    this.attempts = new AttemptTracker(parts, new Backoff(config.retryPause(), MAX_PAUSE));
   }
 
   void close() {
     closed = true;
     pending.clear();
+    running.values().forEach(IndexScheduler::cancel);
     if (retry != null) {
       retry.cancel();
     }
@@ -102,7 +122,7 @@ final class IndexScheduler {
     if (collection == null || closed) {
       return;
     }
-    failures.keySet().removeIf(t -> t.collection().equals(id) && missing(t) == null);
+    cancelObsolete();
     List<IndexMeta> indexes = catalog.indexes(id);
     for (SegmentRecord record : segments.of(id).live()) {
       for (IndexMeta index : indexes) {
@@ -116,17 +136,40 @@ final class IndexScheduler {
     pump();
   }
 
-  /// Forgets failures, so that what was refused is tried with the index as it is now.
-  void forgetFailures(IndexId index) {
-    failures.keySet().removeIf(task -> task.index().equals(index));
+  /// Cancels the builds whose collection, segment or index is gone.
+  void cancelObsolete() {
+    attempts.prune();
+    running.forEach((task, build) -> {
+      if (missing(task) == null) {
+        cancel(build);
+      }
+    });
+  }
+
+  private static void cancel(Build build) {
+    build
+        .cancellation()
+        .cancel(DbException.described(ErrorCode.CANCELED, "the index build is no longer needed"));
+  }
+
+  /// Gives the failed builds of an index a fresh set of attempts.
+  void retry(IndexMeta index) {
+    CollectionId id = index.collectionId();
+    for (SegmentRecord record : segments.of(id).live()) {
+      Task task = new Task(id, record.id(), index.id());
+      if (!running.containsKey(task) && failureOf(id, record.id(), index.id()) != null) {
+        attempts.reset(id, List.of(record.id()), index.id().value(), () -> review(id));
+      }
+    }
   }
 
   /// How the index of one segment stands; asked only when its file is missing.
   @Nullable String failureOf(CollectionId collection, SegmentId segment, IndexId index) {
-    Failure failure = failures.get(new Task(collection, segment, index));
-    return failure != null && (failure.isFinal() || failure.count() >= SHOWN_AS_FAILED)
-        ? failure.reason()
-        : null;
+    SegmentRecord record = segments.of(collection).record(segment);
+    return record == null
+        ? null
+        : attempts.failureOf(
+            record, index.value(), running.containsKey(new Task(collection, segment, index)));
   }
 
   boolean isIdle() {
@@ -134,36 +177,73 @@ final class IndexScheduler {
   }
 
   private void pump() {
-    if (closed || pending.isEmpty()) {
+    if (closed) {
       return;
     }
     List<NodeId> up = nodes.nodes();
-    if (up.isEmpty()) {
-      wakeIn(NO_NODE_PAUSE);
-      return;
-    }
-    long now = work.nanoTime();
-    long wakeAfter = Long.MAX_VALUE;
-    for (Task task : new ArrayList<>(pending)) {
-      Failure failure = failures.get(task);
-      if (failure != null && failure.isFinal()) {
-        pending.remove(task);
-        continue;
-      }
-      if (failure != null && failure.notBeforeNanos() - now > 0) {
-        wakeAfter = Math.min(wakeAfter, failure.notBeforeNanos() - now);
-        continue;
-      }
-      NodeId node = leastBusy(up);
+    for (Task task = next(); task != null; task = next()) {
+      NodeId node = nodeFor(task, up);
       if (node == null) {
-        return; // Every end of a task comes back here.
+        wakeIn(NO_NODE_PAUSE);
+        return;
       }
       pending.remove(task);
       start(task, node);
     }
-    if (wakeAfter != Long.MAX_VALUE) {
-      wakeIn(Duration.ofNanos(wakeAfter));
+    pending.stream()
+        .mapToLong(this::delayNanos)
+        .min()
+        .ifPresent(delay -> wakeIn(Duration.ofNanos(delay)));
+  }
+
+  /// Returns the due build whose turn it is: collections with fewer running builds first, otherwise
+  /// round-robin. Drops the pending builds that will never be due.
+  private @Nullable Task next() {
+    Map<CollectionId, Task> due = new TreeMap<>();
+    for (Iterator<Task> tasks = pending.iterator(); tasks.hasNext(); ) {
+      Task task = tasks.next();
+      if (!due.containsKey(task.collection())) {
+        long delay = delayNanos(task);
+        if (delay == AttemptTracker.NEVER) {
+          tasks.remove();
+        } else if (delay == 0) {
+          due.put(task.collection(), task);
+        }
+      }
     }
+    return due.values().stream()
+        .min(
+            Comparator.comparingLong((Task task) -> runningOf(task.collection()))
+                .thenComparing(task -> task.collection().compareTo(lastServed) <= 0))
+        .orElse(null);
+  }
+
+  private long delayNanos(Task task) {
+    SegmentRecord record = segments.of(task.collection()).record(task.segment());
+    if (record == null || missing(task) == null) {
+      return AttemptTracker.NEVER;
+    }
+    long delay = attempts.delayNanos(record, task.index().value());
+    for (Build build : running.values()) {
+      if (build.isSuspect() && isSuspect(task)) {
+        delay = Math.max(delay, SUSPECT_GAP.toNanos() - ageNanos(build));
+      }
+    }
+    return delay;
+  }
+
+  private boolean isSuspect(Task task) {
+    SegmentRecord record = segments.of(task.collection()).record(task.segment());
+    return record != null
+        && record.attemptsOf(task.index().value()).settled().failures() >= SUSPECT_FAILURES;
+  }
+
+  private long ageNanos(Build build) {
+    return work.nanoTime() - build.startedNanos();
+  }
+
+  private long runningOf(CollectionId collection) {
+    return running.keySet().stream().filter(task -> task.collection().equals(collection)).count();
   }
 
   private void wakeIn(Duration pause) {
@@ -173,13 +253,19 @@ final class IndexScheduler {
     retry = work.after(pause, this::pump);
   }
 
-  private @Nullable NodeId leastBusy(List<NodeId> up) {
+  /// Returns the least busy node that has a slot for `task`.
+  private @Nullable NodeId nodeFor(Task task, List<NodeId> up) {
     NodeId best = null;
-    long least = config.tasksPerNode();
+    long least = (long) config.tasksPerNode() + EXTRA_SLOTS;
     for (NodeId node : up) {
-      long busy = running.values().stream().filter(node::equals).count();
-      if (busy < least) {
-        least = busy;
+      List<Build> builds =
+          running.values().stream().filter(build -> build.node().equals(node)).toList();
+      boolean hasSlot =
+          builds.size() < config.tasksPerNode()
+              || (runningOf(task.collection()) == 0
+                  && builds.stream().allMatch(build -> ageNanos(build) >= LONG_BUILD.toNanos()));
+      if (hasSlot && builds.size() < least) {
+        least = builds.size();
         best = node;
       }
     }
@@ -187,11 +273,19 @@ final class IndexScheduler {
   }
 
   private void start(Task task, NodeId node) {
-    if (missing(task) == null) {
-      return;
-    }
-    running.put(task, node);
-    ids.next(build -> send(task, node, build), error -> failed(task, error));
+    lastServed = task.collection();
+    running.put(task, new Build(node, work.nanoTime(), isSuspect(task), new Cancellation()));
+    ids.next(
+        build -> begin(task, node, build), error -> failed(task, AttemptTracker.outage(error)));
+  }
+
+  private void begin(Task task, NodeId node, long build) {
+    attempts.begin(
+        task.collection(),
+        List.of(task.segment()),
+        task.index().value(),
+        () -> send(task, node, build),
+        error -> failed(task, error));
   }
 
   /// The build to do, or null when it has become needless.
@@ -219,9 +313,10 @@ final class IndexScheduler {
     String path = ObjectPaths.index(task.collection(), task.segment(), task.index(), build);
     BuildIndex request =
         new BuildIndex(wanted.segment(), wanted.collection(), wanted.index(), path);
-    work.call(
+    work.callTask(
         "build index " + task.index() + " of segment " + task.segment(),
         config.timeout(),
+        Objects.requireNonNull(running.get(task)).cancellation(),
         context -> nodes.node(node).buildIndex(context, request),
         (Outcome<IndexBuilt> outcome) -> {
           switch (outcome) {
@@ -243,7 +338,10 @@ final class IndexScheduler {
               }
               List<SegmentIndexMeta> all = new ArrayList<>(record.meta().indexes());
               all.add(index);
-              SegmentRecord updated = record.withMeta(record.meta().withIndexes(all));
+              SegmentRecord updated =
+                  record
+                      .withMeta(record.meta().withIndexes(all))
+                      .withAttempts(TaskAttempts.none(task.index().value()));
               change.put(updated);
               return Optional.of(updated);
             }),
@@ -251,7 +349,7 @@ final class IndexScheduler {
           switch (outcome) {
             case Outcome.Failed<Optional<SegmentRecord>>(var error) -> failed(task, error);
             case Outcome.Done<Optional<SegmentRecord>>(var record) -> {
-              failures.remove(task);
+              attempts.succeeded(task.collection(), task.segment(), task.index().value());
               ended(task);
               if (record.isPresent()) {
                 LOG.atInfo()
@@ -267,32 +365,31 @@ final class IndexScheduler {
   }
 
   private void failed(Task task, DbException error) {
-    Failure before = failures.get(task);
-    int count = before == null ? 1 : before.count() + 1;
-    boolean isFinal =
-        error.blame() == Blame.INPUT
-            || error.code() == ErrorCode.INDEX_NOT_SUPPORTED
-            || error.code() == ErrorCode.UNIMPLEMENTED;
-    long notBefore = work.nanoTime() + backoff.after(count).toNanos();
-    failures.put(task, new Failure(count, String.valueOf(error.getMessage()), isFinal, notBefore));
+    if (missing(task) == null) {
+      ended(task);
+      return;
+    }
     LOG.atWarn()
         .addKeyValue("segment", task.segment())
         .addKeyValue("index", task.index())
-        .addKeyValue("failures", count)
         .addKeyValue("reason", error.getMessage())
-        .log(isFinal ? "index refused" : "index build failed, will run again");
-    boolean wanted = missing(task) != null;
-    if (wanted) {
-      pending.add(task);
-    } else {
-      failures.remove(task);
-    }
-    ended(task);
-    SegmentRecord record = segments.of(task.collection()).record(task.segment());
-    if (wanted && record != null) {
-      // Whoever waits for the index before loading the segment has to know that it won't come soon.
-      indexed.accept(task.collection(), record);
-    }
+        .log("index build failed");
+    NodeId node = Objects.requireNonNull(running.get(task)).node();
+    attempts.fail(
+        task.collection(),
+        List.of(task.segment()),
+        task.index().value(),
+        node,
+        error,
+        () -> {
+          pending.add(task);
+          ended(task);
+          SegmentRecord record = segments.of(task.collection()).record(task.segment());
+          if (record != null) {
+            // A load that waits for the index must learn that it has failed.
+            indexed.accept(task.collection(), record);
+          }
+        });
   }
 
   private void ended(Task task) {

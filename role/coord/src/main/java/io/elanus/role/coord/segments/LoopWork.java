@@ -1,12 +1,16 @@
 package io.elanus.role.coord.segments;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
+import io.elanus.base.trace.Span;
+import io.elanus.wire.access.Caller;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -126,7 +130,44 @@ public final class LoopWork {
       Duration timeout,
       Function<CallContext, CompletableFuture<T>> call,
       Consumer<Outcome<T>> done) {
-    CallContext context = new CallContext(Deadline.after(clock, timeout), what);
+    call(new CallContext(Deadline.after(clock, timeout), what), timeout, call, done);
+  }
+
+  /// Like a plain call, for long work: the callee stops when `cancellation` is cancelled, which a
+  /// failure or timeout of the call also does.
+  public <T> void callTask(
+      String what,
+      Duration timeout,
+      Cancellation cancellation,
+      Function<CallContext, CompletableFuture<T>> call,
+      Consumer<Outcome<T>> done) {
+    CallContext context =
+        new CallContext(
+            Deadline.after(clock, timeout),
+            what,
+            "",
+            Span.NONE,
+            cancellation,
+            Reservation.UNTRACKED,
+            Caller.NONE);
+    call(
+        context,
+        timeout,
+        call,
+        outcome -> {
+          if (outcome instanceof Outcome.Failed<T>(var error)) {
+            cancellation.cancel(error);
+          }
+          done.accept(outcome);
+        });
+  }
+
+  private <T> void call(
+      CallContext context,
+      Duration timeout,
+      Function<CallContext, CompletableFuture<T>> call,
+      Consumer<Outcome<T>> done) {
+    String what = context.requestId();
     CompletableFuture<T> future;
     try {
       future = call.apply(context);

@@ -166,7 +166,15 @@ public final class SegmentsPart implements DataCoordService, CoordinatorPart {
 
   @Override
   public void collectionDropped(CollectionMeta collection) {
-    work.post(() -> garbage.collectionDropped(collection.id()));
+    work.post(() -> {
+      cancelObsoleteTasks();
+      garbage.collectionDropped(collection.id());
+    });
+  }
+
+  private void cancelObsoleteTasks() {
+    indexing.cancelObsolete();
+    compaction.cancelObsolete();
   }
 
   @Override
@@ -187,13 +195,14 @@ public final class SegmentsPart implements DataCoordService, CoordinatorPart {
   @Override
   public void indexAltered(IndexMeta index) {
     work.post(() -> {
-      indexing.forgetFailures(index.id());
+      indexing.retry(index);
       indexCreated(index);
     });
   }
 
   @Override
   public void indexDropped(IndexMeta index) {
+    work.post(indexing::cancelObsolete);
     work.post(() -> dropMissingIndexes(index.collectionId()));
   }
 
@@ -231,6 +240,7 @@ public final class SegmentsPart implements DataCoordService, CoordinatorPart {
             }),
         outcome -> {
           if (outcome instanceof Outcome.Done<Integer>(var dropped) && dropped > 0) {
+            cancelObsoleteTasks();
             storedChanged(id);
             garbage.review(id);
             dropGone(id); // The rest, beyond the size of one transaction.

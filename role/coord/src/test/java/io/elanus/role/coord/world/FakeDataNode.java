@@ -1,5 +1,6 @@
 package io.elanus.role.coord.world;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -27,6 +28,9 @@ public final class FakeDataNode implements DataNodeService {
   public record Check(CheckFile request, CompletableFuture<FileChecked> reply) {}
 
   public record Write(ImportFile request, CompletableFuture<FileImported> reply) {}
+
+  /// The cancellation of every build, compaction, check and import so far.
+  public final List<Cancellation> cancellations = new ArrayList<>();
 
   public final List<Build> builds = new ArrayList<>();
   public final List<Merge> merges = new ArrayList<>();
@@ -60,6 +64,7 @@ public final class FakeDataNode implements DataNodeService {
     Build build = new Build(request, new CompletableFuture<>());
     builds.add(build);
     started++;
+    cancellations.add(context.cancellation());
     if (auto) {
       finish(build);
     }
@@ -107,6 +112,7 @@ public final class FakeDataNode implements DataNodeService {
     Merge merge = new Merge(request, new CompletableFuture<>());
     merges.add(merge);
     started++;
+    cancellations.add(context.cancellation());
     if (auto) {
       finish(merge);
     }
@@ -165,6 +171,7 @@ public final class FakeDataNode implements DataNodeService {
     Check check = new Check(request, new CompletableFuture<>());
     checks.add(check);
     started++;
+    cancellations.add(context.cancellation());
     if (auto) {
       finish(check);
     }
@@ -185,6 +192,7 @@ public final class FakeDataNode implements DataNodeService {
     Write write = new Write(request, new CompletableFuture<>());
     writes.add(write);
     started++;
+    cancellations.add(context.cancellation());
     if (auto) {
       finish(write);
     }

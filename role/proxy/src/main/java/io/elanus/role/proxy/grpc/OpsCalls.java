@@ -500,7 +500,7 @@ final class OpsCalls {
         () -> proxy.compactionStatus(context, request.getCompactionID()),
         found ->
             GetCompactionStateResponse.newBuilder()
-                .setStatus(WireStatus.success())
+                .setStatus(WireStatus.success().toBuilder().setReason(found.failReason()))
                 .setState(stateOf(found))
                 .setExecutingPlanNo(found.executing())
                 .setCompletedPlanNo(found.done())

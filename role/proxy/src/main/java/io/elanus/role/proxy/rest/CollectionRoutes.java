@@ -282,6 +282,10 @@ final class CollectionRoutes {
           state.put("executingPlanNumber", status.executing());
           state.put("timeoutPlanNumber", 0);
           state.put("completedPlanNumber", status.done());
+          if (status.failed() > 0) {
+            state.put("failedPlanNumber", status.failed());
+            state.put("reason", status.failReason());
+          }
           return RestHandler.data(state);
         });
   }

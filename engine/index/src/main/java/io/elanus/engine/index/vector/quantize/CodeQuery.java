@@ -18,8 +18,6 @@ public final class CodeQuery {
 
   private static final int MAX_HALVES = 512;
 
-  private static final int MAX_RETAINED_ENTRIES = 1 << 17;
-
   float[] table = new float[0];
   float[] vector = new float[0];
   final float[] partProducts = new float[256];
@@ -131,13 +129,5 @@ public final class CodeQuery {
     }
     NativeMemory.copyOut(address, numbers, count);
     return numbers;
-  }
-
-  /// Drops large buffers, which would otherwise stay on the heap once per segment and thread.
-  public void trim() {
-    if (table.length > MAX_RETAINED_ENTRIES) {
-      table = new float[0];
-      copied = new int[0];
-    }
   }
 }

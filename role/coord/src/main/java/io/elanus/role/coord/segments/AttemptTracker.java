@@ -1,0 +1,225 @@
+package io.elanus.role.coord.segments;
+
+import io.elanus.base.error.Blame;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.role.coord.part.CatalogView;
+import io.elanus.wire.service.Done;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/// Persists the attempts of index builds and compactions, and decides when a task runs again.
+///
+/// | outcome | effect |
+/// | --- | --- |
+/// | a store or node is unavailable, memory is in use | retried for ever with backoff |
+/// | the process died, a timeout, an internal error, corrupt input, a full disk | counted ([TaskAttempts]) |
+/// | invalid, or larger than the memory budget | failed at once; retried once per start, because settings may have changed |
+///
+/// Owned by: the coordinator's data loop.
+final class AttemptTracker {
+  /// The delay of a task that is not retried.
+  static final long NEVER = Long.MAX_VALUE;
+
+  /// Consecutive errors after which a task is reported as failed although it is still retried, so
+  /// that nobody waits for it indefinitely.
+  private static final int REPORTED_AFTER = 3;
+
+  /// The same while memory is in use, which is normal under load.
+  private static final int REPORTED_AFTER_BUSY = 15;
+
+  private record Key(CollectionId collection, SegmentId segment, long task) {}
+
+  /// The errors of a task since this coordinator started.
+  private record Recent(int count, DbException last, long atNanos, Set<NodeId> lostNodes) {}
+
+  private final LoopWork work;
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final Backoff backoff;
+  private final long startedNanos;
+  private final Map<Key, Recent> recent = new LinkedHashMap<>();
+
+  AttemptTracker(IndexScheduler.Parts parts, Backoff backoff) {
+    this.work = parts.work();
+    this.catalog = parts.catalog();
+    this.segments = parts.segments();
+    this.backoff = backoff;
+    this.startedNanos = work.nanoTime();
+  }
+
+  /// Stores that an attempt begins, and runs it once that is durable.
+  void begin(
+      CollectionId collection,
+      List<SegmentId> inputs,
+      long task,
+      Runnable attempt,
+      Consumer<DbException> notStored) {
+    update(
+        collection,
+        inputs,
+        task,
+        attempts -> attempts.settled().withRunning(true),
+        outcome -> {
+          if (outcome instanceof Outcome.Failed<Done>(var error)) {
+            notStored.accept(outage(error));
+          } else {
+            attempt.run();
+          }
+        });
+  }
+
+  /// Returns an error of the coordinator's own stores in a form that does not count against a task.
+  static DbException outage(DbException error) {
+    return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, String.valueOf(error.getMessage()))
+        .causedBy(error);
+  }
+
+  /// Records that the attempt on `node` ended with `error`, then runs `then`.
+  void fail(
+      CollectionId collection,
+      List<SegmentId> inputs,
+      long task,
+      NodeId node,
+      DbException error,
+      Runnable then) {
+    boolean isLost =
+        error.code() == ErrorCode.NODE_NOT_AVAILABLE
+            && !(error.getCause() instanceof ConnectException);
+    boolean mayHaveDied = false;
+    for (SegmentId input : inputs) {
+      Key key = new Key(collection, input, task);
+      Recent before = recent.get(key);
+      Set<NodeId> lost = before == null ? new TreeSet<>() : before.lostNodes();
+      // A process dies only once: further lost calls to the same node are the network's fault.
+      mayHaveDied |= isLost && lost.add(node);
+      recent.put(
+          key, new Recent(before == null ? 1 : before.count() + 1, error, work.nanoTime(), lost));
+    }
+    String reason = String.valueOf(error.getMessage());
+    UnaryOperator<TaskAttempts> outcome;
+    if (isRejection(error)) {
+      outcome = attempts -> attempts.rejectedFor(reason);
+    } else if (mayHaveDied || isCounted(error)) {
+      outcome = attempts -> attempts.failed(reason);
+    } else {
+      outcome = attempts -> attempts.withRunning(false);
+    }
+    update(collection, inputs, task, outcome, _ -> then.run());
+  }
+
+  private static boolean isRejection(DbException error) {
+    return switch (error.code()) {
+      case INDEX_NOT_SUPPORTED, UNIMPLEMENTED, MEMORY_LIMIT_EXCEEDED -> true;
+      default -> error.blame() == Blame.INPUT;
+    };
+  }
+
+  private static boolean isCounted(DbException error) {
+    return switch (error.code()) {
+      case UNEXPECTED, SERVICE_INTERNAL, DATA_INTEGRITY, DISK_LIMIT_EXCEEDED, DEADLINE_EXCEEDED ->
+          true;
+      default -> false;
+    };
+  }
+
+  /// Forgets the errors of a task. The transaction that stores its result removes its attempts.
+  void succeeded(CollectionId collection, SegmentId segment, long task) {
+    recent.remove(new Key(collection, segment, task));
+  }
+
+  /// Forgets the failures of a task because a user asked for it again, then runs `then`.
+  void reset(CollectionId collection, List<SegmentId> inputs, long task, Runnable then) {
+    inputs.forEach(input -> recent.remove(new Key(collection, input, task)));
+    update(collection, inputs, task, _ -> TaskAttempts.none(task), _ -> then.run());
+  }
+
+  private void update(
+      CollectionId collection,
+      List<SegmentId> inputs,
+      long task,
+      UnaryOperator<TaskAttempts> next,
+      Consumer<Outcome<Done>> stored) {
+    work.then(
+        segments.change(
+            collection,
+            (state, change) -> {
+              for (SegmentId input : inputs) {
+                SegmentRecord record = state.record(input);
+                if (record == null || !record.isLive()) {
+                  continue;
+                }
+                SegmentRecord updated =
+                    record
+                        .withAttempts(next.apply(record.attemptsOf(task)))
+                        .withoutAttempts(other -> !exists(collection, other));
+                if (!updated.equals(record)) {
+                  change.put(updated);
+                }
+              }
+              return Done.INSTANCE;
+            }),
+        stored);
+  }
+
+  private boolean exists(CollectionId collection, long task) {
+    return task == TaskAttempts.COMPACTION
+        || catalog.indexes(collection).stream().anyMatch(index -> index.id().value() == task);
+  }
+
+  /// Forgets the errors of tasks whose collection, segment or index is gone.
+  void prune() {
+    recent
+        .keySet()
+        .removeIf(key -> {
+          SegmentRecord record = segments.of(key.collection()).record(key.segment());
+          return catalog.collection(key.collection()) == null
+              || record == null
+              || !record.isLive()
+              || !exists(key.collection(), key.task());
+        });
+  }
+
+  /// Returns the nanoseconds until a task that is not running may run: zero for now, or [#NEVER].
+  long delayNanos(SegmentRecord record, long task) {
+    Duration quarantine = record.attemptsOf(task).settled().quarantine();
+    Recent errors = recentOf(record, task);
+    if (quarantine == null || (errors != null && isRejection(errors.last()))) {
+      return NEVER;
+    }
+    long since = errors == null ? startedNanos : errors.atNanos();
+    long pause =
+        Math.max(
+            quarantine.toNanos(), errors == null ? 0 : backoff.after(errors.count()).toNanos());
+    return Math.max(0, pause - (work.nanoTime() - since));
+  }
+
+  /// Returns why the task is reported as failed, or null if it is not.
+  @Nullable String failureOf(SegmentRecord record, long task, boolean isRunning) {
+    TaskAttempts attempts = record.attemptsOf(task);
+    String stored = (isRunning ? attempts : attempts.settled()).failure();
+    Recent errors = recentOf(record, task);
+    if (stored != null || errors == null) {
+      return stored;
+    }
+    int limit = errors.last().code() == ErrorCode.RATE_LIMIT ? REPORTED_AFTER_BUSY : REPORTED_AFTER;
+    return errors.count() >= limit || isRejection(errors.last())
+        ? errors.last().getMessage()
+        : null;
+  }
+
+  private @Nullable Recent recentOf(SegmentRecord record, long task) {
+    return recent.get(new Key(record.meta().place().collectionId(), record.id(), task));
+  }
+}
