@@ -14,7 +14,7 @@ import java.nio.file.Path;
 ///
 /// Thread-safe.
 public final class SpillArena implements Arena {
-  private static final long MIN_SLAB_BYTES = 1 << 20;
+  private static final long MIN_SLAB_BYTES = 128 << 10;
   private static final long MAX_SLAB_BYTES = 32 << 20;
 
   private final Arena lifetime = Arena.ofShared();

@@ -223,7 +223,8 @@ public final class ClusterProcess implements AutoCloseable {
                         leader.client(TsoService.class),
                         leader.client(DataCoordService.class),
                         leader.client(BroadcastService.class)),
-                    new StreamingDeps.Process(threads, host.rng(), host.faults(), host.metrics()),
+                    new StreamingDeps.Process(
+                        threads, host.rng(), host.faults(), host.metrics(), host.memory()),
                     settings.workers().streaming())));
     serve(StreamingService.class, streaming);
     Delegators delegators =
@@ -236,7 +237,8 @@ public final class ClusterProcess implements AutoCloseable {
                     pool,
                     filters,
                     settings.workers().query(),
-                    metrics)));
+                    metrics,
+                    host.memory())));
     serve(DelegatorService.class, delegators);
   }
 

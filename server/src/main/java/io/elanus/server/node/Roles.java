@@ -109,7 +109,8 @@ public final class Roles implements AutoCloseable {
                 readPool,
                 filters,
                 settings.workers().query(),
-                queryMetrics));
+                queryMetrics,
+                host.memory()));
     delegatorLinks.add(NODE, delegators);
 
     models = Models.of(settings.edge().proxy().models(), threads);
@@ -138,7 +139,8 @@ public final class Roles implements AutoCloseable {
             new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
             new StreamingDeps.Coordinator(
                 coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
-            new StreamingDeps.Process(threads, host.rng(), host.faults(), host.metrics()),
+            new StreamingDeps.Process(
+                threads, host.rng(), host.faults(), host.metrics(), host.memory()),
             settings.workers().streaming()));
   }
 

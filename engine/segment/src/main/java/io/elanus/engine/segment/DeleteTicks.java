@@ -2,7 +2,9 @@ package io.elanus.engine.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.engine.index.vector.RowSet;
-import java.util.Arrays;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
 
 /// For each deleted row the earliest tick of a delete behind its insert, which is all that
@@ -12,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: one writer at a time under `lock`; readers see a prefix of the entries.
 final class DeleteTicks {
   /// Entries up to a count: the arrays are shared with later states and only grow.
-  private record State(int[] rows, long[] ticks, long[] runningMax, int count) {
-    static final State EMPTY = new State(new int[0], new long[0], new long[0], 0);
+  private record State(MemorySegment rows, MemorySegment ticks, long maxTick, int count) {
+    static final State EMPTY = new State(MemorySegment.NULL, MemorySegment.NULL, 0, 0);
 
     boolean allUpTo(long readTs) {
-      return Long.compareUnsigned(runningMax[count - 1], readTs) <= 0;
+      return Long.compareUnsigned(maxTick, readTs) <= 0;
     }
   }
 
@@ -25,10 +27,17 @@ final class DeleteTicks {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final RowTickMap earliest = new RowTickMap();
+  private final RowTickMap earliest;
+
+  private final SegmentAllocator arena;
 
   private volatile State state = State.EMPTY;
   private volatile @Nullable Visible cached;
+
+  DeleteTicks(SegmentAllocator arena) {
+    this.arena = arena;
+    this.earliest = new RowTickMap(arena);
+  }
 
   /// Rows with a delete.
   int count() {
@@ -49,7 +58,9 @@ final class DeleteTicks {
   }
 
   long sizeBytes() {
-    return 36L * state.rows.length;
+    synchronized (lock) {
+      return state.rows.byteSize() + state.ticks.byteSize() + earliest.sizeBytes();
+    }
   }
 
   /// Notes that `row` was deleted at `tick`, which lies behind its timestamp.
@@ -59,22 +70,22 @@ final class DeleteTicks {
       if (known != 0 && Long.compareUnsigned(known, tick) <= 0) {
         return;
       }
-      earliest.put(row, tick);
       State now = state;
       int n = now.count;
-      int[] rows = now.rows;
-      long[] ticks = now.ticks;
-      long[] max = now.runningMax;
-      if (n == rows.length) {
+      MemorySegment rows = now.rows;
+      MemorySegment ticks = now.ticks;
+      if (4L * n == rows.byteSize()) {
         int room = Math.max(16, 2 * n);
-        rows = Arrays.copyOf(rows, room);
-        ticks = Arrays.copyOf(ticks, room);
-        max = Arrays.copyOf(max, room);
+        rows = arena.allocate(ValueLayout.JAVA_INT, room).copyFrom(rows);
+        ticks = arena.allocate(ValueLayout.JAVA_LONG, room).copyFrom(ticks);
       }
-      rows[n] = row;
-      ticks[n] = tick;
-      max[n] = n == 0 || Long.compareUnsigned(tick, max[n - 1]) > 0 ? tick : max[n - 1];
-      state = new State(rows, ticks, max, n + 1);
+      // Last of the steps that can fail, so that a repeated delete is not taken for applied.
+      earliest.put(row, tick);
+      rows.setAtIndex(ValueLayout.JAVA_INT, n, row);
+      ticks.setAtIndex(ValueLayout.JAVA_LONG, n, tick);
+      state =
+          new State(
+              rows, ticks, Long.compareUnsigned(tick, now.maxTick) > 0 ? tick : now.maxTick, n + 1);
     }
   }
 
@@ -102,7 +113,7 @@ final class DeleteTicks {
     }
     RowSet visible = RowSet.of(words, rows);
     if (all) {
-      cached = new Visible(visible, now.count, now.runningMax[now.count - 1]);
+      cached = new Visible(visible, now.count, now.maxTick);
     }
     return visible.isFull() ? null : visible;
   }
@@ -114,8 +125,9 @@ final class DeleteTicks {
 
   private static void clear(State now, int from, long[] words, int bound, long readTs) {
     for (int i = from; i < now.count; i++) {
-      int row = now.rows[i];
-      if (row < bound && Long.compareUnsigned(now.ticks[i], readTs) <= 0) {
+      int row = now.rows.getAtIndex(ValueLayout.JAVA_INT, i);
+      if (row < bound
+          && Long.compareUnsigned(now.ticks.getAtIndex(ValueLayout.JAVA_LONG, i), readTs) <= 0) {
         words[row >> 6] &= ~(1L << row);
       }
     }

@@ -7,8 +7,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.eval.ColumnSource;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.text.terms.TermIndex;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.List;
@@ -25,20 +25,22 @@ final class GrowingChunk {
 
   final int firstRow;
   final int capacity;
+  private final SegmentAllocator arena;
   private final FieldId[] ids;
   private final GrowingColumn[] columns;
   private final MemorySegment timestamps;
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
   private final Map<FieldId, GrowingPart> parts = new ConcurrentHashMap<>();
 
-  GrowingChunk(List<FieldSchema> fields, int firstRow, int capacity, Arena arena) {
+  GrowingChunk(List<FieldSchema> fields, int firstRow, int capacity, SegmentAllocator arena) {
+    this.arena = arena;
     this.firstRow = firstRow;
     this.capacity = capacity;
     this.ids = new FieldId[fields.size()];
     this.columns = new GrowingColumn[fields.size()];
     for (int i = 0; i < ids.length; i++) {
       ids[i] = fields.get(i).id();
-      columns[i] = new GrowingColumn(fields.get(i), capacity, arena);
+      columns[i] = new GrowingColumn(fields.get(i), capacity, firstRow > 0, arena);
     }
     this.timestamps = arena.allocate(8L * capacity, 64);
   }
@@ -119,7 +121,7 @@ final class GrowingChunk {
 
       @Override
       public TermIndex terms(FieldId id) {
-        return terms.computeIfAbsent(id, field -> new TermIndex(capacity));
+        return terms.computeIfAbsent(id, field -> TermIndex.allocatingFrom(arena, capacity));
       }
     };
   }

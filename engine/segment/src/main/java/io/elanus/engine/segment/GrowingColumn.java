@@ -7,8 +7,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.index.vector.NormWriter;
 import io.elanus.engine.index.vector.PartialScan;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
@@ -23,10 +23,7 @@ final class GrowingColumn {
   private static final int ALIGNMENT = 64;
   private static final int VARIABLE_HINT_BYTES = 32;
 
-  /// Vectors that a column with gaps has room for at first.
-  private static final int FIRST_VECTORS = 64;
-
-  private final Arena arena;
+  private final SegmentAllocator arena;
   private final DataType type;
   private final int dim;
   private final int width;
@@ -34,13 +31,17 @@ final class GrowingColumn {
   private final @Nullable MemorySegment offsets;
   private final @Nullable NormWriter normWriter;
   private final @Nullable MemorySegment vectorsBefore;
-  private @Nullable MemorySegment norms;
-  private MemorySegment data;
+  private volatile @Nullable MemorySegment norms;
+  private volatile MemorySegment data;
   private @Nullable MemorySegment validity;
   private int places;
+  private int room;
   private long bytesHeld;
 
-  GrowingColumn(FieldSchema field, int capacity, Arena arena) {
+  /// Creates an empty column.
+  ///
+  /// @param expectFull whether to allocate all vectors at once, instead of as they arrive
+  GrowingColumn(FieldSchema field, int capacity, boolean expectFull, SegmentAllocator arena) {
     this.arena = arena;
     this.type = field.type();
     this.dim = field.dim();
@@ -48,7 +49,7 @@ final class GrowingColumn {
     this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
     boolean hasGaps = type.isVector() && width > 0 && field.isNullable();
     this.vectorsBefore = hasGaps ? allocate(4L * (capacity / 64 + 1)) : null;
-    int room = hasGaps ? Math.min(FIRST_VECTORS, capacity) : capacity;
+    this.room = hasGaps || (type.isVector() && !expectFull) ? 1 : capacity;
     long bytes = width == 0 ? (long) VARIABLE_HINT_BYTES * capacity : (long) width * room;
     this.data = allocate(bytes);
     this.offsets = width == 0 ? allocate(4L * (capacity + 1)) : null;
@@ -83,6 +84,7 @@ final class GrowingColumn {
       appendFixed(source, first, vectors, places);
       places += vectors;
     } else if (offsets == null) {
+      makeRoom(at + count);
       appendFixed(source, from, count, at);
     } else {
       appendVariable(offsets, source, from, count, at);
@@ -105,15 +107,15 @@ final class GrowingColumn {
   }
 
   private void makeRoom(int vectors) {
-    long have = data.byteSize() / width;
-    if (vectors <= have) {
+    if (vectors <= room) {
       return;
     }
-    long room = Math.min(capacity, Math.max(vectors, 2 * have));
-    data = allocate(width * room).copyFrom(data.asSlice(0, (long) width * places));
+    room = Math.min(capacity, Math.max(vectors, 2 * room));
+    MemorySegment old = data;
+    data = allocate((long) width * room).copyFrom(old);
     MemorySegment known = norms;
     if (known != null) {
-      norms = allocate(4 * room).copyFrom(known.asSlice(0, 4L * places));
+      norms = allocate(4L * room).copyFrom(known);
     }
   }
 

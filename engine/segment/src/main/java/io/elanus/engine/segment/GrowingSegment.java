@@ -7,6 +7,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -22,7 +23,6 @@ import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
 import io.elanus.engine.index.vector.VectorLists;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -49,11 +49,11 @@ public final class GrowingSegment implements Segment {
   private final List<FieldSchema> fields;
   private final FieldSchema keyField;
   private final boolean textKeys;
-  private final Arena arena = Arena.ofShared();
+  private final SegmentArena arena;
   private final Pins pins = new Pins(this::free);
-  private final KeyTable keys = new KeyTable();
-  private final DeleteTicks deletes = new DeleteTicks();
-  private final LateOutputs late = new LateOutputs(_ -> batches());
+  private final KeyTable keys;
+  private final DeleteTicks deletes;
+  private final LateOutputs late;
   private volatile GrowingChunk[] chunks = {};
   private volatile int rows;
   private long lastTs;
@@ -61,6 +61,15 @@ public final class GrowingSegment implements Segment {
 
   /// An empty segment with the fields of `schema`.
   public GrowingSegment(CollectionSchema schema) {
+    this(schema, MemoryBudget.unlimited());
+  }
+
+  /// Creates an empty segment that reserves from `budget`, and spills to disk beyond it.
+  public GrowingSegment(CollectionSchema schema, MemoryBudget budget) {
+    this.arena = new SegmentArena(budget);
+    this.keys = new KeyTable(arena);
+    this.deletes = new DeleteTicks(arena);
+    this.late = new LateOutputs(_ -> batches(), arena);
     this.schema = schema;
     List<FieldSchema> sorted = new ArrayList<>(schema.fields());
     sorted.sort(Comparator.comparing(FieldSchema::id));
@@ -70,7 +79,7 @@ public final class GrowingSegment implements Segment {
   }
 
   private void free() {
-    late.close();
+
     arena.close();
   }
 
@@ -156,6 +165,7 @@ public final class GrowingSegment implements Segment {
     }
     int capacity = Math.clamp(row, FIRST_CHUNK_ROWS, MAX_CHUNK_ROWS);
     GrowingChunk next = new GrowingChunk(fields, row, capacity, arena);
+    arena.addColumns(fields.size());
     GrowingChunk[] more = Arrays.copyOf(now, now.length + 1);
     more[now.length] = next;
     chunks = more;

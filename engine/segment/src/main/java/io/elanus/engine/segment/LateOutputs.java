@@ -7,7 +7,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.function.TextFunctions;
-import java.lang.foreign.Arena;
+import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -21,20 +21,20 @@ import org.jspecify.annotations.Nullable;
 /// What functions make of the rows of a segment that is older than the fields they fill. A field is
 /// computed when it is first read, and kept off-heap.
 ///
-/// Thread-safe: who needs a field that is being computed waits for it. Closed when nobody reads.
-final class LateOutputs implements AutoCloseable {
+/// Thread-safe: who needs a field that is being computed waits for it.
+final class LateOutputs {
   /// Rows whose output may lie on the heap.
-  private static final int STEP_ROWS = 4096;
+  private static final int STEP_ROWS = 64;
 
   private final Function<TextFunction, List<ColumnBatch>> rows;
   private final Map<FieldId, TextFunction> functions = new ConcurrentHashMap<>();
   private final Map<FieldId, GrowingColumn> columns = new ConcurrentHashMap<>();
-  private final Object lock = new Object();
-  private @Nullable Arena arena;
+  private final SegmentAllocator arena;
 
   /// `rows` answers all rows with those inputs of a function that are stored. Once a function was
   /// added there are no more rows.
-  LateOutputs(Function<TextFunction, List<ColumnBatch>> rows) {
+  LateOutputs(Function<TextFunction, List<ColumnBatch>> rows, SegmentAllocator arena) {
+    this.arena = arena;
     this.rows = rows;
   }
 
@@ -104,41 +104,24 @@ final class LateOutputs implements AutoCloseable {
   private GrowingColumn compute(TextFunction function) {
     List<ColumnBatch> batches = rows.apply(function);
     int count = batches.stream().mapToInt(ColumnBatch::rows).sum();
-    GrowingColumn column = new GrowingColumn(function.output(), count, arena());
+    GrowingColumn column = new GrowingColumn(function.output(), count, true, arena);
     int at = 0;
     for (ColumnBatch batch : batches) {
-      ColumnBatch inputs = inputs(function, batch);
+
       for (int from = 0; from < batch.rows(); from += STEP_ROWS) {
         int to = Math.min(batch.rows(), from + STEP_ROWS);
-        column.append(function.apply(inputs, from, to), 0, to - from, at);
+        column.append(
+            function.apply(inputs(function, batch.slice(from, to)), 0, to - from),
+            0,
+            to - from,
+            at);
         at += to - from;
       }
     }
     return column;
   }
 
-  @SuppressWarnings("MustBeClosedChecker") // Closed with this.
-  private Arena arena() {
-    synchronized (lock) {
-      Arena known = arena;
-      if (known == null) {
-        known = Arena.ofShared();
-        arena = known;
-      }
-      return known;
-    }
-  }
-
   long sizeBytes() {
     return columns.values().stream().mapToLong(GrowingColumn::bytesHeld).sum();
-  }
-
-  @Override
-  public void close() {
-    synchronized (lock) {
-      if (arena != null) {
-        arena.close();
-      }
-    }
   }
 }

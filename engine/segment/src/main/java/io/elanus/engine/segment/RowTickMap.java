@@ -1,58 +1,52 @@
 package io.elanus.engine.segment;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 
-/// Row to tick, open addressing; a tick is never 0.
+/// Maps rows to ticks, in off-heap pages that are allocated on first use. A tick is never 0.
 ///
 /// Confined to the caller.
 final class RowTickMap {
-  private int[] rows = new int[16];
-  private long[] ticks = new long[16];
+  private static final int PAGE_ROWS = 1024;
+
+  private final SegmentAllocator arena;
+  private @Nullable MemorySegment[] pages = new MemorySegment[0];
+  private long sizeBytes;
   private int size;
+
+  RowTickMap(SegmentAllocator arena) {
+    this.arena = arena;
+  }
 
   int size() {
     return size;
   }
 
-  private int slotOf(int row) {
-    int mask = rows.length - 1;
-    int slot = ((row * 0x9E3779B9) >>> 7) & mask;
-    while (ticks[slot] != 0 && rows[slot] != row) {
-      slot = (slot + 1) & mask;
-    }
-    return slot;
+  long sizeBytes() {
+    return sizeBytes;
   }
 
   /// The tick of `row`, 0 when there is none.
   long get(int row) {
-    return ticks[slotOf(row)];
+    MemorySegment page = row / PAGE_ROWS < pages.length ? pages[row / PAGE_ROWS] : null;
+    return page == null ? 0 : page.getAtIndex(ValueLayout.JAVA_LONG, row % PAGE_ROWS);
   }
 
   void put(int row, long tick) {
-    int slot = slotOf(row);
-    if (ticks[slot] == 0) {
-      if (2 * (size + 1) > rows.length) {
-        grow();
-        slot = slotOf(row);
-      }
-      size++;
-      rows[slot] = row;
+    int index = row / PAGE_ROWS;
+    if (index >= pages.length) {
+      pages = Arrays.copyOf(pages, 2 * index + 1);
     }
-    ticks[slot] = tick;
-  }
-
-  private void grow() {
-    int[] oldRows = rows;
-    long[] oldTicks = ticks;
-    rows = new int[2 * oldRows.length];
-    ticks = new long[2 * oldRows.length];
-    Arrays.fill(ticks, 0);
-    for (int i = 0; i < oldRows.length; i++) {
-      if (oldTicks[i] != 0) {
-        int slot = slotOf(oldRows[i]);
-        rows[slot] = oldRows[i];
-        ticks[slot] = oldTicks[i];
-      }
+    MemorySegment page = pages[index];
+    if (page == null) {
+      page = arena.allocate(ValueLayout.JAVA_LONG, PAGE_ROWS);
+      pages[index] = page;
+      sizeBytes += page.byteSize();
     }
+    size += get(row) == 0 ? 1 : 0;
+    page.setAtIndex(ValueLayout.JAVA_LONG, row % PAGE_ROWS, tick);
   }
 }

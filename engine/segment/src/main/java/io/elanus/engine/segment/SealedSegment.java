@@ -64,8 +64,9 @@ public final class SealedSegment implements Segment {
   private final Map<FieldId, Zones> zones = new ConcurrentHashMap<>();
   private final Map<FlatKey, VectorIndex> flats = new ConcurrentHashMap<>();
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
-  private final DeleteTicks deletes = new DeleteTicks();
-  private final LateOutputs late = new LateOutputs(this::inputsOf);
+  private final DeleteTicks deletes;
+  private final SegmentArena arena;
+  private final LateOutputs late;
   private final Object indexLock = new Object();
   private final ColumnSource source = new Source();
   private volatile Map<FieldId, LazyIndex<VectorIndex>> indexes = Map.of();
@@ -86,11 +87,7 @@ public final class SealedSegment implements Segment {
 
   private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
     this.manifest = manifest;
-    this.pins =
-        new Pins(() -> {
-          late.close();
-          memory.close();
-        });
+
     MappedFile keys = null;
     for (SegmentManifest.FileEntry entry : manifest.files()) {
       MappedFile file =
@@ -107,6 +104,15 @@ public final class SealedSegment implements Segment {
       throw SegmentManifest.damaged(path, "keys or timestamps are not in the manifest");
     }
     this.keysFile = keys;
+    this.arena = new SegmentArena(memory.budget());
+    this.deletes = new DeleteTicks(arena);
+    this.late = new LateOutputs(this::inputsOf, arena);
+    this.pins =
+        new Pins(() -> {
+          arena.close();
+          memory.close();
+        });
+    arena.addColumns(manifest.files().size());
   }
 
   /// Maps a segment's files. Blocks. The opener holds it once: [#release] when done.
@@ -733,7 +739,7 @@ public final class SealedSegment implements Segment {
           field -> {
             MappedFile stored = termFiles.get(field);
             return stored == null || stored.entry().dim() != PackedTerms.VERSION
-                ? new TermIndex(manifest.rows())
+                ? TermIndex.allocatingFrom(arena, manifest.rows())
                 : new TermIndex(manifest.rows(), block -> TermFile.read(stored, block));
           });
     }

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -10,6 +11,11 @@ import java.lang.foreign.MemorySegment;
 public interface SegmentMemory extends AutoCloseable {
   /// All bytes of a file, read-only, valid until this is closed. Errors as of [ObjectStore#map].
   MemorySegment open(StoredFile file);
+
+  /// Returns the budget for the segment's deletes, terms and computed fields.
+  default MemoryBudget budget() {
+    return MemoryBudget.unlimited();
+  }
 
   @Override
   void close();

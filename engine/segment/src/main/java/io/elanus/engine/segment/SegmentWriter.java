@@ -14,6 +14,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SegmentManifest.FileEntry;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.terms.PackedTerms;
+import java.lang.foreign.Arena;
+import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -75,10 +77,17 @@ public final class SegmentWriter {
 
   /// Writes all files, the manifest last.
   public SegmentStats finish() {
+    try (Arena scratch = Arena.ofShared()) {
+      return finish(scratch);
+    }
+  }
+
+  /// Like [#finish()], with the zeroed memory of `scratch` for the term indexes being written.
+  public SegmentStats finish(SegmentAllocator scratch) {
     for (FieldSchema field : schema.fields()) {
       files.add(writeField(field));
       if (TermFile.isKept(field)) {
-        files.add(writeTerms(field));
+        files.add(writeTerms(field, scratch));
       }
     }
     files.add(writeTimestamps());
@@ -169,13 +178,13 @@ public final class SegmentWriter {
         sections -> new ColumnSections(field.type(), columns, rows).write(sections));
   }
 
-  private FileEntry writeTerms(FieldSchema field) {
+  private FileEntry writeTerms(FieldSchema field, SegmentAllocator scratch) {
     return write(
         SegmentFormat.termsName(field.id()),
         field.id(),
         0,
         PackedTerms.VERSION,
-        sections -> TermFile.write(field, columnsOf(field), sections));
+        sections -> TermFile.write(field, columnsOf(field), sections, scratch));
   }
 
   private FileEntry writeTimestamps() {

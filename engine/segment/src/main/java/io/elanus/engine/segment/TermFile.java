@@ -8,6 +8,7 @@ import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndexWriter;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
@@ -29,8 +30,6 @@ final class TermFile {
   private static final int BLOCKS = 3;
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
-  private static final ValueLayout.OfLong LONG =
-      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private TermFile() {}
 
@@ -41,8 +40,10 @@ final class TermFile {
         && FieldAnalyzer.isMatched(field);
   }
 
-  static void write(FieldSchema field, List<Column> columns, SectionSink out) throws IOException {
-    TermIndexWriter writer = new TermIndexWriter(FieldAnalyzer.of(field).byDefault());
+  static void write(
+      FieldSchema field, List<Column> columns, SectionSink out, SegmentAllocator scratch)
+      throws IOException {
+    TermIndexWriter writer = new TermIndexWriter(FieldAnalyzer.of(field).byDefault(), scratch);
     for (Column column : columns) {
       for (int row = 0; row < column.rows(); row++) {
         writer.add(column.isNull(row) ? null : column.textAt(row));
@@ -51,32 +52,28 @@ final class TermFile {
     List<PackedTerms> blocks = writer.finish();
     out.begin(SegmentManifest.DATA);
     for (PackedTerms block : blocks) {
-      out.sink().bytes(block.places(), 0, block.places().length);
+      out.sink().bytes(block.places(), 0, block.places().byteSize());
     }
     out.end(SegmentManifest.DATA);
     out.begin(STARTS);
     for (PackedTerms block : blocks) {
-      for (int start : block.starts()) {
-        out.sink().i32(start);
-      }
+      out.sink().bytes(block.starts(), 0, block.starts().byteSize());
     }
     out.end(STARTS);
     out.begin(TERMS);
     for (PackedTerms block : blocks) {
-      for (long term : block.terms()) {
-        out.sink().i64(term);
-      }
+      out.sink().bytes(block.terms(), 0, block.terms().byteSize());
     }
     out.end(TERMS);
     out.begin(BLOCKS);
     for (PackedTerms block : blocks) {
-      out.sink().i32(block.terms().length);
-      out.sink().i32(block.places().length);
+      out.sink().i32(block.count());
+      out.sink().i32((int) block.places().byteSize());
     }
     out.end(BLOCKS);
   }
 
-  /// One block, copied out of the file.
+  /// One block, read in place.
   static PackedTerms read(MappedFile file, int number) {
     MemorySegment sizes = file.sectionOrFail(BLOCKS);
     long term = 0;
@@ -88,10 +85,8 @@ final class TermFile {
     int terms = sizes.get(INT, 8L * number);
     int places = sizes.get(INT, 8L * number + 4);
     return new PackedTerms(
-        file.sectionOrFail(TERMS).asSlice(8 * term, 8L * terms).toArray(LONG),
-        file.sectionOrFail(STARTS).asSlice(4 * (term + number), 4L * (terms + 1)).toArray(INT),
-        file.sectionOrFail(SegmentManifest.DATA)
-            .asSlice(place, places)
-            .toArray(ValueLayout.JAVA_BYTE));
+        file.sectionOrFail(TERMS).asSlice(8 * term, 8L * terms),
+        file.sectionOrFail(STARTS).asSlice(4 * (term + number), 4L * (terms + 1)),
+        file.sectionOrFail(SegmentManifest.DATA).asSlice(place, places));
   }
 }

@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
@@ -216,5 +219,23 @@ class GrowingSegmentTest {
       assertThat(outs[0].size()).isEqualTo(5);
       assertThat(outs[0].rowAt(0)).isLessThan(seen);
     }
+  }
+
+  @Test
+  void spillsBeyondItsBudgetAndReturnsEverythingWhenReleased() {
+    MemoryBudget budget = new MemoryBudget(1 << 20, 64 << 10);
+    MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
+    GrowingSegment segment = new GrowingSegment(schema, budget);
+    for (int i = 0; i < 3000; i++) {
+      segment.append(Samples.batch(List.of(Samples.row(rng, i)), true), ts(5));
+    }
+    segment.applyDeletes(segment.keysAt(new int[] {1, 2999}), new long[] {9, 9});
+
+    assertThat(segment.memoryBytes()).isGreaterThan(2 * pool.limitBytes());
+    assertThat(pool.reservedBytes()).isBetween(1L, pool.limitBytes());
+    assertThat(segment.select(ts(9), null).toRows()).hasSize(2998).doesNotContain(1, 2999);
+
+    segment.release();
+    assertThat(budget.reservedBytes()).isZero();
   }
 }

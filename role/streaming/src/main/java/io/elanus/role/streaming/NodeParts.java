@@ -1,9 +1,9 @@
 package io.elanus.role.streaming;
 
 import io.elanus.base.loop.Threads;
-import io.elanus.role.streaming.flush.FlushBudget;
 import io.elanus.role.streaming.flush.FlushMetrics;
 import io.elanus.role.streaming.flush.FlusherDeps;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.pchannel.SequencerDeps;
 import io.elanus.role.streaming.pchannel.SequencerMetrics;
 import io.elanus.role.streaming.shard.GrowingBudget;
@@ -21,15 +21,16 @@ record NodeParts(
 
   static NodeParts of(StreamingDeps deps) {
     StreamingDeps.Process process = deps.process();
-    FlushBudget budget = new FlushBudget(deps.config().flush().bufferBytes());
+    WalMemory memory = new WalMemory(process.memory());
     return new NodeParts(
         deps,
         new SequencerDeps.Services(
             process.threads(),
             deps.coordinator().tso(),
             new SequencerDeps.Sealing(
-                new SegmentAssigner(deps.config().seal(), Runtime.getRuntime().maxMemory()),
-                new GrowingBudget(deps.config().growing(), Runtime.getRuntime().maxMemory())),
+                new SegmentAssigner(deps.config().seal(), memory),
+                new GrowingBudget(memory.maxGrowingBytes())),
+            memory,
             process.faults(),
             new SequencerMetrics(process.metrics())),
         new FlusherDeps.Services(
@@ -41,7 +42,7 @@ record NodeParts(
                 deps.coordinator().tso(),
                 deps.coordinator().broadcasts()),
             process.faults(),
-            new FlusherDeps.Memory(budget, new FlushMetrics(process.metrics(), budget))),
+            new FlusherDeps.Memory(memory, new FlushMetrics(process.metrics(), memory))),
         new TailMetrics(process.metrics()));
   }
 
@@ -55,5 +56,9 @@ record NodeParts(
 
   StreamingConfig config() {
     return deps.config();
+  }
+
+  WalMemory memory() {
+    return sequencerServices.memory();
   }
 }

@@ -33,6 +33,7 @@ final class OwnedChannel {
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
   private final Flusher flusher;
+  private final AppendAdmission admission;
   private final Checkpointer checkpointer;
   private final HybridTs lastTick;
   private final AtomicBoolean closing = new AtomicBoolean();
@@ -45,7 +46,8 @@ final class OwnedChannel {
     this.lastTick = state.lastTick();
     MessageId end = state.position();
     this.tail =
-        new ChannelTail(log, end, lastTick, threads, node.config().tail(), node.tailMetrics());
+        new ChannelTail(
+            log, end, lastTick, threads, node.config().tail(), node.tailMetrics(), node.memory());
     this.flusher =
         new Flusher(
             new FlusherDeps(
@@ -60,6 +62,7 @@ final class OwnedChannel {
                 new SequencerDeps.Channel(log, state, tail),
                 node.sequencerServices(),
                 node.config().sequencer()));
+    this.admission = new AppendAdmission(node.memory(), tail, sequencer, threads);
     MessageId storedPosition = recovered.stored().state().position();
     this.checkpointer =
         new Checkpointer(
@@ -82,9 +85,13 @@ final class OwnedChannel {
             node.engines()
                 .wal()
                 .open(pchannel, term, new WalOpenOptions(stored.state().position()))
-                .thenApplyAsync(
-                    log -> recover(node, store, stored, log, startNanos),
-                    node.threads().blocking("streaming/open/" + pchannel)));
+                .thenCompose(log ->
+                    node.memory()
+                        .logReads()
+                        .run(
+                            LogReplay.BATCH_BYTES,
+                            node.threads().blocking("streaming/open/" + pchannel),
+                            () -> recover(node, store, stored, log, startNanos))));
   }
 
   private static OwnedChannel recover(
@@ -118,6 +125,10 @@ final class OwnedChannel {
 
   PChannelSequencer sequencer() {
     return sequencer;
+  }
+
+  AppendAdmission admission() {
+    return admission;
   }
 
   ChannelTail tail() {

@@ -2,6 +2,7 @@ package io.elanus.role.streaming;
 
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -25,5 +26,6 @@ public record StreamingDeps(
 
   /// What it runs on.
   @SuppressWarnings("AvoidCommonTypeNames") // Always written with the outer name.
-  public record Process(Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics) {}
+  public record Process(
+      Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics, MemoryBudget memory) {}
 }

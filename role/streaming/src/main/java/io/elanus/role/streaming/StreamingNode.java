@@ -9,7 +9,6 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
-import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.tail.TailCursor;
 import io.elanus.role.streaming.tail.UnitListener;
 import io.elanus.role.streaming.txn.WalUnit;
@@ -199,21 +198,22 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
         context.span().child("wal.append").with("message.vchannel", request.vchannel().name());
     CallContext traced = context.within(span);
     return span.until(
-        onChannel(request.vchannel(), sequencer -> sequencer.append(traced, request)));
+        onChannel(request.vchannel(), channel -> channel.admission().append(traced, request)));
   }
 
   private <T> CompletableFuture<T> onChannel(
-      VChannel vchannel, Function<PChannelSequencer, CompletableFuture<T>> call) {
+      VChannel vchannel, Function<OwnedChannel, CompletableFuture<T>> call) {
     PChannel pchannel = vchannel.pchannel();
     OwnedChannel channel = serving.get(pchannel);
     return channel == null
         ? CompletableFuture.failedFuture(notHere(pchannel, "this node does not own it"))
-        : call.apply(channel.sequencer());
+        : call.apply(channel);
   }
 
   @Override
   public CompletableFuture<Done> unlockKeys(CallContext context, UnlockKeys request) {
-    return onChannel(request.vchannel(), sequencer -> sequencer.unlockKeys(request.write()));
+    return onChannel(
+        request.vchannel(), channel -> channel.sequencer().unlockKeys(request.write()));
   }
 
   @Override
@@ -238,24 +238,26 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
 
   @Override
   public CompletableFuture<TxnBegun> beginTxn(CallContext context, BeginTxn request) {
-    return onChannel(request.vchannel(), sequencer -> sequencer.txns().beginTxn(context, request));
+    return onChannel(
+        request.vchannel(), channel -> channel.sequencer().txns().beginTxn(context, request));
   }
 
   @Override
   public CompletableFuture<Done> appendToTxn(CallContext context, TxnMessages request) {
     return onChannel(
-        request.vchannel(), sequencer -> sequencer.txns().appendToTxn(context, request));
+        request.vchannel(), channel -> channel.sequencer().txns().appendToTxn(context, request));
   }
 
   @Override
   public CompletableFuture<AppendReply> commitTxn(CallContext context, EndTxn request) {
-    return onChannel(request.vchannel(), sequencer -> sequencer.txns().commitTxn(context, request));
+    return onChannel(
+        request.vchannel(), channel -> channel.sequencer().txns().commitTxn(context, request));
   }
 
   @Override
   public CompletableFuture<Done> rollbackTxn(CallContext context, EndTxn request) {
     return onChannel(
-        request.vchannel(), sequencer -> sequencer.txns().rollbackTxn(context, request));
+        request.vchannel(), channel -> channel.sequencer().txns().rollbackTxn(context, request));
   }
 
   // ---- WalTail

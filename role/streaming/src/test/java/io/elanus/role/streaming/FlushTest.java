@@ -13,6 +13,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.engine.log.MemoryWal;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.segment.DeltaLog;
@@ -41,9 +42,9 @@ import org.junit.jupiter.api.Test;
 
 final class FlushTest {
   /// An object store whose puts fail while it is told so.
-  private static final class FullDisk implements ObjectStore {
+  static final class FullDisk implements ObjectStore {
     private final MemoryObjectStore store = new MemoryObjectStore();
-    private boolean full;
+    boolean full;
     private int puts;
 
     private void check() {
@@ -355,8 +356,9 @@ final class FlushTest {
   }
 
   @Test
-  void rowsThatMemoryCannotHoldAreReadFromTheLog() {
-    try (Harness h = new Harness().with("elanus.streaming.flushBufferMb", "0").open()) {
+  void rowsThatMemoryCannotHoldAreSpilled() {
+    try (Harness h = new Harness().withMemory(64, 64).open()) {
+      h.memory.pool(MemoryUse.SEGMENTS).open("others").force(64 << 20);
       h.createCollection(1);
       h.createCollection(2);
       for (int i = 0; i < 20; i++) {
@@ -467,11 +469,7 @@ final class FlushTest {
 
   @Test
   void theLargestSegmentsAreSealedWhenGrowingRowsTakeTooMuch() {
-    try (Harness h =
-        new Harness()
-            .with("elanus.streaming.growingHighMb", "40")
-            .with("elanus.streaming.growingLowMb", "25")
-            .open()) {
+    try (Harness h = new Harness().withMemory(4096, 120).open()) {
       h.createCollection(1);
       h.createCollection(2);
       for (int i = 0; i < 4; i++) {

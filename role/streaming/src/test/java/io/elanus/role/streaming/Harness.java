@@ -5,6 +5,7 @@ import static io.elanus.role.streaming.Samples.PCHANNEL;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.MemoryWal;
@@ -41,6 +42,7 @@ final class Harness implements AutoCloseable {
   final SimpleMeterRegistry meters = new SimpleMeterRegistry();
   final FakeDataCoord coord;
   ObjectStore objects;
+  MemoryBudget memory = MemoryBudget.unlimited();
   FakeTso tso;
   TestThreads threads;
   StreamingNode node;
@@ -75,6 +77,12 @@ final class Harness implements AutoCloseable {
     return this;
   }
 
+  Harness withMemory(long heapMb, long offHeapMb) {
+    memory = new MemoryBudget(heapMb << 20, offHeapMb << 20);
+    node = build();
+    return this;
+  }
+
   Harness withObjects(ObjectStore store) {
     objects = store;
     node = build();
@@ -87,7 +95,7 @@ final class Harness implements AutoCloseable {
         new StreamingDeps(
             new StreamingDeps.Engines(log, meta, objects),
             new StreamingDeps.Coordinator(tso, coord, coord),
-            new StreamingDeps.Process(threads, new Rng(7), handler, meters),
+            new StreamingDeps.Process(threads, new Rng(7), handler, meters, memory),
             StreamingConfig.bind(Settings.of(settings))));
   }
 

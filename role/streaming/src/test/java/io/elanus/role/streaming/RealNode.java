@@ -3,6 +3,7 @@ package io.elanus.role.streaming;
 import io.elanus.base.config.Settings;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.EmbeddedWal;
 import io.elanus.engine.log.EmbeddedWalOptions;
@@ -51,7 +52,8 @@ final class RealNode implements AutoCloseable {
                     threads,
                     new Rng(1),
                     (_, fault) -> faults.add(fault),
-                    new SimpleMeterRegistry()),
+                    new SimpleMeterRegistry(),
+                    MemoryBudget.unlimited()),
                 StreamingConfig.bind(Settings.of(settings))));
   }
 

@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.MemoryWal;
 import io.elanus.engine.log.WalLog;
@@ -243,7 +244,8 @@ final class RecoveryTest {
                     h.threads,
                     new Rng(1),
                     (_, _) -> {},
-                    new io.micrometer.core.instrument.simple.SimpleMeterRegistry()),
+                    new io.micrometer.core.instrument.simple.SimpleMeterRegistry(),
+                    MemoryBudget.unlimited()),
                 StreamingConfig.defaults()));
 
     assertThatThrownBy(() ->

@@ -233,7 +233,7 @@ final class TxnTest {
 
   @Test
   void whatOpenTransactionsHoldIsBounded() {
-    h.with("elanus.streaming.maxTxnMb", "1").open().createCollection(1);
+    h.withMemory(4, 64).open().createCollection(1);
     long txn = begin();
     WalMessage large = insert(1, PARTITION, 1, 0, 20_000);
     h.threads.await(add(txn, large));

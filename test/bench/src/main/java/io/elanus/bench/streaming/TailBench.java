@@ -9,6 +9,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.role.streaming.StreamingConfig;
@@ -92,7 +93,11 @@ public final class TailBench {
             new StreamingDeps.Coordinator(
                 one.coordinator().tso(), one.coordinator().dataCoord(), one.coordinator().acks()),
             new StreamingDeps.Process(
-                threads, new Rng(1), OneProcess::report, new SimpleMeterRegistry()),
+                threads,
+                new Rng(1),
+                OneProcess::report,
+                new SimpleMeterRegistry(),
+                MemoryBudget.unlimited()),
             StreamingConfig.bind(Settings.EMPTY)));
   }
 

@@ -79,6 +79,17 @@ public final class WalMessage {
     return header.timeTick();
   }
 
+  /// Returns an estimate of the size on the heap, which also covers the encoded form of rows.
+  public long heapBytes() {
+    return 256
+        + switch (body) {
+          case Message.Insert insert -> insert.rows().heapBytes();
+          case Message.Delete delete -> delete.keys().heapBytes();
+          case Message.Flush _, Message.CreateSegment _ -> 0;
+          default -> 1024;
+        };
+  }
+
   public MessageType type() {
     return body.type();
   }

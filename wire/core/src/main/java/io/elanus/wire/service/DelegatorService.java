@@ -57,8 +57,16 @@ public interface DelegatorService {
 
   record FindShardStatus(VChannel vchannel) {}
 
+  /// The state of a served shard.
+  ///
+  /// @param shortOfMemory asks for flushed segments to replace their growing copies without waiting
+  ///   for their indexes
   record ShardStatus(
-      VChannel vchannel, HybridTs serviceTime, long viewVersion, List<GrowingStatus> growing) {}
+      VChannel vchannel,
+      HybridTs serviceTime,
+      long viewVersion,
+      List<GrowingStatus> growing,
+      boolean shortOfMemory) {}
 
   record GrowingStatus(SegmentId segment, long rows, long memoryBytes) {}
 }

@@ -13,9 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// The WAL of the PChannels that a StreamingNode owns. In front of several nodes stands a router
-/// with the same interface.
-///
-/// Thread-safe.
+/// with the same interface. Thread-safe.
 public interface StreamingService {
   /// Opens the WAL of a PChannel under `term`, recovering its state; answers when appends and reads
   /// are served. An older term is refused (error 503).
@@ -33,7 +31,8 @@ public interface StreamingService {
   /// 503 channel not owned here (retriable), 100 the collection is not (any more) on this channel,
   /// 109 the insert's schema version is not the channel's, 4 when the sequencer's queue is full,
   /// 1001 when the log can't be written, 10000 when the write was settled before it came, 2200 when
-  /// its [Precondition] does not hold.
+  /// its [Precondition] does not hold. Error 8 is backpressure; 3 means that the append exceeds the
+  /// memory budget.
   CompletableFuture<AppendReply> append(CallContext context, AppendRequest request);
 
   /// Releases the keys that a failed [Precondition] locked for a write that will not be retried.

@@ -1,13 +1,120 @@
 package io.elanus.engine.text.terms;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.Comparator;
+import java.util.List;
+import java.util.PriorityQueue;
+import org.jspecify.annotations.Nullable;
+
 /// The terms of the rows of one block, as they are kept and stored: the places of term `i` are the
 /// bytes `starts[i] .. starts[i + 1]` of `places`, written by [Places]. Terms rise.
 ///
-/// Immutable; nobody may write the arrays.
-public record PackedTerms(long[] terms, int[] starts, byte[] places) {
+/// Immutable; the segments hold little-endian numbers, on or off the heap.
+public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegment places) {
   /// What terms and places are made of: with another number they have to be made anew. To be raised
   /// when an analyzer cuts texts in another way than before.
   public static final int VERSION = 1;
 
-  static final PackedTerms NONE = new PackedTerms(new long[0], new int[1], new byte[0]);
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfLong LONG =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  /// Returns the number of terms.
+  public int count() {
+    return (int) (terms.byteSize() / Long.BYTES);
+  }
+
+  long sizeBytes() {
+    return terms.byteSize() + starts.byteSize() + places.byteSize();
+  }
+
+  private Places.Reader read(int index) {
+    return new Places.Reader(
+        places, starts.getAtIndex(INT, index), starts.getAtIndex(INT, index + 1L));
+  }
+
+  Places.@Nullable Reader find(long term) {
+    int low = 0;
+    int high = count() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      long found = terms.getAtIndex(LONG, middle);
+      if (found == term) {
+        return read(middle);
+      } else if (found < term) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    return null;
+  }
+
+  /// Merges runs of ascending, disjoint rows.
+  static PackedTerms merge(List<PackedTerms> runs, SegmentAllocator allocator) {
+    record Head(long term, int run, int index) {}
+    Builder out =
+        new Builder(
+            runs.stream().mapToLong(PackedTerms::count).sum(),
+            runs.stream().mapToLong(run -> run.places.byteSize()).sum(),
+            allocator);
+    PriorityQueue<Head> heads =
+        new PriorityQueue<>(Comparator.comparingLong(Head::term).thenComparingInt(Head::run));
+    for (int i = 0; i < runs.size(); i++) {
+      heads.add(new Head(runs.get(i).terms.get(LONG, 0), i, 0));
+    }
+    Places merged = new Places();
+    for (Head head = heads.poll(); head != null; head = heads.poll()) {
+      PackedTerms run = runs.get(head.run);
+      Places.Reader reader = run.read(head.index);
+      while (reader.next()) {
+        merged.add(reader.row(), reader.position());
+      }
+      out.drain(merged);
+      int next = head.index + 1;
+      if (next < run.count()) {
+        heads.add(new Head(run.terms.getAtIndex(LONG, next), head.run, next));
+      }
+      if (heads.isEmpty() || heads.element().term != head.term) {
+        out.endTerm(head.term);
+        merged = new Places();
+      }
+    }
+    return out.build();
+  }
+
+  /// Takes terms in ascending order, each after its places.
+  static final class Builder {
+    private final PackedTerms room;
+    private int count;
+    private int placeBytes;
+
+    Builder(long maxTerms, long maxPlaceBytes, SegmentAllocator allocator) {
+      room =
+          new PackedTerms(
+              allocator.allocate(LONG, maxTerms),
+              allocator.allocate(INT, maxTerms + 1),
+              allocator.allocate(maxPlaceBytes));
+    }
+
+    void drain(Places source) {
+      placeBytes += source.drainTo(room.places, placeBytes);
+    }
+
+    void endTerm(long term) {
+      room.terms.setAtIndex(LONG, count++, term);
+      room.starts.setAtIndex(INT, count, placeBytes);
+    }
+
+    PackedTerms build() {
+      return new PackedTerms(
+          room.terms.asSlice(0, 8L * count),
+          room.starts.asSlice(0, 4L * (count + 1)),
+          room.places.asSlice(0, placeBytes));
+    }
+  }
 }

@@ -1,5 +1,7 @@
 package io.elanus.engine.text.terms;
 
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
 /// Where one term occurs in the rows of a block: bytes that are written once and read from the
@@ -41,23 +43,27 @@ final class Places {
     return length;
   }
 
-  void copyTo(byte[] out, int at) {
-    System.arraycopy(bytes, 0, out, at, length);
+  /// Moves the bytes written so far to `out` and returns their count. Later places continue them.
+  int drainTo(MemorySegment out, int at) {
+    int count = length;
+    MemorySegment.copy(bytes, 0, out, ValueLayout.JAVA_BYTE, at, count);
+    length = 0;
+    return count;
   }
 
   Reader read() {
-    return new Reader(bytes, 0, length);
+    return new Reader(MemorySegment.ofArray(bytes), 0, length);
   }
 
   /// Goes through the places.
   static final class Reader {
-    private final byte[] bytes;
+    private final MemorySegment bytes;
     private final int end;
     private int at;
     private int row;
     private int position;
 
-    Reader(byte[] bytes, int from, int end) {
+    Reader(MemorySegment bytes, int from, int end) {
       this.bytes = bytes;
       this.at = from;
       this.end = end;
@@ -82,11 +88,13 @@ final class Places {
     private long number() {
       long value = 0;
       int shift = 0;
-      while (bytes[at] < 0) {
-        value |= (bytes[at++] & 127L) << shift;
+      byte next;
+      do {
+        next = bytes.get(ValueLayout.JAVA_BYTE, at++);
+        value |= (next & 127L) << shift;
         shift += 7;
-      }
-      return value | (long) bytes[at++] << shift;
+      } while (next < 0);
+      return value;
     }
 
     int row() {

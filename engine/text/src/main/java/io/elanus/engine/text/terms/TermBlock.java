@@ -1,87 +1,127 @@
 package io.elanus.engine.text.terms;
 
+import io.elanus.base.column.Columns;
 import io.elanus.engine.text.analyzer.Analyzer;
+import java.lang.foreign.SegmentAllocator;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The terms of at most [#ROWS] rows. It takes rows in ascending order until it is packed.
+/// The terms of at most [#ROWS] rows. It takes rows in ascending order until it is packed. The
+/// newest rows are in a map on the heap; when that gets large they become a packed run.
 ///
 /// Confined to the caller; once packed immutable.
 final class TermBlock {
   static final int ROWS = 4096;
 
-  private final Map<Long, Places> open = new HashMap<>();
-  private PackedTerms packed = PackedTerms.NONE;
+  private static final int MAX_OPEN_BYTES = 2 << 20;
+  private static final int MAX_IDLE_BYTES = 64 << 10;
+  private static final int TERM_BYTES = 110;
+  private static final int PLACE_BYTES = 4;
 
-  TermBlock() {}
+  private final SegmentAllocator allocator;
+  private final List<PackedTerms> runs = new ArrayList<>();
+  private Map<Long, Places> open = new HashMap<>();
+  private long openPlaces;
+
+  /// Finds the places of a term in some of the rows.
+  private interface Lookup {
+    Places.@Nullable Reader find(long term);
+  }
+
+  TermBlock(SegmentAllocator allocator) {
+    this.allocator = allocator;
+  }
 
   /// A block that takes no more rows.
   TermBlock(PackedTerms packed) {
-    this.packed = packed;
+    this(Columns.HEAP);
+    runs.add(packed);
   }
 
   void add(int row, String text, Analyzer analyzer) {
+    if (openBytes() > MAX_OPEN_BYTES) {
+      endRun();
+    }
     analyzer.tokenize(
         text,
-        token ->
-            open.computeIfAbsent(TermQuery.hash(token.term()), t -> new Places())
-                .add(row, token.position()));
+        token -> {
+          open.computeIfAbsent(TermQuery.hash(token.term()), t -> new Places())
+              .add(row, token.position());
+          openPlaces++;
+        });
   }
 
-  /// Takes no more rows from here on, and as little memory as it can.
+  /// Returns the approximate heap size of the rows that are not in a run.
+  long openBytes() {
+    return (long) TERM_BYTES * open.size() + PLACE_BYTES * openPlaces;
+  }
+
+  /// Keeps little on the heap until more rows come.
+  void trim() {
+    if (openBytes() > MAX_IDLE_BYTES) {
+      endRun();
+    }
+  }
+
+  private void endRun() {
+    PackedTerms.Builder run =
+        new PackedTerms.Builder(
+            open.size(), open.values().stream().mapToLong(Places::length).sum(), allocator);
+    for (long term : open.keySet().stream().mapToLong(Long::longValue).sorted().toArray()) {
+      run.drain(Objects.requireNonNull(open.get(term)));
+      run.endTerm(term);
+    }
+    runs.add(run.build());
+    open = new HashMap<>();
+    openPlaces = 0;
+  }
+
+  /// Merges all rows into one run and returns it. The block takes no more rows.
   PackedTerms pack() {
-    long[] sorted = open.keySet().stream().mapToLong(Long::longValue).sorted().toArray();
-    int[] from = new int[sorted.length + 1];
-    for (int i = 0; i < sorted.length; i++) {
-      from[i + 1] = from[i] + placesOf(sorted[i]).length();
+    if (!open.isEmpty()) {
+      endRun();
     }
-    byte[] bytes = new byte[from[sorted.length]];
-    for (int i = 0; i < sorted.length; i++) {
-      placesOf(sorted[i]).copyTo(bytes, from[i]);
-    }
-    packed = new PackedTerms(sorted, from, bytes);
-    open.clear();
+    PackedTerms packed = runs.size() == 1 ? runs.getFirst() : PackedTerms.merge(runs, allocator);
+    runs.clear();
+    runs.add(packed);
     return packed;
   }
 
-  private Places placesOf(long term) {
-    return Objects.requireNonNull(open.get(term));
-  }
-
   long sizeBytes() {
-    long openBytes = 0;
-    for (Places places : open.values()) {
-      openBytes += 100 + places.length();
-    }
-    return openBytes + packed.places().length + 12L * packed.terms().length;
+    return openBytes() + runs.stream().mapToLong(PackedTerms::sizeBytes).sum();
   }
 
-  private Places.@Nullable Reader find(long term) {
-    if (!open.isEmpty()) {
-      Places places = open.get(term);
-      return places == null ? null : places.read();
-    }
-    int at = Arrays.binarySearch(packed.terms(), term);
-    return at < 0
-        ? null
-        : new Places.Reader(packed.places(), packed.starts()[at], packed.starts()[at + 1]);
+  private Places.@Nullable Reader findOpen(long term) {
+    Places places = open.get(term);
+    return places == null ? null : places.read();
   }
 
   /// Sets the bits of the rows that match.
   void match(TermQuery query, long[] out) {
-    switch (query) {
-      case TermQuery.Some some -> matchSome(some, out);
-      case TermQuery.Phrase phrase -> matchPhrase(phrase, out);
+    for (PackedTerms run : runs) {
+      match(run::find, query, out);
+    }
+    if (!open.isEmpty()) {
+      match(this::findOpen, query, out);
     }
   }
 
-  private void matchSome(TermQuery.Some query, long[] out) {
+  private static void match(Lookup rows, TermQuery query, long[] out) {
+    switch (query) {
+      case TermQuery.Some some -> matchSome(rows, some, out);
+      case TermQuery.Phrase phrase -> matchPhrase(rows, phrase, out);
+    }
+  }
+
+  private static void matchSome(Lookup rows, TermQuery.Some query, long[] out) {
     short[] found = query.minimum() > 1 ? new short[ROWS] : null;
     for (long term : query.terms()) {
-      Places.Reader places = find(term);
+      Places.Reader places = rows.find(term);
       int last = -1;
       while (places != null && places.next()) {
         int row = places.row();
@@ -93,14 +133,14 @@ final class TermBlock {
     }
   }
 
-  private void matchPhrase(TermQuery.Phrase query, long[] out) {
+  private static void matchPhrase(Lookup rows, TermQuery.Phrase query, long[] out) {
     int n = query.terms().length;
     if (n == 0) {
       return;
     }
     Starts[] all = new Starts[n];
     for (int i = 0; i < n; i++) {
-      Places.Reader places = find(query.terms()[i]);
+      Places.Reader places = rows.find(query.terms()[i]);
       if (places == null) {
         return;
       }

@@ -1,7 +1,9 @@
 package io.elanus.engine.text.terms;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.column.Columns;
 import io.elanus.engine.text.analyzer.Analyzer;
+import java.lang.foreign.SegmentAllocator;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReferenceArray;
@@ -16,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 public final class TermIndex {
   public static final int BLOCK_ROWS = TermBlock.ROWS;
 
+  private static final int MATCH_ONCE_BYTES = 1 << 20;
+
+  private final SegmentAllocator allocator;
   private final int capacity;
   private final AtomicReferenceArray<@Nullable Part> parts;
   private final @Nullable IntFunction<PackedTerms> stored;
@@ -27,9 +32,21 @@ public final class TermIndex {
 
   /// The same of a column that is complete, whose blocks `stored` reads by their number.
   public TermIndex(int capacity, @Nullable IntFunction<PackedTerms> stored) {
+    this(capacity, stored, Columns.HEAP);
+  }
+
+  private TermIndex(
+      int capacity, @Nullable IntFunction<PackedTerms> stored, SegmentAllocator allocator) {
+    this.allocator = allocator;
     this.capacity = capacity;
     this.stored = stored;
     this.parts = new AtomicReferenceArray<>((capacity + BLOCK_ROWS - 1) / BLOCK_ROWS);
+  }
+
+  /// Returns an index of up to `capacity` rows that keeps its terms in the zeroed memory of
+  /// `allocator`.
+  public static TermIndex allocatingFrom(SegmentAllocator allocator, int capacity) {
+    return new TermIndex(capacity, null, allocator);
   }
 
   private static final class Part {
@@ -40,8 +57,8 @@ public final class TermIndex {
     private volatile boolean full;
     private volatile long sizeBytes;
 
-    Part(int firstRow, int capacity) {
-      this.block = new TermBlock();
+    Part(int firstRow, int capacity, SegmentAllocator allocator) {
+      this.block = new TermBlock(allocator);
       this.firstRow = firstRow;
       this.capacity = capacity;
     }
@@ -51,7 +68,7 @@ public final class TermIndex {
       this.firstRow = firstRow;
       this.capacity = capacity;
       this.rows = capacity;
-      this.sizeBytes = block.sizeBytes();
+
       this.full = true;
     }
 
@@ -74,6 +91,7 @@ public final class TermIndex {
           full = true;
         }
         if (grows) {
+          block.trim();
           sizeBytes = block.sizeBytes();
         }
         block.match(query, out);
@@ -89,7 +107,8 @@ public final class TermIndex {
     Part part = parts.get(at);
     if (part == null) {
       int held = Math.min(BLOCK_ROWS, capacity - from);
-      Part made = stored == null ? new Part(from, held) : new Part(from, held, stored.apply(at));
+      Part made =
+          stored == null ? new Part(from, held, allocator) : new Part(from, held, stored.apply(at));
       parts.compareAndSet(at, null, made);
       part = Objects.requireNonNull(parts.get(at));
     }
@@ -107,17 +126,22 @@ public final class TermIndex {
       Analyzer analyzer,
       long[] wanted,
       long[] out) {
-    TermBlock block = new TermBlock();
+    long[] found = new long[(rows + 63) >>> 6];
+    TermBlock block = new TermBlock(Columns.HEAP);
     for (int row = 0; row < rows; row++) {
       if ((wanted[row >> 6] >>> row & 1) != 0 && !column.isNull(from + row)) {
         block.add(row, column.textAt(from + row), analyzer);
       }
+      if (block.openBytes() > MATCH_ONCE_BYTES) {
+        block.match(query, found);
+        block = new TermBlock(Columns.HEAP);
+      }
     }
-    Arrays.fill(out, 0, (rows + 63) >>> 6, 0);
-    block.match(query, out);
+    block.match(query, found);
+    System.arraycopy(found, 0, out, 0, found.length);
   }
 
-  /// Heap memory held.
+  /// Memory held; stored terms are read in place.
   public long sizeBytes() {
     long total = 0;
     for (int i = 0; i < parts.length(); i++) {

@@ -1,6 +1,7 @@
 package io.elanus.engine.text.terms;
 
 import io.elanus.engine.text.analyzer.Analyzer;
+import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -11,10 +12,14 @@ import org.jspecify.annotations.Nullable;
 public final class TermIndexWriter {
   private final Analyzer analyzer;
   private final List<PackedTerms> blocks = new ArrayList<>();
-  private TermBlock block = new TermBlock();
+  private final SegmentAllocator allocator;
+  private TermBlock block;
   private int rows;
 
-  public TermIndexWriter(Analyzer analyzer) {
+  /// Creates a writer whose blocks live in the zeroed memory of `allocator`.
+  public TermIndexWriter(Analyzer analyzer, SegmentAllocator allocator) {
+    this.allocator = allocator;
+    this.block = new TermBlock(allocator);
     this.analyzer = analyzer;
   }
 
@@ -31,7 +36,7 @@ public final class TermIndexWriter {
 
   private void endBlock() {
     blocks.add(block.pack());
-    block = new TermBlock();
+    block = new TermBlock(allocator);
     rows = 0;
   }
 

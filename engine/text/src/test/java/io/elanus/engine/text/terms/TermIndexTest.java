@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.Columns;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.Analyzers;
+import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -142,7 +144,7 @@ class TermIndexTest {
 
   @Test
   void storedTermsAreNotMadeAgain() {
-    TermIndexWriter writer = new TermIndexWriter(ANALYZER);
+    TermIndexWriter writer = new TermIndexWriter(ANALYZER, Columns.HEAP);
     for (int row = 0; row < ROWS; row++) {
       writer.add(row % 7 == 0 ? "x" : null);
     }
@@ -157,6 +159,32 @@ class TermIndexTest {
       for (int row = 0; row < rows; row++) {
         assertThat((out[row >> 6] >>> row & 1) != 0).isEqualTo((from + row) % 7 == 0);
       }
+    }
+  }
+
+  @Test
+  void aBlockOfManyDistinctTermsKeepsLittleOnTheHeap() {
+    try (Arena arena = Arena.ofConfined()) {
+      TermBlock block = new TermBlock(arena);
+      long[] expected = new long[TermIndex.BLOCK_ROWS / 64];
+      for (int row = 0; row < TermIndex.BLOCK_ROWS; row++) {
+        StringBuilder text = new StringBuilder(row % 3 == 0 ? "a b a" : "a");
+        for (int i = 0; i < 30; i++) {
+          text.append(" w").append(30 * row + i);
+        }
+        block.add(row, text.toString(), ANALYZER);
+        expected[row >> 6] |= row % 3 == 0 || row == 4001 ? 1L << row : 0;
+        assertThat(block.openBytes()).isLessThan(3 << 20);
+      }
+      TermQuery query = TermQuery.some(ANALYZER, "a b w120030", 2);
+
+      long[] inRuns = new long[expected.length];
+      block.match(query, inRuns);
+      long[] merged = new long[expected.length];
+      new TermBlock(block.pack()).match(query, merged);
+
+      assertThat(inRuns).isEqualTo(expected);
+      assertThat(merged).isEqualTo(expected);
     }
   }
 }

@@ -44,15 +44,6 @@ public record LoadConfig(
             unit = "ms",
             defaultValue = "1s",
             doc = "How often nodes that came or went are looked for.")
-        Duration checkInterval,
-    @Key(
-            value = "elanus.queryCoord.unindexedMb",
-            defaultValue = "1024",
-            unit = "MB",
-            min = "0",
-            doc =
-                "Rows of a shard that stay in memory until their segments have their indexes; the"
-                    + " oldest beyond that are scanned in their files.")
-        int unindexedMb) {
+        Duration checkInterval) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
 }

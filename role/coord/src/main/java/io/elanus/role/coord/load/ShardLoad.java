@@ -23,7 +23,6 @@ import io.elanus.wire.service.DelegatorService.UpdateView;
 import io.elanus.wire.service.DelegatorService.WatchShard;
 import io.elanus.wire.service.Done;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -75,6 +74,8 @@ final class ShardLoad {
   private boolean forceUpdate;
   private boolean calling;
   private boolean gone;
+  private boolean keepsGrowingCopies;
+  private boolean shortOfMemory;
   private int failures;
   private long notBeforeNanos;
   private long probedNanos;
@@ -251,6 +252,10 @@ final class ShardLoad {
       }
     }
     releaseNeedless(wanted);
+    if (keepsGrowingCopies || shortOfMemory) {
+      probe();
+      wakeIn(PROBE_PAUSE);
+    }
     copies.update(owner.partitions(), this::serves, wanted);
     owner.progressed();
   }
@@ -277,8 +282,7 @@ final class ShardLoad {
   private List<SegmentRecord> wanted() {
     SortedSet<PartitionId> partitions = owner.partitions();
     List<SegmentRecord> wanted = new ArrayList<>();
-    ArrayDeque<SegmentRecord> growing = new ArrayDeque<>();
-    long growingBytes = 0;
+    keepsGrowingCopies = false;
     for (SegmentRecord record : stored().of(vchannel)) {
       PartitionId partition = record.meta().place().partitionId();
       if (!record.isLive() || !partitions.contains(partition)) {
@@ -290,17 +294,11 @@ final class ShardLoad {
               || loader.state.isKnown(record.id())
               || world.segments.isIndexed(record)
               || standsInForLost(record.id());
-      if (now) {
+      boolean grows = !now && isGrowing(record.id());
+      if (now || (grows && shortOfMemory)) {
         wanted.add(record);
-      } else if (isGrowing(record.id())) {
-        growing.add(record);
-        growingBytes += record.meta().stats().sizeBytes();
       }
-    }
-    while (growingBytes > ((long) world.config.unindexedMb() << 20)) {
-      SegmentRecord oldest = growing.remove();
-      wanted.add(oldest);
-      growingBytes -= oldest.meta().stats().sizeBytes();
+      keepsGrowingCopies |= grows;
     }
     return wanted;
   }
@@ -663,7 +661,7 @@ final class ShardLoad {
         });
   }
 
-  /// Asks the delegator whether it still serves the shard, at most once in a while.
+  /// Asks the delegator whether it still serves the shard and has memory, at most once a second.
   void probe() {
     NodeId node = leader;
     long now = world.work.nanoTime();
@@ -674,7 +672,10 @@ final class ShardLoad {
     callDelegator(
         "status of " + vchannel,
         context -> world.delegators.node(node).status(context, new FindShardStatus(vchannel)),
-        (ShardStatus status) -> serviceTime = status.serviceTime());
+        (ShardStatus status) -> {
+          serviceTime = status.serviceTime();
+          shortOfMemory = status.shortOfMemory();
+        });
   }
 
   /// Looks whether nodes that came or went change something.

@@ -194,7 +194,11 @@ class LoadPartTest {
     }
     world.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.view(V0)).containsExactly(1L); // 800 MB of 1024 stay in memory.
+    assertThat(world.view(V0)).isEmpty();
+
+    world.delegator.shortOfMemory = true;
+    world.threads.advance(Duration.ofSeconds(2));
+    assertThat(world.view(V0)).containsExactly(1L, 2L, 3L);
   }
 
   /// A loaded shard whose segments are being compacted before their indexes are built.
@@ -212,8 +216,9 @@ class LoadPartTest {
   @Test
   void compactedSegmentsCountAsLongAsTheirRowsGrow() {
     compactFourWithoutIndexes();
-    world.dataNode.compactedRowBytes = 1 << 20; // More than may wait for an index.
     world.dataNode.finish(world.dataNode.merges.getFirst());
+    world.threads.pump();
+    world.delegator.shortOfMemory = true;
     world.threads.advance(Duration.ofSeconds(10));
 
     assertThat(world.view(V0)).isEqualTo(world.liveIds()).hasSize(1);

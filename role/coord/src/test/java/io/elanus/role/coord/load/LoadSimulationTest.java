@@ -570,7 +570,12 @@ class LoadSimulationTest {
         return shard == null
             ? CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE))
             : CompletableFuture.completedFuture(
-                new ShardStatus(request.vchannel(), read, shard.view().version(), List.of()));
+                new ShardStatus(
+                    request.vchannel(),
+                    read,
+                    shard.view().version(),
+                    List.of(),
+                    Seeds.oneIn(rng, 4)));
       }
     }
   }

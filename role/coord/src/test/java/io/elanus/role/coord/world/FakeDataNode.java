@@ -45,7 +45,6 @@ public final class FakeDataNode implements DataNodeService {
   public boolean auto = true;
   public @Nullable DbException failure;
   public int compactedRows = -1;
-  public long compactedRowBytes = 10;
   public int started;
   private final ObjectStore objects;
 
@@ -158,8 +157,7 @@ public final class FakeDataNode implements DataNodeService {
                     output.id(),
                     request.inputs().getFirst().place(),
                     output.path(),
-                    new SegmentStats(
-                        part, compactedRowBytes * part, minTs, maxTs, schemaVersion, List.of()))
+                    new SegmentStats(part, 10L * part, minTs, maxTs, schemaVersion, List.of()))
                 .withDeletesApplied(output.readTs()));
       }
     }

@@ -27,6 +27,7 @@ public final class FakeDelegator implements DelegatorService {
   public final List<QueryView> history = new ArrayList<>();
   public HybridTs serviceTime = HybridTs.MAX;
   public boolean keepsOldViewOnWatch;
+  public boolean shortOfMemory;
   public @Nullable DbException failure;
   private final Consumer<QueryView> check;
 
@@ -85,6 +86,7 @@ public final class FakeDelegator implements DelegatorService {
           DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", request.vchannel()));
     }
     return CompletableFuture.completedFuture(
-        new ShardStatus(request.vchannel(), serviceTime, served.view().version(), List.of()));
+        new ShardStatus(
+            request.vchannel(), serviceTime, served.view().version(), List.of(), shortOfMemory));
   }
 }

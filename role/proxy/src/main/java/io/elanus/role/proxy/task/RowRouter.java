@@ -25,6 +25,9 @@ import java.util.stream.IntStream;
 final class RowRouter {
   static final long MAX_MESSAGE_BYTES = 4L << 20;
 
+  /// A key with its tick and partition, as readers of the message hold it.
+  private static final int DELETE_ENTRY_BYTES = 24;
+
   private RowRouter() {}
 
   /// The messages that insert `rows`. `partition` counts unless the collection has a partition key.
@@ -64,7 +67,7 @@ final class RowRouter {
     int to = from;
     for (long bytes = 0; to < indexes.length && bytes < MAX_MESSAGE_BYTES; to++) {
       bytes +=
-          Long.BYTES
+          DELETE_ENTRY_BYTES
               + (keys instanceof PrimaryKeys.Texts(String[] values)
                   ? 3L * values[indexes[to]].length()
                   : 0);

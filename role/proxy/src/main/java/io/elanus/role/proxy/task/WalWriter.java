@@ -187,7 +187,10 @@ final class WalWriter {
     public boolean test(DbException error) {
       boolean isMoved = Retry.isMoved(error);
       maybeDone |= isMoved;
-      return isMoved || (maybeDone && error.code() == ErrorCode.TOO_MANY_REQUESTS);
+      return isMoved
+          || (maybeDone
+              && (error.code() == ErrorCode.TOO_MANY_REQUESTS
+                  || error.code() == ErrorCode.RATE_LIMIT));
     }
   }
 

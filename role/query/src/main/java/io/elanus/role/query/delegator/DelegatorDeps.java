@@ -1,6 +1,7 @@
 package io.elanus.role.query.delegator;
 
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
@@ -19,4 +20,5 @@ public record DelegatorDeps(
     ReadPool pool,
     FilterCache filters,
     QueryConfig config,
-    QueryMetrics metrics) {}
+    QueryMetrics metrics,
+    MemoryBudget memory) {}

@@ -1,21 +1,34 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.bytes.ByteReader;
+import io.elanus.base.bytes.ByteWriter;
+import io.elanus.base.column.ColumnCodec;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.QueryNodeService.ApplyDeletes;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 
 /// Deletes of the WAL that are not in the delta logs of the view yet, in tick order: a segment that
 /// joins the view gets them first. Trimmed whenever a view's delta tick moves, so its size is what
-/// the flusher leaves between two delta logs.
+/// the flusher leaves between two checkpoints. That has no bound, so the deletes are kept off the
+/// heap, in blocks that can spill.
 ///
 /// Owned by: the shard's loop.
 final class DeleteBuffer {
+  private static final int MIN_BLOCK_BYTES = 4 << 10;
+  private static final int MAX_BLOCK_BYTES = 1 << 20;
+
   record Entry(PartitionId partition, PrimaryKeys keys, HybridTs tick) {
     boolean concerns(PartitionId of) {
       return Message.Delete.concerns(partition, of);
@@ -32,18 +45,60 @@ final class DeleteBuffer {
     }
   }
 
-  private final ArrayDeque<Entry> entries = new ArrayDeque<>();
+  /// Encoded entries that are freed together.
+  private static final class Block {
+    final Arena arena;
+    final MemorySegment bytes;
+    int used;
+    HybridTs lastTick = HybridTs.ZERO;
+
+    Block(Arena arena, long sizeBytes) {
+      this.arena = arena;
+      try {
+        this.bytes = arena.allocate(sizeBytes);
+      } catch (DbException e) {
+        arena.close();
+        throw e;
+      }
+    }
+  }
+
+  private final MemoryBudget budget;
+  private final ArrayDeque<Block> blocks = new ArrayDeque<>();
   private HybridTs trimmedTo = HybridTs.ZERO;
+  private long sizeBytes;
+
+  DeleteBuffer(MemoryBudget budget) {
+    this.budget = budget;
+  }
 
   void add(Entry entry) {
-    entries.add(entry);
+    ByteWriter out =
+        new ByteWriter(32 + Long.BYTES * entry.keys.size())
+            .i64(entry.partition.value())
+            .i64(entry.tick.value());
+    ColumnCodec.write(entry.keys, out);
+    Block block = blocks.peekLast();
+    if (block == null || block.used + out.size() > block.bytes.byteSize()) {
+      block =
+          new Block(
+              budget.arena(MemoryUse.SEGMENTS, "a delete buffer"),
+              Math.max(out.size(), Math.clamp(sizeBytes, MIN_BLOCK_BYTES, MAX_BLOCK_BYTES)));
+      blocks.add(block);
+    }
+    MemorySegment.copy(out.buffer(), 0, block.bytes, ValueLayout.JAVA_BYTE, block.used, out.size());
+    block.used += out.size();
+    block.lastTick = entry.tick;
+    sizeBytes += out.size();
   }
 
   /// Forgets deletes up to `deltaTick`: they are in delta logs.
   void trim(HybridTs deltaTick) {
     trimmedTo = HybridTs.max(trimmedTo, deltaTick);
-    while (!entries.isEmpty() && trimmedTo.isAtLeast(entries.peekFirst().tick)) {
-      entries.removeFirst();
+    while (!blocks.isEmpty() && trimmedTo.isAtLeast(blocks.getFirst().lastTick)) {
+      Block block = blocks.removeFirst();
+      sizeBytes -= block.used;
+      block.arena.close();
     }
   }
 
@@ -52,11 +107,23 @@ final class DeleteBuffer {
     return trimmedTo;
   }
 
-  List<Entry> entries() {
-    return new ArrayList<>(entries);
+  /// Decodes the entries one at a time, in order.
+  void forEach(Consumer<Entry> action) {
+    for (Block block : blocks) {
+      ByteReader in =
+          new ByteReader(block.bytes.asSlice(0, block.used).toArray(ValueLayout.JAVA_BYTE));
+      while (in.remaining() > 0) {
+        PartitionId partition = new PartitionId(in.i64());
+        HybridTs tick = new HybridTs(in.i64());
+        PrimaryKeys keys = ColumnCodec.readKeys(in);
+        if (tick.isAfter(trimmedTo)) {
+          action.accept(new Entry(partition, keys, tick));
+        }
+      }
+    }
   }
 
-  int size() {
-    return entries.size();
+  long sizeBytes() {
+    return sizeBytes;
   }
 }

@@ -2,7 +2,9 @@ package io.elanus.role.query.delegator;
 
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.GrowingSegment;
 import io.elanus.wire.message.Message;
@@ -26,6 +28,12 @@ final class GrowingSet {
   /// Segments that a truncation at the tick ended.
   private final TreeMap<HybridTs, List<SegmentId>> truncated = new TreeMap<>();
 
+  private final MemoryBudget budget;
+
+  GrowingSet(MemoryBudget budget) {
+    this.budget = budget;
+  }
+
   /// Appends rows; true when that made a new segment.
   boolean insert(Message.Insert insert, CollectionSchema schema, HybridTs tick) {
     SegmentId id = insert.segmentId();
@@ -35,7 +43,14 @@ final class GrowingSet {
     Growing known = growing.get(id);
     boolean isNew = known == null;
     if (known == null) {
-      known = new Growing(insert.partitionId(), new GrowingSegment(schema));
+      // Replayed rows may be older than some fields. Reads supply those, as they did before the
+      // replay.
+      List<FieldSchema> present =
+          schema.fields().stream()
+              .filter(field -> insert.rows().column(field.id()) != null)
+              .toList();
+      known =
+          new Growing(insert.partitionId(), new GrowingSegment(schema.withFields(present), budget));
       growing.put(id, known);
     }
     known.segment.append(insert.rows(), tick);

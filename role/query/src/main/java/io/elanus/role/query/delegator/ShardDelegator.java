@@ -6,6 +6,8 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.query.load.LoadedSegment;
 import io.elanus.wire.message.Message;
@@ -50,8 +52,8 @@ final class ShardDelegator implements WalTail.Listener {
   private final DeleteForwarder forwarder;
   private final Consumer<ShardDelegator> onEnded;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
-  private final GrowingSet growing = new GrowingSet();
-  private final DeleteBuffer deletes = new DeleteBuffer();
+  private final GrowingSet growing;
+  private final DeleteBuffer deletes;
   private final List<PendingUpdate> updates = new ArrayList<>();
   private final HybridTs catchUpTo;
   private SealedSet sealed = SealedSet.EMPTY;
@@ -74,6 +76,8 @@ final class ShardDelegator implements WalTail.Listener {
     this.indexer = indexer;
     this.vchannel = request.recovery().checkpoint().vchannel();
     this.deps = deps;
+    this.growing = new GrowingSet(deps.memory());
+    this.deletes = new DeleteBuffer(deps.memory());
     this.onEnded = onEnded;
     this.loop = deps.threads().loop("query/delegator/" + vchannel, MAILBOX);
     this.waiters =
@@ -170,7 +174,7 @@ final class ShardDelegator implements WalTail.Listener {
     try {
       boolean changed = false;
       for (WalMessage message : batch.messages()) {
-        changed |= apply(message);
+        changed |= !ended && apply(message);
       }
       if (ended) {
         return;
@@ -322,7 +326,14 @@ final class ShardDelegator implements WalTail.Listener {
     }
     SealedSet set = SealedSet.hold(next, deps.nodes());
     joining = set;
-    List<CompletableFuture<Done>> acks = catchUpDeletes(set);
+    List<CompletableFuture<Done>> acks;
+    try {
+      acks = catchUpDeletes(set);
+    } catch (DbException e) {
+      joining = null;
+      set.release();
+      throw e;
+    }
     if (acks.isEmpty()) {
       switchTo(update, set);
       return true;
@@ -341,16 +352,16 @@ final class ShardDelegator implements WalTail.Listener {
   /// Gives the buffered deletes to the segments that are new in the set.
   private List<CompletableFuture<Done>> catchUpDeletes(SealedSet set) {
     List<CompletableFuture<Done>> acks = new ArrayList<>();
-    List<DeleteBuffer.Entry> buffered = deletes.entries();
+
     for (LoadedSegment segment : set.local().values()) {
       if (segment.equals(sealed.local().get(segment.id()))) { // Not another node's copy.
         continue;
       }
-      for (DeleteBuffer.Entry delete : buffered) {
+      deletes.forEach(delete -> {
         if (delete.concerns(segment.partition())) {
           segment.segment().applyDeletes(delete.keys(), delete.ticks());
         }
-      }
+      });
     }
     set.remote()
         .copies()
@@ -362,9 +373,7 @@ final class ShardDelegator implements WalTail.Listener {
             }
           }
           if (!fresh.isEmpty()) {
-            for (DeleteBuffer.Entry delete : buffered) {
-              acks.add(forwarder.send(node, delete.to(fresh)));
-            }
+            deletes.forEach(delete -> acks.add(forwarder.send(node, delete.to(fresh))));
           }
         });
     return acks;
@@ -387,7 +396,7 @@ final class ShardDelegator implements WalTail.Listener {
         .addKeyValue("vchannel", vchannel)
         .addKeyValue("version", queryView.version())
         .addKeyValue("segments", queryView.segments().size())
-        .addKeyValue("bufferedDeletes", deletes.size())
+        .addKeyValue("bufferedDeleteBytes", deletes.sizeBytes())
         .log("query view switched");
     update.answer.complete(
         before == null ? CompletableFuture.completedFuture(null) : before.allDrained());
@@ -469,10 +478,20 @@ final class ShardDelegator implements WalTail.Listener {
                   segment.id(), segment.segment().rows(), segment.segment().memoryBytes()));
         }
       }
-      return new ShardStatus(vchannel, serviceTime, current.version(), status);
+      return new ShardStatus(
+          vchannel, serviceTime, current.version(), status, isShortOfMemory(status));
     } finally {
       current.unpin();
     }
+  }
+
+  private boolean isShortOfMemory(List<GrowingStatus> segments) {
+    MemoryPool rows = deps.memory().pool(MemoryUse.SEGMENTS);
+    MemoryPool heap = deps.memory().pool(MemoryUse.METADATA);
+    // Unlike the pool, the segments' own sizes include what has spilled.
+    long own = segments.stream().mapToLong(GrowingStatus::memoryBytes).sum();
+    return Math.max(own, rows.reservedBytes()) > rows.guaranteedBytes()
+        || heap.reservedBytes() > heap.limitBytes() / 2;
   }
 
   // The end.
@@ -507,6 +526,7 @@ final class ShardDelegator implements WalTail.Listener {
       last.unpin();
     }
     growing.dropAll();
+    deletes.trim(HybridTs.MAX);
     sealed.release();
     if (joining != null) {
       joining.release();

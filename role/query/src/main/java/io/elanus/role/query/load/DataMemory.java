@@ -13,10 +13,12 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Thread-safe.
 public final class DataMemory {
+  private final MemoryBudget budget;
   private final Reservation held;
   private final AtomicLong mapped = new AtomicLong();
 
   public DataMemory(MemoryBudget budget, QueryMetrics metrics) {
+    this.budget = budget;
     this.held = budget.pool(MemoryUse.SEGMENTS).open("loaded data");
     metrics.gauge("loaded_held_bytes", held, Reservation::bytes);
     metrics.gauge("loaded_mapped_bytes", mapped, AtomicLong::get);
@@ -42,5 +44,9 @@ public final class DataMemory {
 
   void mapped(long change) {
     mapped.addAndGet(change);
+  }
+
+  MemoryBudget budget() {
+    return budget;
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.load;
 
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.segment.SegmentMemory;
 import io.elanus.engine.segment.StoredFile;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -38,6 +39,11 @@ final class LoadedFiles implements SegmentMemory {
     return modes.apply(file).isMapped()
         ? map(file.key(), arena)
         : hold(file.key(), file.sizeBytes());
+  }
+
+  @Override
+  public MemoryBudget budget() {
+    return memory.budget();
   }
 
   MemorySegment openVectorIndex(String key, FileMode mode) {

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -38,22 +39,25 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: stateless but for a cache of delta logs, which many segments share.
 public final class SegmentLoader {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLoader.class);
-  private static final long CACHED_DELETES = 2_000_000;
 
   private final ObjectStore store;
   private final LoadDefaults defaults;
   private final DataMemory memory;
-  private final Cache<String, DeltaLog> deltas =
-      Caffeine.newBuilder()
-          .maximumWeight(CACHED_DELETES)
-          .weigher((String path, DeltaLog log) -> 1 + log.ticks().length)
-          .executor(Runnable::run)
-          .build();
+  private final Cache<String, DeltaLog> deltas;
 
   public SegmentLoader(ObjectStore store, LoadDefaults defaults, DataMemory memory) {
     this.store = store;
     this.defaults = defaults;
     this.memory = memory;
+    // Soft values need no reservation: the collector takes them back before the heap runs out.
+    this.deltas =
+        Caffeine.newBuilder()
+            .softValues()
+            .maximumWeight(memory.budget().pool(MemoryUse.METADATA).guaranteedBytes() >> 10)
+            .weigher((String path, DeltaLog log) ->
+                1 + (int) ((log.keys().heapBytes() + 16L * log.ticks().length) >> 10))
+            .executor(Runnable::run)
+            .build();
   }
 
   /// A segment with everything in the request. Error 604 naming what is missing or damaged, 3 when

@@ -94,6 +94,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
 
   final Threads threads;
   final ScriptedTail tail;
+  final MemoryBudget memory = MemoryBudget.unlimited();
   final MemoryObjectStore store = new MemoryObjectStore();
   private final Supplier<QueryNode> nodeMaker;
   final QueryNode node;
@@ -130,14 +131,13 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     FilterCache filters = new FilterCache(100);
     SegmentLoader loader =
         new SegmentLoader(
-            store,
-            LoadDefaults.bind(Settings.EMPTY),
-            new DataMemory(MemoryBudget.unlimited(), metrics));
+            store, LoadDefaults.bind(Settings.EMPTY), new DataMemory(memory, metrics));
     this.nodeMaker = () -> new QueryNode(loader, threads, pool, filters, metrics);
     this.node = nodeMaker.get();
     nodes.put(NODE, node);
     this.delegators =
-        new Delegators(new DelegatorDeps(tail, this, threads, pool, filters, config, metrics));
+        new Delegators(
+            new DelegatorDeps(tail, this, threads, pool, filters, config, metrics, memory));
   }
 
   /// One with its own copies of segments.

@@ -13,7 +13,13 @@ import java.util.List;
 ///
 /// Owned by: the flusher's loop.
 final class DeltaBuffer {
-  private static final long ENTRY_BYTES = 24;
+  /// The tick and the partition of a key.
+  private static final long ENTRY_BYTES = 16;
+
+  private static final long PART_BYTES = 96;
+
+  /// Delta logs are written and read in one piece, on the heap.
+  private static final long MAX_LOG_BYTES = 4 << 20;
 
   private final List<Part> parts = new ArrayList<>();
   private MessageId first = MessageId.NONE;
@@ -31,19 +37,34 @@ final class DeltaBuffer {
       firstTick = tick;
     }
     lastTick = tick;
-    parts.add(new Part(delete.keys(), tick, delete.partitionId().value()));
-    entries += delete.keys().size();
-    bytes += sizeOf(delete.keys());
+    add(new Part(delete.keys(), tick, delete.partitionId().value()));
+  }
+
+  private void add(Part part) {
+    parts.add(part);
+    entries += part.keys.size();
+    bytes += sizeOf(part.keys);
+  }
+
+  /// Divides the deletes into the contents of one or more delta logs.
+  List<DeltaBuffer> split() {
+    List<DeltaBuffer> logs = new ArrayList<>();
+    for (Part part : parts) {
+      if (logs.isEmpty() || logs.getLast().bytes + sizeOf(part.keys) > MAX_LOG_BYTES) {
+        logs.add(new DeltaBuffer());
+      }
+      logs.getLast().add(part);
+    }
+    return logs;
+  }
+
+  /// Returns the heap needed to write the deletes: as arrays, encoded, and as the object's content.
+  long writeBytes() {
+    return 3 * bytes;
   }
 
   private static long sizeOf(PrimaryKeys keys) {
-    long size = ENTRY_BYTES * keys.size();
-    if (keys instanceof PrimaryKeys.Texts texts) {
-      for (String text : texts.values()) {
-        size += text.length();
-      }
-    }
-    return size;
+    return PART_BYTES + ENTRY_BYTES * keys.size() + keys.heapBytes();
   }
 
   boolean isEmpty() {

@@ -3,7 +3,7 @@ package io.elanus.role.streaming.flush;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// When deletes and checkpoints go to the object store, and how much waits in memory.
+/// When deletes and checkpoints go to the object store.
 ///
 /// Immutable.
 public record FlushConfig(
@@ -32,13 +32,6 @@ public record FlushConfig(
             doc = "How often the checkpoints of shards that only advance are reported.")
         Duration checkpointInterval,
     @Key(
-            value = "elanus.streaming.flushBufferMb",
-            min = "0",
-            defaultValue = "128",
-            unit = "MB",
-            doc = "Rows in a node's memory that wait for their flush; others are read again.")
-        int bufferMb,
-    @Key(
             value = "elanus.streaming.flushRetryMax",
             unit = "s",
             defaultValue = "10s",
@@ -49,9 +42,4 @@ public record FlushConfig(
             unit = "s",
             defaultValue = "30s",
             doc = "How long a report to the coordinator may take before it is tried again.")
-        Duration reportTimeout) {
-
-  public long bufferBytes() {
-    return (long) bufferMb << 20;
-  }
-}
+        Duration reportTimeout) {}

@@ -1,10 +1,12 @@
 package io.elanus.role.streaming.flush;
 
 import io.elanus.base.id.PChannel;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /// Meters of a node's flushers.
@@ -18,14 +20,14 @@ public final class FlushMetrics {
   private final Counter deltas;
   private final Counter retries;
 
-  public FlushMetrics(MeterRegistry registry, FlushBudget budget) {
+  public FlushMetrics(MeterRegistry registry, WalMemory memory) {
     this.registry = registry;
     this.segments = counter("milvus_streamingnode_flush_segment", "Segments stored");
     this.rows = counter("milvus_streamingnode_flush_rows", "Rows stored");
     this.bytes = counter("milvus_streamingnode_flush_bytes", "Bytes of segments stored");
     this.deltas = counter("milvus_streamingnode_flush_delta", "Deletes stored in delta logs");
     this.retries = counter("milvus_streamingnode_flush_retry", "Attempts to store that failed");
-    Gauge.builder("milvus_wal_growing_segment_bytes", budget, FlushBudget::usedBytes)
+    Gauge.builder("milvus_wal_growing_segment_bytes", memory.bufferedRowBytes(), AtomicLong::get)
         .description("Bytes of rows held for segments that are not stored yet")
         .register(registry);
   }

@@ -13,6 +13,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.shard.ChannelState;
@@ -35,6 +36,8 @@ import io.elanus.wire.service.TsoService.AllocId;
 import io.micrometer.core.instrument.Meter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -42,6 +45,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -73,7 +77,7 @@ public final class Flusher {
   private final TsoService tso;
   private final BroadcastService broadcasts;
   private final FaultHandler faults;
-  private final FlushBudget budget;
+  private final WalMemory memory;
   private final FlushMetrics metrics;
   private final Clock clock;
   private final Timers timers;
@@ -105,6 +109,7 @@ public final class Flusher {
   /// The copy of a broadcast whose acknowledgement is not answered: the log has to keep it.
   private @Nullable MessageId acknowledging;
 
+  private long cachedBytes;
   private boolean busy;
   private boolean timerDue;
   private boolean stopped;
@@ -124,7 +129,7 @@ public final class Flusher {
     this.tso = services.coordinator().tso();
     this.broadcasts = services.coordinator().broadcasts();
     this.faults = services.faults();
-    this.budget = services.memory().budget();
+    this.memory = services.memory().wal();
     this.metrics = services.memory().metrics();
     this.clock = services.threads().clock();
     this.timers = services.threads().timers();
@@ -133,7 +138,7 @@ public final class Flusher {
     this.blocking = services.threads().blocking("streaming/flush/" + pchannel());
     this.retry =
         new Retry(name, loop, timers, services.rng().split(name), config.retryMax(), metrics);
-    this.files = new SegmentFiles(services.objects(), log);
+    this.files = new SegmentFiles(services.objects(), memory.budget());
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
@@ -141,7 +146,7 @@ public final class Flusher {
       from = least(from, start);
       recoveredShards.add(shard.vchannel());
       if (point != null) {
-        shards.put(shard.vchannel(), ShardFlush.recovered(point, budget));
+        shards.put(shard.vchannel(), ShardFlush.recovered(point, memory));
       }
     }
     for (VChannel vchannel : points.keySet()) {
@@ -236,6 +241,12 @@ public final class Flusher {
     shards.values().forEach(ShardFlush::discard);
     shards.clear();
     pending.clear();
+    uncachePending();
+  }
+
+  private void uncachePending() {
+    memory.uncache(cachedBytes);
+    cachedBytes = 0;
   }
 
   /// Feeds the flusher; delivers nothing while units are pending.
@@ -305,10 +316,7 @@ public final class Flusher {
   private CompletableFuture<?> withFollowing(CompletableFuture<?> first) {
     List<CompletableFuture<?>> all = new ArrayList<>(List.of(first));
     for (Item item = pending.peek();
-        item != null
-            && item.message().body() instanceof Message.Flush flush
-            && all.size() < MAX_PARALLEL
-            && isInMemory(item.message().vchannel(), flush.segmentId());
+        item != null && item.message().body() instanceof Message.Flush && all.size() < MAX_PARALLEL;
         item = pending.peek()) {
       pending.poll();
       next = item.unit().last().next();
@@ -321,17 +329,36 @@ public final class Flusher {
     return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new));
   }
 
-  private boolean isInMemory(VChannel vchannel, SegmentId segment) {
-    ShardFlush shard = shards.get(vchannel);
-    SegmentBuffer buffer = shard == null ? null : shard.buffer(segment);
-    return buffer == null || buffer.held() != null;
+  /// Keeps the pending rows and deletes during a wait only if there is memory for them; otherwise
+  /// they are read again. Returns the bytes reserved.
+  private long cachePending() {
+    long bytes = pending.stream().mapToLong(item -> item.message().heapBytes()).sum();
+    if (memory.tryCache(bytes)) {
+      return bytes;
+    }
+    for (Item item : pending) {
+      MessageId from = item.unit().first();
+      boolean isData =
+          item.message().body() instanceof Message.Insert
+              || item.message().body() instanceof Message.Delete;
+      if (isData && cursor != null && item.id().equals(item.unit().ids().getFirst())) {
+        cursor.rewind(from);
+        pendingNext = from;
+        pendingTick = HybridTs.ZERO;
+        pending.removeIf(later -> !from.isAfter(later.id()));
+        break;
+      }
+    }
+    return 0;
   }
 
   private void await(CompletableFuture<?> work) {
     busy = true;
+    cachedBytes = cachePending();
     work.whenComplete((_, failure) ->
         onLoop(() -> {
           busy = false;
+          uncachePending();
           if (failure == null) {
             proceed();
           } else if (!stopped) {
@@ -444,7 +471,7 @@ public final class Flusher {
       if (shard != null || droppedLater) {
         return null;
       }
-      shards.put(vchannel, ShardFlush.created(vchannel, item.id(), create.collection(), budget));
+      shards.put(vchannel, ShardFlush.created(vchannel, item.id(), create.collection(), memory));
       return null;
     }
     if (shard == null || shard.start().isAfter(item.unit().first())) {
@@ -464,9 +491,8 @@ public final class Flusher {
     WalUnit unit = item.unit();
     switch (item.message().body()) {
       case Message.Insert insert -> {
-        shard.insert(insert, unit.tick(), unit.first(), unit.last());
-        spillIfNeeded();
-        return storeFullDeltas(shard, item);
+        CompletableFuture<?> buffered = buffer(shard, insert, unit);
+        return buffered.isDone() ? storeFullDeltas(shard, item) : buffered;
       }
       case Message.Delete delete -> {
         shard.delete(delete, unit.tick(), unit.first());
@@ -502,24 +528,34 @@ public final class Flusher {
     boolean full =
         shard.deltas().entries() >= config.deltaMaxRows()
             || shard.deltas().bytes() >= config.deltaMaxBytes();
-    return full && item.last() ? storeDeltas(shard) : null;
+    if (!item.last()) {
+      return null;
+    }
+    return full ? storeDeltas(shard) : storeDeltasForMemory();
   }
 
-  private void spillIfNeeded() {
-    while (budget.isExceeded()) {
-      SegmentBuffer largest = null;
-      for (ShardFlush shard : shards.values()) {
-        for (SegmentBuffer buffer : shard.buffers()) {
-          if (buffer.heldBytes() > (largest == null ? 0 : largest.heldBytes())) {
-            largest = buffer;
-          }
-        }
-      }
-      if (largest == null) {
-        return;
-      }
-      largest.spill();
+  /// Flushes the largest delete buffer if the node holds too many deletes and this channel has a
+  /// noticeable share of them.
+  private @Nullable CompletableFuture<?> storeDeltasForMemory() {
+    ToLongFunction<ShardFlush> size = shard -> shard.deltas().bytes();
+    if (memory.deletes().bytes() <= memory.maxDeleteBytes()
+        || shards.values().stream().mapToLong(size).sum() <= memory.maxDeleteBytes() / 16) {
+      return null;
     }
+    return storeDeltas(Collections.max(shards.values(), Comparator.comparingLong(size)));
+  }
+
+  /// Completes at once, unless memory and disk are both full.
+  private CompletableFuture<?> buffer(ShardFlush shard, Message.Insert insert, WalUnit unit) {
+    return obsoleteIsFine(
+        shard,
+        retry.until(
+            "buffering rows",
+            _ -> tail.isDropped(shard.vchannel()),
+            () -> {
+              shard.insert(insert, unit.tick(), unit.first());
+              return CompletableFuture.completedFuture(true);
+            }));
   }
 
   // ---- storing
@@ -546,7 +582,10 @@ public final class Flusher {
         .until(
             "storing segment " + buffer.id(),
             _ -> tail.isDropped(shard.vchannel()),
-            () -> CompletableFuture.supplyAsync(() -> write(shard, buffer, lost), blocking))
+            () ->
+                memory
+                    .flushes()
+                    .run(buffer.writeBytes(), blocking, () -> files.write(shard, buffer, lost)))
         .thenCompose(meta ->
             orAgain(
                 retry
@@ -556,12 +595,6 @@ public final class Flusher {
                         () -> dataCoord.reportFlushed(context(), meta))
                     .thenAccept(_ -> flushed(meta, startedNanos)),
                 () -> store(shard, buffer, startedNanos, lost + 1)));
-  }
-
-  private SegmentMeta write(ShardFlush shard, SegmentBuffer buffer, int lost) {
-    return buffer.held() != null
-        ? files.write(shard, buffer, lost)
-        : budget.alone(() -> files.write(shard, buffer, lost));
   }
 
   private void flushed(SegmentMeta meta, long startedNanos) {
@@ -580,8 +613,12 @@ public final class Flusher {
     if (deltas.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
+    CompletableFuture<?> stored = CompletableFuture.completedFuture(null);
+    for (DeltaBuffer part : deltas.split()) {
+      stored = then(stored, () -> store(shard, part));
+    }
     return then(
-        obsoleteIsFine(shard, store(shard, deltas)),
+        obsoleteIsFine(shard, stored),
         () -> {
           metrics.stored(deltas.entries());
           shard.deltasStored(deltas);
@@ -597,7 +634,13 @@ public final class Flusher {
             retry.until(
                 "storing deletes of " + shard.vchannel(),
                 _ -> tail.isDropped(shard.vchannel()),
-                () -> CompletableFuture.completedFuture(files.write(shard, deltas, range.first()))))
+                () ->
+                    memory
+                        .flushes()
+                        .run(
+                            deltas.writeBytes(),
+                            blocking,
+                            () -> files.write(shard, deltas, range.first()))))
         .thenCompose(meta ->
             orAgain(
                 retry.until(

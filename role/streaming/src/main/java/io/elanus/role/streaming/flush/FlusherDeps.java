@@ -5,6 +5,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.BroadcastService;
@@ -32,5 +33,5 @@ public record FlusherDeps(Channel channel, Services services, FlushConfig config
       DataCoordService dataCoord, TsoService tso, BroadcastService broadcasts) {}
 
   /// The node's memory for rows, and its meters.
-  public record Memory(FlushBudget budget, FlushMetrics metrics) {}
+  public record Memory(WalMemory wal, FlushMetrics metrics) {}
 }

@@ -1,39 +1,33 @@
 package io.elanus.role.streaming.flush;
 
-import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/// Rows of one growing segment that are not stored yet, or only where they lie on the log.
+/// The rows of one growing segment that are not flushed yet, and where they begin in the log.
 ///
 /// Owned by: the flusher's loop.
-final class SegmentBuffer {
-  /// What a column costs besides its bytes.
-  private static final long COLUMN_BYTES = 200;
+final class SegmentBuffer implements AutoCloseable {
+  private static final long WRITER_BYTES = 4 << 20;
 
   private final SegmentId id;
   private final PartitionId partition;
-  private final FlushBudget budget;
-  private @Nullable List<Held> held = new ArrayList<>();
+  private final WalMemory memory;
+  private final OffHeapRows content;
   private MessageId first = MessageId.NONE;
-  private MessageId last = MessageId.NONE;
   private HybridTs firstTick = HybridTs.ZERO;
-  private long heldBytes;
+  private long bytes;
   private int rows;
 
-  /// Rows that became visible at `tick`.
-  record Held(ColumnBatch rows, HybridTs tick) {}
-
-  SegmentBuffer(SegmentId id, PartitionId partition, FlushBudget budget) {
+  SegmentBuffer(SegmentId id, PartitionId partition, WalMemory memory) {
     this.id = id;
     this.partition = partition;
-    this.budget = budget;
+    this.memory = memory;
+    this.content = new OffHeapRows(memory.budget());
   }
 
   SegmentId id() {
@@ -44,21 +38,16 @@ final class SegmentBuffer {
     return partition;
   }
 
-  /// Adds an insert whose unit lies at `[from, to]` on the log.
-  void add(Message.Insert insert, HybridTs tick, MessageId from, MessageId to) {
+  /// Adds an insert whose unit begins at `from` in the log. Can be repeated if it throws.
+  void add(Message.Insert insert, HybridTs tick, MessageId from) {
     if (first.isNone()) {
       first = from;
       firstTick = tick;
     }
-    last = to;
+    content.add(insert.rows(), tick);
     rows += insert.rows().rows();
-    List<Held> list = held;
-    if (list != null) {
-      list.add(new Held(insert.rows(), tick));
-      long bytes = insert.rows().sizeBytes() + COLUMN_BYTES * (1 + insert.rows().columns().size());
-      heldBytes += bytes;
-      budget.take(bytes);
-    }
+    bytes += insert.rows().sizeBytes();
+    memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }
 
   /// Where its first row lies; NONE when it has none.
@@ -70,27 +59,25 @@ final class SegmentBuffer {
     return firstTick;
   }
 
-  MessageId last() {
-    return last;
-  }
-
   int rows() {
     return rows;
   }
 
-  long heldBytes() {
-    return heldBytes;
+  /// Returns the heap needed to write the segment's files.
+  long writeBytes() {
+    return Math.min(WRITER_BYTES, WRITER_BYTES / 4 + bytes)
+        + (long) WalMemory.WRITE_BYTES_PER_ROW * rows;
   }
 
-  /// The rows, or null when they have to be read again.
-  @Nullable List<Held> held() {
-    return held;
+  void addTo(SegmentWriter writer) {
+    content.addTo(writer);
   }
 
-  /// Lets the rows go.
-  void spill() {
-    held = null;
-    budget.give(heldBytes);
-    heldBytes = 0;
+  /// Frees the rows. Idempotent.
+  @Override
+  public void close() {
+    content.close();
+    memory.bufferedRowBytes().addAndGet(-bytes);
+    bytes = 0;
   }
 }

@@ -1,69 +1,43 @@
 package io.elanus.role.streaming.flush;
 
 import io.elanus.base.error.Invariant;
-import io.elanus.base.id.MessageId;
-import io.elanus.base.id.SegmentId;
-import io.elanus.engine.log.WalLog;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.engine.segment.DeltaLog;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.role.streaming.recovery.LogUnits;
-import io.elanus.role.streaming.txn.WalUnit;
-import io.elanus.wire.message.Message;
-import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import java.util.List;
+import java.lang.foreign.Arena;
 
 /// Writes segments and delta logs to the object store. Calls block.
 ///
-/// Owned by: the flusher's loop.
+/// Thread-safe: stateless.
 final class SegmentFiles {
-  private static final int READ_BYTES = 8 << 20;
 
   private final ObjectStore objects;
-  private final WalLog log;
+  private final MemoryBudget budget;
 
-  SegmentFiles(ObjectStore objects, WalLog log) {
+  SegmentFiles(ObjectStore objects, MemoryBudget budget) {
+    this.budget = budget;
     this.objects = objects;
-    this.log = log;
   }
 
-  /// Stores the segment; its rows come from memory, or from the log when memory let them go. `lost`
-  /// says how often files of it were removed before they were reported.
+  /// Stores the segment. `lost` says how often files of it were removed before they were reported.
   SegmentMeta write(ShardFlush shard, SegmentBuffer buffer, int lost) {
     SegmentMeta.Place place =
         new SegmentMeta.Place(shard.collectionId(), buffer.partition(), shard.vchannel());
     String path = place.folder(buffer.id()) + (lost == 0 ? "" : "." + lost);
     SegmentWriter writer = new SegmentWriter(objects, path, shard.collection().schema());
-    List<SegmentBuffer.Held> held = buffer.held();
-    if (held != null) {
-      held.forEach(part -> writer.add(part.rows(), part.tick()));
-    } else {
-      readAgain(buffer, writer);
-    }
+    buffer.addTo(writer);
     Invariant.check(
         writer.rows() == buffer.rows(),
         "segment %s took %s rows, %s were found",
         buffer.id(),
         buffer.rows(),
         writer.rows());
-    return SegmentMeta.written(buffer.id(), place, path, writer.finish());
-  }
-
-  private void readAgain(SegmentBuffer buffer, SegmentWriter writer) {
-    MessageId limit = buffer.last();
-    SegmentId id = buffer.id();
-    try (LogUnits units = LogUnits.copying(log, buffer.first())) {
-      while (!units.isDone(limit)) {
-        for (WalUnit unit : units.next(READ_BYTES, limit)) {
-          for (WalMessage message : unit.messages()) {
-            if (message.body() instanceof Message.Insert insert && insert.segmentId().equals(id)) {
-              writer.add(insert.rows(), message.timeTick());
-            }
-          }
-        }
-      }
+    try (Arena scratch = budget.arena(MemoryUse.TASK_BUFFERS, "a flush")) {
+      return SegmentMeta.written(buffer.id(), place, path, writer.finish(scratch));
     }
   }
 

@@ -6,6 +6,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 final class ShardFlush {
   private final VChannel vchannel;
   private final MessageId start;
-  private final FlushBudget budget;
+  private final WalMemory memory;
   private final List<Version> versions = new ArrayList<>();
   private final TreeMap<SegmentId, SegmentBuffer> buffers = new TreeMap<>();
 
@@ -46,12 +47,12 @@ final class ShardFlush {
       CollectionMeta collection,
       FlushPoint.Ahead ahead,
       HybridTs tick,
-      FlushBudget budget) {
+      WalMemory memory) {
     this.vchannel = vchannel;
     this.start = start;
     this.saved = start;
     this.savedTick = tick;
-    this.budget = budget;
+    this.memory = memory;
     this.deltaTick = ahead.deltaTick();
     versions.add(new Version(MessageId.NONE, collection));
     ahead.segments().forEach(id -> stored.put(id, MessageId.NONE));
@@ -59,12 +60,12 @@ final class ShardFlush {
 
   /// A VChannel that begins with its CreateCollection message at `id`.
   static ShardFlush created(
-      VChannel vchannel, MessageId id, CollectionMeta collection, FlushBudget budget) {
+      VChannel vchannel, MessageId id, CollectionMeta collection, WalMemory memory) {
     return new ShardFlush(
-        vchannel, id, collection, FlushPoint.Ahead.NOTHING, HybridTs.ZERO, budget);
+        vchannel, id, collection, FlushPoint.Ahead.NOTHING, HybridTs.ZERO, memory);
   }
 
-  static ShardFlush recovered(FlushPoint point, FlushBudget budget) {
+  static ShardFlush recovered(FlushPoint point, WalMemory memory) {
     ShardFlush shard =
         new ShardFlush(
             point.vchannel(),
@@ -72,7 +73,7 @@ final class ShardFlush {
             point.collection(),
             point.ahead(),
             point.tick(),
-            budget);
+            memory);
     shard.reported = true;
     return shard;
   }
@@ -99,18 +100,20 @@ final class ShardFlush {
     ids.forEach(id -> stored.putIfAbsent(id, MessageId.NONE));
   }
 
-  void insert(Message.Insert insert, HybridTs tick, MessageId from, MessageId to) {
+  void insert(Message.Insert insert, HybridTs tick, MessageId from) {
     if (!stored.containsKey(insert.segmentId())) {
       buffers
           .computeIfAbsent(
-              insert.segmentId(), id -> new SegmentBuffer(id, insert.partitionId(), budget))
-          .add(insert, tick, from, to);
+              insert.segmentId(), id -> new SegmentBuffer(id, insert.partitionId(), memory))
+          .add(insert, tick, from);
     }
   }
 
   void delete(Message.Delete delete, HybridTs tick, MessageId from) {
     if (tick.isAfter(deltaTick)) {
+      long before = deltas.bytes();
       deltas.add(delete, tick, from);
+      memory.deletes().force(deltas.bytes() - before);
     }
   }
 
@@ -122,13 +125,9 @@ final class ShardFlush {
     return buffers.get(id);
   }
 
-  Collection<SegmentBuffer> buffers() {
-    return buffers.values();
-  }
-
   /// The segment's rows are stored, or not wanted any more.
   void forget(SegmentBuffer buffer) {
-    buffer.spill();
+    buffer.close();
     buffers.remove(buffer.id());
     stored.put(buffer.id(), buffer.first());
   }
@@ -156,7 +155,7 @@ final class ShardFlush {
     for (SegmentBuffer buffer : List.copyOf(buffers.values())) {
       forget(buffer);
     }
-    deltas = new DeltaBuffer();
+    clearDeltas();
   }
 
   DeltaBuffer deltas() {
@@ -166,6 +165,11 @@ final class ShardFlush {
   /// All deletes up to those of `written` are stored.
   void deltasStored(DeltaBuffer written) {
     deltaTick = HybridTs.max(deltaTick, written.lastTick());
+    clearDeltas();
+  }
+
+  private void clearDeltas() {
+    memory.deletes().shrink(deltas.bytes());
     deltas = new DeltaBuffer();
   }
 

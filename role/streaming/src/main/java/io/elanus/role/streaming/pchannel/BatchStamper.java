@@ -209,6 +209,11 @@ final class BatchStamper {
     ByteWriter out =
         new ByteWriter((int) Math.min(Integer.MAX_VALUE - 64, 128 + PendingAppend.sizeOf(message)));
     MessageCodec.encode(message, out);
-    batch.addRecord(message, ByteBuffer.wrap(out.buffer(), 0, out.size()));
+    // The given rows may be views of a far larger request, which the tail must not keep alive.
+    WalMessage kept =
+        message.body() instanceof Message.Insert
+            ? message.withBody(MessageCodec.decode(out.buffer(), 0, out.size()).body())
+            : message;
+    batch.addRecord(kept, ByteBuffer.wrap(out.buffer(), 0, out.size()));
   }
 }

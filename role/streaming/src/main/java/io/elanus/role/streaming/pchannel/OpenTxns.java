@@ -5,7 +5,11 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Timers;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
@@ -25,13 +29,15 @@ import org.jspecify.annotations.Nullable;
 /// not on the log: a commit is one append, so the log holds each transaction in one piece and a
 /// reader, a checkpoint or a recovery never meets an open one (docs/decision/0007).
 ///
-/// Thread-safe: guarded by `lock`; nothing is called under it.
+/// Thread-safe: guarded by `lock`.
 final class OpenTxns implements TxnService {
   private static final Duration KEEPALIVE_LIMIT = Duration.ofMinutes(10);
 
   private final long term;
   private final Threads threads;
   private final SequencerConfig config;
+  private final Reservation reservation;
+  private final long maxBytes;
   private final BiFunction<CallContext, AppendRequest, CompletableFuture<AppendReply>> appender;
   private final Object lock = new Object();
 
@@ -42,9 +48,6 @@ final class OpenTxns implements TxnService {
   private int begun;
 
   @GuardedBy("lock")
-  private long bytes;
-
-  @GuardedBy("lock")
   private @Nullable DbException closed;
 
   /// @param term of the owner: no id of an earlier owner is ever taken for one of this one
@@ -53,10 +56,13 @@ final class OpenTxns implements TxnService {
       long term,
       Threads threads,
       SequencerConfig config,
+      WalMemory memory,
       BiFunction<CallContext, AppendRequest, CompletableFuture<AppendReply>> appender) {
     this.term = term;
     this.threads = threads;
     this.config = config;
+    this.reservation = memory.budget().pool(MemoryUse.WAL).open("open transactions");
+    this.maxBytes = memory.maxAppendBytes();
     this.appender = appender;
   }
 
@@ -104,19 +110,20 @@ final class OpenTxns implements TxnService {
       AppendChecks.checkTxnPart(part);
       synchronized (lock) {
         Session session = find(request.vchannel(), request.txnId());
-        if (bytes + size > config.maxTxnBytes()) {
+        long bytes = reservation.bytes();
+        if (bytes + size > maxBytes || !reservation.tryGrow(size)) {
           throw DbException.of(
               ErrorCode.TOO_MANY_REQUESTS,
               "open transactions of "
                   + request.vchannel().pchannel()
                   + " hold "
                   + bytes
-                  + " bytes, the limit is "
-                  + config.maxTxnBytes());
+                  + " bytes, which is all that "
+                  + MemoryBudget.SETTING
+                  + " allows now");
         }
         session.messages.addAll(request.messages());
         session.bytes += size;
-        bytes += size;
         renew(session);
       }
     } catch (DbException e) {
@@ -204,7 +211,7 @@ final class OpenTxns implements TxnService {
   @GuardedBy("lock")
   private void remove(long id, Session session) {
     sessions.remove(id);
-    bytes -= session.bytes;
+    reservation.shrink(session.bytes);
     if (session.timer != null) {
       session.timer.cancel();
     }

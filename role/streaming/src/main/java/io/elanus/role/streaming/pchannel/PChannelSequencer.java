@@ -130,8 +130,9 @@ public final class PChannelSequencer {
     this.name = "streaming/sequencer/" + log.pchannel();
     this.loop = services.threads().loop(name, MAILBOX);
     this.owner = new ChannelTerm(log.pchannel(), log.term());
-    this.queue = new AppendQueue(config.maxQueuedAppends(), config.maxQueuedBytes());
-    this.txns = new OpenTxns(log.term(), services.threads(), config, this::append);
+    this.queue = new AppendQueue(config.maxQueuedAppends());
+    this.txns =
+        new OpenTxns(log.term(), services.threads(), config, services.memory(), this::append);
     this.confirmed = deps.channel().recovered();
     this.working = confirmed.copy();
     this.ticks = new TickWatermark(confirmed.lastTick());
@@ -346,7 +347,7 @@ public final class PChannelSequencer {
     }
     AppendReply first = confirmed.replyTo(append.first());
     if (first != null) {
-      queue.answered(append);
+      queue.answered();
       append.reply().complete(first);
       return true;
     }
@@ -480,6 +481,7 @@ public final class PChannelSequencer {
       for (WalMessage message : append.request().messages()) {
         AppendChecks.checkState(message, working);
       }
+      assigner.checkRoom(working.shard(append.vchannel()), append.request().messages());
       return conflicts.admit(append, working);
     } catch (DbException e) {
       refuse(append, e);
@@ -559,7 +561,7 @@ public final class PChannelSequencer {
     }
     batch.answer();
     for (PendingAppend append : batch.appends()) {
-      queue.answered(append);
+      queue.answered();
       metrics.answered(clock.nanoTime() - append.arrivedNanos());
     }
   }
@@ -688,7 +690,7 @@ public final class PChannelSequencer {
   }
 
   private void refuse(PendingAppend append, Throwable error) {
-    queue.answered(append);
+    queue.answered();
     append.reply().completeExceptionally(error);
   }
 

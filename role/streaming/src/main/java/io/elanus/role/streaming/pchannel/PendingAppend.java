@@ -20,7 +20,7 @@ record PendingAppend(
     long bytes,
     long arrivedNanos) {
   private static final long HEADER_BYTES = 256;
-  private static final long KEY_BYTES = 24;
+  private static final long COLUMN_HEADER_BYTES = 24;
   private static final long DDL_BYTES = 4096;
 
   static long sizeOf(AppendRequest request) {
@@ -34,8 +34,9 @@ record PendingAppend(
   static long sizeOf(WalMessage message) {
     return HEADER_BYTES
         + switch (message.body()) {
-          case Message.Insert insert -> insert.rows().sizeBytes();
-          case Message.Delete delete -> KEY_BYTES * delete.keys().size();
+          case Message.Insert insert ->
+              insert.rows().sizeBytes() + COLUMN_HEADER_BYTES * insert.rows().columns().size();
+          case Message.Delete delete -> delete.keys().heapBytes();
           case Message.Flush _, Message.CreateSegment _ -> 0;
           default -> DDL_BYTES;
         };

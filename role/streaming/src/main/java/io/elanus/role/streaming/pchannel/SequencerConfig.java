@@ -19,12 +19,6 @@ public record SequencerConfig(
             doc = "Appends to one PChannel that may wait or be in flight; more are refused.")
         int maxQueuedAppends,
     @Key(
-            value = "elanus.streaming.maxQueuedMb",
-            defaultValue = "128",
-            unit = "MB",
-            doc = "Bytes of appends to one PChannel that may wait or be in flight.")
-        int maxQueuedMb,
-    @Key(
             value = "elanus.streaming.maxBatchMb",
             max = "1024",
             defaultValue = "16",
@@ -54,21 +48,7 @@ public record SequencerConfig(
             min = "1ms",
             defaultValue = "10s",
             doc = "How long a transaction of several appends may stay without a message.")
-        Duration txnKeepalive,
-    @Key(
-            value = "elanus.streaming.maxTxnMb",
-            unit = "MB",
-            defaultValue = "64",
-            doc = "Bytes that the open transactions of one PChannel may hold.")
-        int maxTxnMb) {
-
-  public long maxTxnBytes() {
-    return (long) maxTxnMb << 20;
-  }
-
-  public long maxQueuedBytes() {
-    return (long) maxQueuedMb << 20;
-  }
+        Duration txnKeepalive) {
 
   public long maxBatchBytes() {
     return (long) maxBatchMb << 20;

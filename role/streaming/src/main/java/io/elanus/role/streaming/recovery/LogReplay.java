@@ -12,7 +12,8 @@ import io.elanus.role.streaming.txn.WalUnit;
 ///
 /// Thread-safe: stateless.
 public final class LogReplay {
-  private static final int BATCH_BYTES = 4 << 20;
+  /// How much of the log is read at a time.
+  public static final int BATCH_BYTES = 4 << 20;
 
   private LogReplay() {}
 

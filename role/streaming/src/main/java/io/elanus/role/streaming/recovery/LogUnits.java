@@ -10,8 +10,10 @@ import io.elanus.role.streaming.txn.TxnAssembler;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Reads a log as units, from a position on. Calls block on the disk. Errors are the reader's: 1000
 /// when the position was truncated, 1009 when the log is damaged, 3000 when a newer version wrote a
@@ -19,55 +21,62 @@ import java.util.List;
 ///
 /// Confined to the caller.
 public final class LogUnits implements AutoCloseable {
+  private static final int READ_AHEAD_BYTES = 64 << 10;
+
   private final WalReader reader;
   private final PChannel pchannel;
   private final TxnAssembler assembler = new TxnAssembler();
-  private final boolean copying;
+  private final ArrayDeque<WalRecord> readAhead = new ArrayDeque<>();
   private MessageId resume;
   private MessageId lastSeen = MessageId.NONE;
   private boolean drained;
 
-  private LogUnits(WalLog log, MessageId from, boolean copying) {
+  private LogUnits(WalLog log, MessageId from) {
     this.reader = log.read(from);
     this.pchannel = log.pchannel();
     this.resume = from;
-    this.copying = copying;
   }
 
   /// A reader whose first unit begins at or behind `from`. Messages share the reader's large
   /// buffers: for those who look at them once.
   public static LogUnits open(WalLog log, MessageId from) {
-    return new LogUnits(log, from, false);
+    return new LogUnits(log, from);
   }
 
-  /// The same, with messages that each hold their own bytes: for those who keep some of them.
-  public static LogUnits copying(WalLog log, MessageId from) {
-    return new LogUnits(log, from, true);
-  }
-
-  /// Units that end at or before `limit`, about `maxBytes` of records; empty when `limit` is
-  /// reached, and possibly before (a large transaction): [#isDone] tells. Records behind `limit`
-  /// that were read are lost to this reader, so the limit of later calls may only matter when it
-  /// was not reached.
+  /// Returns the next units that end at or before `limit`: about `maxBytes` of records, and the
+  /// rest of a transaction that they begin, so that an idle reader holds none. The result may be
+  /// empty before [#isDone]. Once `limit` is reached the reader must not be used again.
   public List<WalUnit> next(int maxBytes, MessageId limit) {
     List<WalUnit> units = new ArrayList<>();
-    List<WalRecord> records = reader.readBatch(maxBytes);
-    drained = records.isEmpty();
-    for (WalRecord record : records) {
+    readAhead.addAll(reader.readBatch(maxBytes));
+    drained = readAhead.isEmpty();
+    int wanted = readAhead.size();
+    while (!drained && (wanted-- > 0 || (assembler.isInTxn() && limit.isAfter(lastSeen)))) {
+      WalRecord record = nextRecord();
+      if (record == null) {
+        drained = true;
+        break;
+      }
+      lastSeen = record.id();
       if (record.id().isAfter(limit)) {
-        lastSeen = record.id();
         break;
       }
       WalUnit unit = assembler.next(decode(record), record.id());
       if (unit != null) {
         units.add(unit);
       }
-      lastSeen = record.id();
       if (!assembler.isInTxn()) {
         resume = record.id().next();
       }
     }
     return units;
+  }
+
+  private @Nullable WalRecord nextRecord() {
+    if (readAhead.isEmpty()) {
+      readAhead.addAll(reader.readBatch(READ_AHEAD_BYTES));
+    }
+    return readAhead.poll();
   }
 
   /// Whether everything up to `limit` was seen. What is left of a transaction then was cut off by a
@@ -78,10 +87,8 @@ public final class LogUnits implements AutoCloseable {
 
   private WalMessage decode(WalRecord record) {
     try {
-      return copying
-          ? MessageCodec.decode(record.payload())
-          : MessageCodec.decode(
-              record.buffer(), record.offset(), record.offset() + record.length());
+      return MessageCodec.decode(
+          record.buffer(), record.offset(), record.offset() + record.length());
     } catch (DbException e) {
       throw e.inContext("record " + record.id() + " of the log of " + pchannel);
     }

@@ -1,6 +1,5 @@
 package io.elanus.role.streaming.shard;
 
-import io.elanus.base.config.Key;
 import java.util.concurrent.atomic.AtomicLong;
 
 /// Bytes of growing rows of all PChannels of a node. Growing rows are kept in memory by those who
@@ -9,8 +8,6 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Thread-safe: one atomic counter.
 public final class GrowingBudget {
-  /// Growing rows take at most this part of the heap before segments are sealed.
-  private static final int HEAP_SHARE = 4;
 
   /// A segment below this part of the high mark is not worth sealing for its memory, and each
   /// PChannel may append as much before it counts its growing rows again.
@@ -22,27 +19,9 @@ public final class GrowingBudget {
   private final long lowBytes;
   private final AtomicLong totalBytes = new AtomicLong();
 
-  /// The marks.
-  ///
-  /// Immutable.
-  public record Config(
-      @Key(
-              value = "elanus.streaming.growingHighMb",
-              defaultValue = "4096",
-              unit = "MB",
-              doc = "Rows of a node that may be in growing segments before the largest are sealed.")
-          long highMb,
-      @Key(
-              value = "elanus.streaming.growingLowMb",
-              defaultValue = "2048",
-              unit = "MB",
-              doc = "Sealing for memory goes on until the rows in growing segments are below this.")
-          long lowMb) {}
-
-  /// `heapBytes` is what the process has: a small heap has lower marks than the settings say.
-  public GrowingBudget(Config config, long heapBytes) {
-    this.highBytes = Math.min(config.highMb() << 20, heapBytes / HEAP_SHARE);
-    this.lowBytes = Math.min(config.lowMb() << 20, highBytes / 2);
+  public GrowingBudget(long highBytes) {
+    this.highBytes = highBytes;
+    this.lowBytes = highBytes / 2;
   }
 
   /// The smallest amount that matters.

@@ -11,7 +11,8 @@ public record SealConfig(
             value = "dataCoord.segment.maxSize",
             defaultValue = "1024",
             unit = "MB",
-            doc = "A growing segment is sealed at this size, or at a sixth of the heap.")
+            doc =
+                "A growing segment is sealed at this size, or earlier if the memory budget is small.")
         long maxSizeMb,
     @Key(
             value = "dataCoord.segment.maxIdleTime",

@@ -1,14 +1,20 @@
 package io.elanus.role.streaming.shard;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.WalMessage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Gives inserts their segments and says which segments are full, idle or old. A segment is sealed
 /// after the request that filled it, so it may exceed its size by one request but a transaction
@@ -16,17 +22,32 @@ import java.util.function.Supplier;
 ///
 /// Immutable.
 public final class SegmentAssigner {
-  /// A segment takes at most this part of the heap.
-  private static final int HEAP_SHARE = 6;
 
   private final SealConfig config;
   private final long maxSegmentBytes;
+  private final long maxSegmentRows;
+  private final WalMemory memory;
 
-  /// `heapBytes` is what the process has: storing a segment takes its rows into memory at once, so
-  /// a small heap gets smaller segments than the setting says.
-  public SegmentAssigner(SealConfig config, long heapBytes) {
+  /// A small memory budget makes segments smaller than `config` says.
+  public SegmentAssigner(SealConfig config, WalMemory memory) {
     this.config = config;
-    this.maxSegmentBytes = Math.min(config.maxSizeBytes(), heapBytes / HEAP_SHARE);
+    this.memory = memory;
+    this.maxSegmentBytes = Math.min(config.maxSizeBytes(), memory.maxSegmentBytes());
+    this.maxSegmentRows = memory.maxSegmentBytes() / 2 / WalMemory.WRITE_BYTES_PER_ROW;
+  }
+
+  /// Fails with the retriable `RATE_LIMIT` if `messages` need a new segment and the process has no
+  /// memory for one.
+  public void checkRoom(@Nullable ShardState shard, List<WalMessage> messages) {
+    if (shard != null
+        && memory.isMetadataFull()
+        && newSegments(shard, messages.stream().map(WalMessage::body).toList()) > 0) {
+      throw DbException.described(
+          ErrorCode.RATE_LIMIT,
+          "there is no memory for more segments; flush or release collections, or raise "
+              + MemoryBudget.SETTING
+              + " and the maximum heap size");
+    }
   }
 
   /// Bodies with their segments filled in, and the CreateSegment bodies that have to go first.
@@ -76,7 +97,8 @@ public final class SegmentAssigner {
       if (body instanceof Message.Insert insert) {
         inserted = true;
         GrowingSegmentState segment = shard.segmentOf(insert.partitionId());
-        if (segment != null && segment.bytes() >= maxSegmentBytes) {
+        if (segment != null
+            && (segment.bytes() >= maxSegmentBytes || segment.rows() >= maxSegmentRows)) {
           full.put(insert.partitionId(), segment);
         }
       }

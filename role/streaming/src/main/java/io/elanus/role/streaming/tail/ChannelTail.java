@@ -9,6 +9,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
@@ -45,6 +46,7 @@ public final class ChannelTail {
   private final Executor blocking;
   private final Timers timers;
   private final TailMetrics metrics;
+  private final WalMemory memory;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -101,7 +103,9 @@ public final class ChannelTail {
       HybridTs synced,
       Threads threads,
       TailConfig config,
-      TailMetrics metrics) {
+      TailMetrics metrics,
+      WalMemory memory) {
+    this.memory = memory;
     this.log = log;
     this.end = end;
     this.synced = synced;
@@ -118,7 +122,7 @@ public final class ChannelTail {
     for (WalUnit unit : units) {
       vchannels.add(unit.vchannel());
       for (WalMessage message : unit.messages()) {
-        bytes += sizeOf(message);
+        bytes += message.heapBytes();
         if (message.body() instanceof Message.DropCollection
             && !message.vchannel().isControlChannel()) {
           dropped.add(message.vchannel());
@@ -126,6 +130,8 @@ public final class ChannelTail {
       }
     }
     boolean urgent = isUrgent(units);
+    boolean cached = reserve(bytes);
+    long freed;
     List<TailCursor> woken = new ArrayList<>();
     synchronized (lock) {
       Invariant.check(last.isAfter(end), "publishing position %s after %s", last, end);
@@ -138,16 +144,43 @@ public final class ChannelTail {
             synced,
             tick);
       }
-      if (!cursors.isEmpty() && closed == null) {
-        entries.put(last.value(), new Entry(end, List.copyOf(units), vchannels, tick, bytes));
-        heldBytes += bytes;
-      }
+      cursors.forEach(cursor -> cursor.published(units, vchannels));
+      Entry entry = new Entry(end, List.copyOf(units), vchannels, tick, bytes);
       end = last;
       synced = tick;
-      evict();
-      collectMet(vchannels, urgent || heldBytes >= LAZY_BYTES, woken);
+      if (cached && closed == null) {
+        entries.put(last.value(), entry);
+        heldBytes += bytes;
+        freed = evict(config.capacityBytes());
+      } else {
+        // The entries must reach the end without a gap.
+        freed = evict(0) + (cached ? bytes : 0);
+        evicted(last, entry);
+      }
+      collectMet(vchannels, urgent || entries.isEmpty() || heldBytes >= LAZY_BYTES, woken);
     }
+    memory.uncache(freed);
     woken.forEach(TailCursor::wake);
+  }
+
+  /// Reserves room for a new entry, at the expense of this channel's oldest ones.
+  private boolean reserve(long bytes) {
+    if (memory.tryCache(bytes)) {
+      return true;
+    }
+    trimTo(Math.max(0, heldBytes() - bytes));
+    return memory.tryCache(bytes);
+  }
+
+  /// Returns how many bytes of `vchannel` its slowest reader is behind; 0 once the tail is closed.
+  public long backlogBytes(VChannel vchannel) {
+    synchronized (lock) {
+      long most = 0;
+      for (TailCursor cursor : cursors) {
+        most = Math.max(most, cursor.backlog().bytes(vchannel));
+      }
+      return closed == null ? most : 0;
+    }
   }
 
   /// Whether a reader of everything has something to do with these units beyond taking note.
@@ -251,9 +284,9 @@ public final class ChannelTail {
         metrics.scanners(-1);
         followed = cursors.stream().anyMatch(c -> c.filter() != null);
         demands.keySet().retainAll(filters());
-        evict();
       }
     }
+    advanced();
   }
 
   @GuardedBy("lock")
@@ -313,10 +346,9 @@ public final class ChannelTail {
         return;
       }
       closed = reason;
-      entries.clear();
-      heldBytes = 0;
       all = List.copyOf(cursors);
     }
+    trimTo(0);
     all.forEach(TailCursor::wake);
   }
 
@@ -337,8 +369,10 @@ public final class ChannelTail {
     }
   }
 
-  /// What follows position `next` for a reader of `filter`.
-  Slice take(MessageId next, @Nullable VChannel filter) {
+  /// Returns what follows the position of `cursor`.
+  Slice take(TailCursor cursor) {
+    MessageId next = cursor.next();
+    VChannel filter = cursor.filter();
     synchronized (lock) {
       if (closed != null) {
         return new Slice.Closed(closed);
@@ -347,8 +381,12 @@ public final class ChannelTail {
         return new Slice.Units(List.of(), synced, next, false);
       }
       Map.Entry<Long, Entry> found = entries.ceilingEntry(next.value());
-      if (found == null || !next.isAfter(found.getValue().after())) {
+      boolean gap = found == null || !next.isAfter(found.getValue().after());
+      if (gap && cursor.hasMissed()) {
         return new Slice.Behind(end);
+      }
+      if (found == null) {
+        return new Slice.Units(List.of(), synced, end.next(), false);
       }
       List<WalUnit> units = new ArrayList<>();
       long bytes = 0;
@@ -381,13 +419,25 @@ public final class ChannelTail {
 
   /// Forgets what all cursors have read. Called by cursors as they advance.
   void advanced() {
+    trimTo(config.capacityBytes());
+  }
+
+  private void trimTo(long maxBytes) {
+    long freed;
     synchronized (lock) {
-      evict();
+      freed = evict(maxBytes);
     }
+    memory.uncache(freed); // Outside the lock: it runs whoever waited for the memory.
   }
 
   @GuardedBy("lock")
-  private void evict() {
+  private void evicted(MessageId last, Entry entry) {
+    cursors.forEach(cursor -> cursor.evicted(last, entry.vchannels()));
+  }
+
+  @GuardedBy("lock")
+  private long evict(long maxBytes) {
+    long before = heldBytes;
     MessageId least = end.next();
     for (TailCursor cursor : cursors) {
       if (least.isAfter(cursor.next())) {
@@ -397,12 +447,14 @@ public final class ChannelTail {
     while (!entries.isEmpty()) {
       Map.Entry<Long, Entry> oldest = entries.firstEntry();
       boolean read = oldest.getKey() < least.value();
-      if (!read && heldBytes <= config.capacityBytes()) {
-        return;
+      if (!read && heldBytes <= maxBytes) {
+        break;
       }
       entries.pollFirstEntry();
       heldBytes -= oldest.getValue().bytes();
+      evicted(new MessageId(oldest.getKey()), oldest.getValue());
     }
+    return before - heldBytes;
   }
 
   WalLog log() {
@@ -425,12 +477,7 @@ public final class ChannelTail {
     return metrics;
   }
 
-  private static long sizeOf(WalMessage message) {
-    return 256
-        + switch (message.body()) {
-          case Message.Insert insert -> insert.rows().sizeBytes();
-          case Message.Delete delete -> 48L * delete.keys().size();
-          default -> 1024L;
-        };
+  WalMemory memory() {
+    return memory;
   }
 }

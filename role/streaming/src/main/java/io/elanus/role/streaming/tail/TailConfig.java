@@ -10,12 +10,13 @@ public record TailConfig(
     @Key(
             value = "streaming.walWriteAheadBuffer.capacity",
             defaultValue = "64m",
-            doc = "Confirmed messages of a PChannel that are kept for readers that lag behind.")
+            doc =
+                "Confirmed messages of a PChannel that are kept for readers that lag behind, if the memory budget has room.")
         String capacity,
     @Key(
             value = "elanus.streaming.readChunkKb",
             max = "1048576",
-            defaultValue = "4096",
+            defaultValue = "1024",
             unit = "KB",
             doc = "How much of the log a reader that catches up takes at once.")
         int readChunkKb) {

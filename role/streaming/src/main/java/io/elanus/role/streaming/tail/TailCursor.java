@@ -6,12 +6,14 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.streaming.memory.MemoryGate;
 import io.elanus.role.streaming.recovery.LogUnits;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.service.WalTail;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +22,7 @@ import org.slf4j.LoggerFactory;
 
 /// One reader's place in a [ChannelTail]. It pulls: a wake-up queues one pump on the reader's loop,
 /// the pump hands over what memory holds, or starts a read of one chunk of the log and goes on when
-/// that has come. At most one chunk is under way, so a slow reader costs one chunk of memory.
+/// that has come. At most one chunk is under way, and the cursors of a node take turns reading.
 ///
 /// Owned by: the reader's loop; `wake` and `cancel` may be called from anywhere.
 public final class TailCursor implements WalTail.Subscription {
@@ -37,6 +39,11 @@ public final class TailCursor implements WalTail.Subscription {
   private final Loop loop;
   private final UnitListener listener;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
+  private final Backlog backlog;
+
+  /// The last position that may concern this reader and is not in the tail's memory.
+  private volatile MessageId lastEvicted;
+
   private volatile MessageId next;
   private volatile boolean cancelled;
 
@@ -62,6 +69,39 @@ public final class TailCursor implements WalTail.Subscription {
     this.next = from;
     this.loop = loop;
     this.listener = listener;
+    this.lastEvicted = tail.end();
+    this.backlog = new Backlog(lastEvicted);
+  }
+
+  Backlog backlog() {
+    return backlog;
+  }
+
+  void published(List<WalUnit> units, Set<VChannel> vchannels) {
+    if (filter == null || vchannels.contains(filter)) {
+      for (WalUnit unit : units) {
+        if (filter == null || filter.equals(unit.vchannel())) {
+          backlog.published(unit);
+        }
+      }
+    }
+  }
+
+  void evicted(MessageId last, Set<VChannel> vchannels) {
+    if ((filter == null || vchannels.contains(filter)) && last.isAfter(lastEvicted)) {
+      lastEvicted = last;
+    }
+  }
+
+  /// Returns false if only other VChannels' units were evicted, which this reader can skip.
+  boolean hasMissed() {
+    return !next.isAfter(lastEvicted);
+  }
+
+  /// Delivers the units from `position` on again. To be called on the loop while paused.
+  public void rewind(MessageId position) {
+    next = position;
+    delivered = HybridTs.ZERO;
   }
 
   @Nullable VChannel filter() {
@@ -116,11 +156,15 @@ public final class TailCursor implements WalTail.Subscription {
     if (cancelled || reading || paused) {
       return;
     }
-    switch (tail.take(next, filter)) {
+    switch (tail.take(this)) {
       case ChannelTail.Slice.Closed closed -> fail(closed.reason());
       case ChannelTail.Slice.Behind behind -> {
         reading = true;
-        tail.blocking().execute(() -> readChunk(next, behind.end()));
+        tail.memory()
+            .logReads()
+            .acquire(tail.config().readChunkBytes())
+            .thenAccept(
+                permit -> tail.blocking().execute(() -> readChunk(next, behind.end(), permit)));
       }
       case ChannelTail.Slice.Units slice -> {
         deliver(slice.units(), slice.tick(), slice.next());
@@ -132,6 +176,7 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   private void deliver(List<WalUnit> units, HybridTs tick, MessageId position) {
+    units.forEach(backlog::delivered);
     boolean moved = position.isAfter(next);
     next = position;
     if (moved) {
@@ -148,20 +193,22 @@ public final class TailCursor implements WalTail.Subscription {
     listener.onClosed(reason);
   }
 
-  private void readChunk(MessageId from, MessageId limit) {
+  private void readChunk(MessageId from, MessageId limit, MemoryGate.Permit permit) {
     if (!readerBusy.compareAndSet(false, true)) {
+      permit.close();
       return;
     }
-    Runnable result = read(from, limit);
+    Runnable result = read(from, limit, permit);
     readerBusy.set(false);
     if (cancelled) {
+      permit.close();
       closeIfIdle();
     } else {
-      onLoop(result, HAND_OVER_ATTEMPTS);
+      onLoop(result, permit, HAND_OVER_ATTEMPTS);
     }
   }
 
-  private Runnable read(MessageId from, MessageId limit) {
+  private Runnable read(MessageId from, MessageId limit, MemoryGate.Permit permit) {
     try {
       LogUnits units = reader;
       if (units != null && !units.resume().equals(from)) {
@@ -169,10 +216,11 @@ public final class TailCursor implements WalTail.Subscription {
         units = null;
       }
       if (units == null) {
-        units = LogUnits.copying(tail.log(), from);
+        units = LogUnits.open(tail.log(), from);
         reader = units;
       }
       List<WalUnit> found = units.next(tail.config().readChunkBytes(), limit);
+      permit.growTo(found.stream().mapToLong(WalUnit::heapBytes).sum());
       boolean done = units.isDone(limit);
       MessageId position = done ? limit.next() : units.resume();
       if (done) {
@@ -225,15 +273,21 @@ public final class TailCursor implements WalTail.Subscription {
     wake();
   }
 
-  private void onLoop(Runnable task, int attempts) {
+  private void onLoop(Runnable task, MemoryGate.Permit permit, int attempts) {
     try {
-      loop.execute(task);
+      loop.execute(() -> {
+        try (permit) {
+          task.run();
+        }
+      });
     } catch (RejectedExecutionException e) {
-      if (attempts == 0) {
+      if (attempts == 0 || cancelled) {
+        permit.close();
         cancel(); // The reader's loop is closed or drowned: it must not hold the log back.
         return;
       }
-      tail.timers().after(HAND_OVER_PAUSE, tail.blocking(), () -> onLoop(task, attempts - 1));
+      tail.timers()
+          .after(HAND_OVER_PAUSE, tail.blocking(), () -> onLoop(task, permit, attempts - 1));
     }
   }
 

@@ -31,4 +31,12 @@ public record WalUnit(
   public VChannel vchannel() {
     return messages.getFirst().vchannel();
   }
+
+  public long heapBytes() {
+    long bytes = 0;
+    for (WalMessage message : messages) {
+      bytes += message.heapBytes();
+    }
+    return bytes;
+  }
 }

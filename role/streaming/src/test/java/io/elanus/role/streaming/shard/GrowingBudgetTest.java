@@ -6,12 +6,11 @@ import org.junit.jupiter.api.Test;
 
 class GrowingBudgetTest {
   private static final long MB = 1 << 20;
-  private static final GrowingBudget.Config SETTINGS = new GrowingBudget.Config(4096, 2048);
 
   @Test
-  void aSmallHeapHoldsFewerGrowingRowsThanTheSettingsAllow() {
-    GrowingBudget small = new GrowingBudget(SETTINGS, 128 * MB);
-    GrowingBudget large = new GrowingBudget(SETTINGS, 64L << 30);
+  void aSmallBudgetHoldsFewerGrowingRows() {
+    GrowingBudget small = new GrowingBudget(32 * MB);
+    GrowingBudget large = new GrowingBudget(4096 * MB);
     small.change(40 * MB);
     large.change(40 * MB);
 

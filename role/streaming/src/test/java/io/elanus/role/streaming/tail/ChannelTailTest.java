@@ -12,10 +12,12 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.MemoryWal;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
+import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.testkit.FaultyWal;
 import io.elanus.testkit.TestThreads;
@@ -45,7 +47,8 @@ final class ChannelTailTest {
           HybridTs.ZERO,
           threads,
           new TailConfig(Long.toString(CAPACITY_BYTES), 1),
-          new TailMetrics(new SimpleMeterRegistry()));
+          new TailMetrics(new SimpleMeterRegistry()),
+          new WalMemory(MemoryBudget.unlimited()));
   private long lastTick;
 
   private static final class Listener implements UnitListener {
@@ -188,5 +191,34 @@ final class ChannelTailTest {
     assertThat(tail.needed()).isEqualTo(MessageId.NONE);
     threads.pump();
     assertThat(tail.needed()).isEqualTo(tail.end().next());
+  }
+
+  @Test
+  void aReaderSkipsEvictedUnitsOfOtherChannelsWithoutReadingTheLog() {
+    Listener quiet = follow(B, threads.loop("quiet", 100));
+    publish(B);
+    threads.pump();
+    for (int i = 0; i < 1000; i++) {
+      publish(A);
+    }
+    publish(B);
+    wal.failNextRead(DbException.of(ErrorCode.IO_FAILED, "must not be read"));
+    threads.pump();
+
+    assertThat(quiet.units).hasSize(2);
+  }
+
+  @Test
+  void theBacklogIsCountedPerChannelUntilItIsRead() {
+    follow(A, threads.loop("slow", 100));
+    for (int i = 0; i < 1000; i++) {
+      publish(A);
+      publish(B);
+    }
+    assertThat(tail.backlogBytes(A)).isGreaterThan(CAPACITY_BYTES);
+    assertThat(tail.backlogBytes(B)).isZero();
+
+    threads.pump();
+    assertThat(tail.backlogBytes(A)).isZero();
   }
 }

@@ -1,0 +1,120 @@
+package io.elanus.role.streaming;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.time.Deadline;
+import io.elanus.role.streaming.memory.MemoryGate;
+import io.elanus.role.streaming.memory.WalMemory;
+import io.elanus.role.streaming.pchannel.PChannelSequencer;
+import io.elanus.role.streaming.tail.ChannelTail;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendRequest;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Applies backpressure to the appends of one PChannel, before they reach its sequencer.
+///
+/// A write waits while a reader of its shard, such as the flusher, is too far behind, and then
+/// until there is memory to encode it. Small writes skip the second wait; small deletes and DDL
+/// skip both.
+///
+/// Thread-safe.
+final class AppendAdmission {
+  private static final long SMALL_BYTES = 64 << 10;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(60);
+
+  private final WalMemory memory;
+  private final Reservation small;
+  private final ChannelTail tail;
+  private final PChannelSequencer sequencer;
+  private final Threads threads;
+
+  AppendAdmission(
+      WalMemory memory, ChannelTail tail, PChannelSequencer sequencer, Threads threads) {
+    this.memory = memory;
+    this.small = memory.budget().pool(MemoryUse.WAL).open("small appends");
+    this.tail = tail;
+    this.sequencer = sequencer;
+    this.threads = threads;
+  }
+
+  /// Appends once admitted. Fails with the retriable `RATE_LIMIT` shortly before the deadline, and
+  /// with `MEMORY_LIMIT_EXCEEDED` if the append can never fit. Nothing is written in either case.
+  CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
+    long bytes = request.messages().stream().mapToLong(WalMessage::heapBytes).sum();
+    if (bytes > memory.maxAppendBytes()) {
+      return CompletableFuture.failedFuture(
+          DbException.described(
+              ErrorCode.MEMORY_LIMIT_EXCEEDED,
+              "the write needs %d MB on one shard, but the limit is %d MB; split it or raise %s and the maximum heap size"
+                  .formatted(
+                      Math.ceilDiv(bytes, 1 << 20),
+                      memory.maxAppendBytes() >> 20,
+                      MemoryBudget.SETTING)));
+    }
+    if (bytes <= SMALL_BYTES && !(hasInsert(request) && isBacklogged(request))) {
+      small.force(bytes);
+      return sequencer.append(context, request).whenComplete((_, _) -> small.shrink(bytes));
+    }
+    Wait wait = new Wait(context, request, bytes);
+    wait.poll();
+    return wait.admitted.thenCompose(
+        permit -> sequencer.append(context, request).whenComplete((_, _) -> permit.close()));
+  }
+
+  private static boolean hasInsert(AppendRequest request) {
+    return request.messages().stream()
+        .anyMatch(message -> message.body() instanceof Message.Insert);
+  }
+
+  private boolean isBacklogged(AppendRequest request) {
+    return tail.backlogBytes(request.vchannel()) > memory.maxBacklogBytes();
+  }
+
+  /// One waiting append. Its polls run one after another.
+  private final class Wait {
+    final CompletableFuture<MemoryGate.Permit> admitted = new CompletableFuture<>();
+    private final CallContext context;
+    private final AppendRequest request;
+    private final long bytes;
+    private final Deadline giveUp;
+    private @Nullable CompletableFuture<MemoryGate.Permit> permit;
+
+    Wait(CallContext context, AppendRequest request, long bytes) {
+      this.context = context;
+      this.request = request;
+      this.bytes = bytes;
+      // The rest of the time is for the error to reach the client.
+      Duration most = context.deadline().left(threads.clock()).dividedBy(10).multipliedBy(9);
+      this.giveUp = Deadline.after(threads.clock(), most.compareTo(MAX_WAIT) < 0 ? most : MAX_WAIT);
+    }
+
+    void poll() {
+      if (permit == null && !isBacklogged(request)) {
+        permit = memory.appends().acquire(bytes);
+        permit.thenAccept(admitted::complete);
+      }
+      if (admitted.isDone()) {
+        return;
+      }
+      if (!giveUp.hasPassed(threads.clock()) && !context.cancellation().isCancelled()) {
+        threads.timers().after(POLL_INTERVAL, Runnable::run, this::poll);
+      } else if (permit == null || permit.cancel(false)) {
+        admitted.completeExceptionally(
+            DbException.described(
+                ErrorCode.RATE_LIMIT,
+                "writes to %s arrive faster than they are stored; retry later or raise %s"
+                    .formatted(request.vchannel(), MemoryBudget.SETTING)));
+      }
+    }
+  }
+}

@@ -1,0 +1,126 @@
+package io.elanus.role.streaming.memory;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.memory.Reservation;
+import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Admits one kind of work, in order, while its memory is free. One piece of work is always
+/// admitted, even if it overdraws the pool: the memory may be held by requests that wait for this
+/// very work.
+///
+/// Thread-safe.
+public final class MemoryGate {
+  private final Reservation reservation;
+  private final int maxHolders;
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
+
+  @GuardedBy("lock")
+  private int holders;
+
+  @GuardedBy("lock")
+  private boolean admitting;
+
+  private record Waiter(long bytes, CompletableFuture<Permit> admitted) {}
+
+  MemoryGate(Reservation reservation, int maxHolders) {
+    this.reservation = reservation;
+    this.maxHolders = maxHolders;
+  }
+
+  /// Holds memory until it is closed.
+  ///
+  /// Confined to the work that it admits.
+  public final class Permit implements AutoCloseable {
+    private long bytes;
+
+    private Permit(long bytes) {
+      this.bytes = bytes;
+    }
+
+    /// Accounts for work that turned out larger than announced.
+    public void growTo(long actualBytes) {
+      if (actualBytes > bytes) {
+        reservation.force(actualBytes - bytes);
+        bytes = actualBytes;
+      }
+    }
+
+    /// Must be called exactly once.
+    @Override
+    public void close() {
+      reservation.shrink(bytes);
+      synchronized (lock) {
+        holders--;
+      }
+      admit();
+    }
+  }
+
+  /// Returns a future of the permit, which may complete on a thread that closes another. Failing
+  /// the future leaves the queue.
+  public CompletableFuture<Permit> acquire(long bytes) {
+    Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
+    synchronized (lock) {
+      waiters.add(waiter);
+    }
+    waiter.admitted.whenComplete((_, failure) -> {
+      if (failure != null) {
+        admit();
+      }
+    });
+    admit();
+    return waiter.admitted;
+  }
+
+  /// Runs `work` on `executor` under a permit.
+  public <T> CompletableFuture<T> run(long bytes, Executor executor, Supplier<T> work) {
+    return acquire(bytes)
+        .thenApplyAsync(
+            permit -> {
+              try (permit) {
+                return work.get();
+              }
+            },
+            executor);
+  }
+
+  private void admit() {
+    synchronized (lock) {
+      if (admitting) {
+        return; // The running loop sees the change; recursing could overflow the stack.
+      }
+      admitting = true;
+    }
+    for (Waiter next = next(); next != null; next = next()) {
+      Permit permit = new Permit(next.bytes);
+      if (!next.admitted.complete(permit)) {
+        permit.close();
+      }
+    }
+  }
+
+  private @Nullable Waiter next() {
+    synchronized (lock) {
+      Waiter head = waiters.peek();
+      while (head != null && head.admitted.isDone()) {
+        waiters.remove();
+        head = waiters.peek();
+      }
+      if (head != null && holders == 0) {
+        reservation.force(head.bytes);
+      } else if (head == null || holders >= maxHolders || !reservation.tryGrow(head.bytes)) {
+        admitting = false;
+        return null;
+      }
+      holders++;
+      return waiters.remove();
+    }
+  }
+}
