@@ -43,7 +43,10 @@ final class Passwords implements AutoCloseable {
   private record Attempt(Source source, ByteBuffer digest) {}
 
   /// One thread, so that guessing cannot take more than one core.
-  private final WorkPool pool;
+  private final WorkPool verifying;
+
+  /// Separate, so that a flood of password changes cannot delay logins.
+  private final WorkPool hashing;
 
   private final LoginFailures invalid;
   private final LoginFailures throttled;
@@ -66,14 +69,15 @@ final class Passwords implements AutoCloseable {
   private final LruMap<Attempt, CompletableFuture<Boolean>> attempts = new LruMap<>(MAX_CACHED);
 
   Passwords(Threads threads, MeterRegistry metrics) {
-    this.pool = threads.pool("proxy/passwords", 1, MAX_WAITING);
+    this.verifying = threads.pool("proxy/passwords", 1, MAX_WAITING);
+    this.hashing = threads.pool("proxy/password-hashing", 1, MAX_WAITING);
     this.throttle = new LoginThrottle(threads.clock());
     this.invalid = new LoginFailures("invalid_credentials", metrics, threads.clock());
     this.throttled = new LoginFailures("throttled", metrics, threads.clock());
   }
 
   CompletableFuture<String> hash(String password) {
-    return slowly(() -> Bcrypt.hash(password, Bcrypt.COST));
+    return slowly(hashing, () -> Bcrypt.hash(password, Bcrypt.COST));
   }
 
   /// Returns whether `given` has the password of `user`, who is null if the name is unknown.
@@ -128,7 +132,7 @@ final class Passwords implements AutoCloseable {
       throttle.release(source);
       return CompletableFuture.completedFuture(true);
     }
-    CompletableFuture<Boolean> check = slowly(() -> matches(given, hash));
+    CompletableFuture<Boolean> check = slowly(verifying, () -> matches(given, hash));
     attempts.put(attempt, check);
     return check.whenComplete((matches, _) -> finish(attempt, matches));
   }
@@ -173,7 +177,7 @@ final class Passwords implements AutoCloseable {
     return false;
   }
 
-  private <T> CompletableFuture<T> slowly(Supplier<T> work) {
+  private static <T> CompletableFuture<T> slowly(WorkPool pool, Supplier<T> work) {
     try {
       return CompletableFuture.supplyAsync(work, pool);
     } catch (RejectedExecutionException e) {
@@ -193,6 +197,7 @@ final class Passwords implements AutoCloseable {
 
   @Override
   public void close() {
-    pool.close();
+    verifying.close();
+    hashing.close();
   }
 }

@@ -90,6 +90,16 @@ class PasswordsTest {
   }
 
   @Test
+  void passwordChangesCannotFillTheQueueOfLogins() {
+    for (int i = 0; i < 1000; i++) {
+      passwords.hash("password" + i);
+    }
+
+    assertThat(passwords.hash("another")).isCompletedExceptionally();
+    assertThat(verify("bob", "first login", NEIGHBOR)).isNotDone();
+  }
+
+  @Test
   void ipv6PrefixCountsAsOneAddress() {
     assertThat(admitted(i -> verify("ann", "guess" + i, new Peer("2001:db8:0:1:0:0:0:" + i, "1"))))
         .isEqualTo(10);
