@@ -1,6 +1,7 @@
 package io.elanus.adapter.kafka;
 
 import io.elanus.base.id.PChannel;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
@@ -90,14 +91,23 @@ final class Clients {
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
+  /// A consumer of records that are known to exist. Its fetches barely wait, because closing or
+  /// seeking queues behind the prefetch that it sends past the end of the log.
+  ///
   /// @param committed whether records of open transactions hold it up
   KafkaConsumer<byte[], byte[]> consumer(boolean committed) {
+    return consumer(committed, Duration.ofMillis(10));
+  }
+
+  /// A consumer whose fetches wait at the broker for up to `fetchWait` for new records.
+  KafkaConsumer<byte[], byte[]> consumer(boolean committed, Duration fetchWait) {
     Map<String, Object> settings = common();
     settings.put("isolation.level", committed ? "read_committed" : "read_uncommitted");
     settings.put("enable.auto.commit", false);
     settings.put("auto.offset.reset", "none");
     settings.put("allow.auto.create.topics", false);
     settings.put("fetch.min.bytes", 1);
+    settings.put("fetch.max.wait.ms", Math.toIntExact(fetchWait.toMillis()));
     return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 

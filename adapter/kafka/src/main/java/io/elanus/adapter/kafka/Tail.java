@@ -60,7 +60,7 @@ final class Tail implements AutoCloseable {
   private volatile boolean closed;
 
   Tail(Clients clients, Threads threads) {
-    this.consumer = clients.consumer(true);
+    this.consumer = clients.consumer(true, POLL);
     this.threads = threads;
     this.loop = threads.blockingLoop("kafka/tail", 1024);
     loop.execute(this::run);
