@@ -220,8 +220,15 @@ public final class S3ObjectStore implements ObjectStore {
     String stored = keyOf(key);
     while (true) {
       try {
+        // MinIO closes the connection after a failed precondition; pooled, it would fail a later
+        // call.
         client.putObject(
-            request -> request.bucket(config.bucket()).key(stored).ifNoneMatch("*"),
+            request ->
+                request
+                    .bucket(config.bucket())
+                    .key(stored)
+                    .ifNoneMatch("*")
+                    .overrideConfiguration(call -> call.putHeader("Connection", "close")),
             RequestBody.fromRemainingByteBuffer(content.duplicate()));
         return true;
       } catch (SdkException e) {
