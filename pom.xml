@@ -87,7 +87,14 @@
     <opentelemetry.version>1.68.0</opentelemetry.version>
     <jmh.version>1.37</jmh.version>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-path</lint.flags>
-    <test.jvm.flags>--add-modules jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xmx1g -XX:TieredStopAtLevel=4</test.jvm.flags>
+    <test.jvm.flags>--add-modules jdk.incubator.vector --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+UseCompactObjectHeaders -XX:+UseSerialGC -Xms256m -Xmx1g -XX:TieredStopAtLevel=${test.jit.level} -XX:ReservedCodeCacheSize=240m</test.jvm.flags>
+    <!-- Most test JVMs exit before the optimizing compiler pays off. Modules with compute-bound tests set 4. -->
+    <test.jit.level>1</test.jit.level>
+    <unit.excludedTags>full</unit.excludedTags>
+    <surefire.version>3.5.4</surefire.version>
+    <!-- So that -Dtest and -Dit.test work together with -am. -->
+    <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+    <failsafe.failIfNoSpecifiedTests>false</failsafe.failIfNoSpecifiedTests>
   </properties>
 
   <dependencyManagement>
@@ -160,28 +167,33 @@
         <plugin><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version></plugin>
         <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.9.0</version></plugin>
         <plugin>
-          <artifactId>maven-surefire-plugin</artifactId><version>3.5.4</version>
+          <artifactId>maven-surefire-plugin</artifactId><version>${surefire.version}</version>
           <configuration>
             <argLine>${test.jvm.flags}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <includes>
               <include>**/*Test.java</include>
               <include>**/*Properties.java</include>
-              <include>**/*IT.java</include>
             </includes>
+            <excludedGroups>${unit.excludedTags}</excludedGroups>
+          </configuration>
+        </plugin>
+        <plugin>
+          <artifactId>maven-failsafe-plugin</artifactId><version>${surefire.version}</version>
+          <configuration>
+            <argLine>${test.jvm.flags}</argLine>
+            <trimStackTrace>false</trimStackTrace>
+            <classesDirectory>${project.build.outputDirectory}</classesDirectory>
           </configuration>
         </plugin>
         <plugin>
           <artifactId>maven-compiler-plugin</artifactId><version>3.14.1</version>
           <configuration>
-            <fork>true</fork>
             <showWarnings>true</showWarnings>
             <compilerArgs>
               <arg>${lint.flags}</arg>
               <arg>-Werror</arg>
               <arg>-parameters</arg>
-              <arg>-J-XX:TieredStopAtLevel=1</arg>
-              <arg>-J-XX:+UseSerialGC</arg>
               <arg>-Xdoclint:reference,syntax,html</arg>
             </compilerArgs>
           </configuration>
@@ -189,21 +201,101 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin><artifactId>maven-compiler-plugin</artifactId></plugin>
+      <plugin><artifactId>maven-surefire-plugin</artifactId></plugin>
       <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId><version>3.2.0</version>
+        <artifactId>maven-failsafe-plugin</artifactId>
         <executions>
           <execution>
-            <goals><goal>select-jdk-toolchain</goal></goals>
-            <configuration><version>[25,26)</version></configuration>
+            <id>standalone</id>
+            <goals><goal>integration-test</goal><goal>verify</goal></goals>
+            <configuration><excludedGroups>full</excludedGroups></configuration>
           </execution>
         </executions>
       </plugin>
-      <plugin><artifactId>maven-compiler-plugin</artifactId></plugin>
-      <plugin><artifactId>maven-surefire-plugin</artifactId></plugin>
     </plugins>
   </build>
 
   <profiles>
+    <!-- Adds the tests with @Tag("full"), whatever their class is called (CONTRIBUTING.md). -->
+    <profile>
+      <id>full</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-failsafe-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>full</id>
+                <goals><goal>integration-test</goal><goal>verify</goal></goals>
+                <configuration>
+                  <groups>full</groups>
+                  <includes>
+                    <include>**/*Test.java</include>
+                    <include>**/*Properties.java</include>
+                    <include>**/*IT.java</include>
+                  </includes>
+                  <reportsDirectory>${project.build.directory}/full-reports</reportsDirectory>
+                  <summaryFile>${project.build.directory}/full-reports/failsafe-summary.xml</summaryFile>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- A test named with -Dtest runs whatever its tier. -->
+    <profile>
+      <id>named-test</id>
+      <activation><property><name>test</name></property></activation>
+      <properties><unit.excludedTags/></properties>
+    </profile>
+    <!-- On JDK 25, javac runs inside Maven with the flags of .mvn/jvm.config. On any other it is forked from the toolchain and needs them here. -->
+    <profile>
+      <id>forked-compiler</id>
+      <activation><jdk>!25</jdk></activation>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <fork>true</fork>
+                <compilerArgs combine.children="append">
+                  <arg>-J-XX:TieredStopAtLevel=1</arg>
+                  <arg>-J-XX:+UseSerialGC</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
+                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
+                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
+                </compilerArgs>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+        <plugins>
+          <!--
+            Not marked thread-safe, but it discovers the JDKs in this parent project, before any module starts.
+            .mvn/jvm.config silences the warning that Maven would print for every module.
+          -->
+          <plugin>
+            <artifactId>maven-toolchains-plugin</artifactId><version>3.2.0</version>
+            <executions>
+              <execution>
+                <goals><goal>select-jdk-toolchain</goal></goals>
+                <configuration><version>[25,26)</version></configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Static analysis; on unless -Dfast is given (a quick inner loop, never what is committed against). -->
     <profile>
       <id>gates</id>
@@ -223,16 +315,6 @@
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
                   <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=true -Xep:FutureReturnValueIgnored:OFF -Xep:StringConcatToTextBlock:OFF -Xep:ArrayRecordComponent:OFF -Xep:MissingSummary:OFF -Xep:InvalidBlockTag:OFF</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                  <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                  <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                 </compilerArgs>
               </configuration>
             </plugin>

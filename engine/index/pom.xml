@@ -13,6 +13,7 @@
   <name>Elanus engine: indexes</name>
   <properties>
     <lint.flags>-Xlint:all,-processing,-serial,-classfile,-incubating</lint.flags>
+    <test.jit.level>4</test.jit.level>
   </properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>

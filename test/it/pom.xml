@@ -11,7 +11,7 @@
   </parent>
   <artifactId>elanus-it</artifactId>
   <name>Elanus integration tests</name>
-  <properties><forbiddenapis.skip>true</forbiddenapis.skip></properties>
+  <properties><forbiddenapis.skip>true</forbiddenapis.skip><test.jit.level>4</test.jit.level></properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The Java example as a project outside of this build, with an empty local repository: as it is, with its dependencies the
 # other way round, and without the BOM, which must be refused with a line that says what to do.
+# Arguments go to the build of Elanus: -Dmaven.main.skip -Dprotoc.skip reuses classes that are already compiled.
 set -euo pipefail
 home=$(cd "$(dirname "$0")/../.." && pwd)
 work=$(mktemp -d)
@@ -11,7 +12,7 @@ fail() { echo "outside: $1" >&2; cat "$work/out.txt" >&2; exit 1; }
 example() { outside -f "$work/examples/java" compile exec:exec >"$work/out.txt" 2>&1; }
 answers() { grep -q helicopter "$work/out.txt" && grep -q claustrophobia "$work/out.txt"; }
 
-(cd "$home" && outside -Dfast -DskipTests -pl server -am install)
+(cd "$home" && outside -T1 -Dfast -Dmaven.test.skip "$@" -pl server -am install)
 cp -r "$home/examples" "$work/examples"
 pom=$work/examples/java/pom.xml
 

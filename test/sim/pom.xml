@@ -11,6 +11,7 @@
   </parent>
   <artifactId>elanus-sim</artifactId>
   <name>Elanus simulator</name>
+  <properties><test.jit.level>4</test.jit.level></properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-server</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId></dependency>

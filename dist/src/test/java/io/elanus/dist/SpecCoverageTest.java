@@ -61,23 +61,34 @@ class SpecCoverageTest {
   @Test
   void everyTestNamedExists() throws IOException {
     TreeSet<String> known = new TreeSet<>();
-    try (Stream<Path> files = Files.walk(ROOT)) {
-      for (Path file :
-          files
-              .filter(p -> p.toString().contains("/src/"))
-              .filter(p -> p.toString().endsWith(".java"))
-              .toList()) {
-        String name = String.valueOf(file.getFileName()).replace(".java", "");
-        Matcher method =
-            Pattern.compile("(?m)^  (?:final )?void (\\w+)\\(").matcher(Files.readString(file));
-        while (method.find()) {
-          known.add(name + "." + method.group(1));
-        }
+    for (Path file : javaSources(ROOT)) {
+      String name = String.valueOf(file.getFileName()).replace(".java", "");
+      Matcher method =
+          Pattern.compile("(?m)^  (?:final )?void (\\w+)\\(").matcher(Files.readString(file));
+      while (method.find()) {
+        known.add(name + "." + method.group(1));
       }
     }
 
     rules()
         .forEach((rule, tests) ->
             assertThat(known).as("tests named for rule %s", rule).containsAll(tests));
+  }
+
+  /// Skips build output, which modules that are built in parallel change during the walk.
+  private static List<Path> javaSources(Path directory) throws IOException {
+    List<Path> sources = new ArrayList<>();
+    try (Stream<Path> entries = Files.list(directory)) {
+      for (Path entry : entries.toList()) {
+        if (entry.toString().endsWith(".java")) {
+          sources.add(entry);
+        } else if (Files.isDirectory(entry)
+            && !entry.endsWith("target")
+            && !entry.endsWith(".git")) {
+          sources.addAll(javaSources(entry));
+        }
+      }
+    }
+    return sources;
   }
 }

@@ -42,6 +42,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
@@ -51,6 +52,7 @@ import tools.jackson.databind.json.JsonMapper;
 /// through the metadata store and over gRPC: what a client sees is the same as from a standalone
 /// server.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
+@Tag("full")
 class ClusterNodeIT {
   private static final JsonMapper JSON = new JsonMapper();
   private static final int ROWS = 1500;

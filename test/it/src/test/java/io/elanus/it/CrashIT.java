@@ -30,6 +30,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 ///
 /// `-Delanus.crash.rounds=300` for a long run, `-Delanus.seed=N` to replay one (timing still
 /// differs).
+@Tag("full")
 class CrashIT {
   private static final String ROWS = "crash_rows";
   private static final int DIM = 4;

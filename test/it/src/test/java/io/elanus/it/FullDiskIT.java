@@ -1,7 +1,6 @@
 package io.elanus.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.gson.JsonObject;
 import io.milvus.v2.client.MilvusClientV2;
@@ -15,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// A server whose disk runs full refuses writes with a reason, keeps what it acknowledged through
 /// kills and restarts, and works again when there is space.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("full")
 class FullDiskIT {
   private static final String NAME = "rows_on_a_small_disk";
   private static final int DISK_MIB = 160;
@@ -36,7 +37,10 @@ class FullDiskIT {
   void acknowledgedRowsOutliveAFullDisk() throws Exception {
     Path disk = Files.createDirectory(folder.resolve("disk"));
     Optional<SmallDisk> mounted = SmallDisk.mount(disk, DISK_MIB);
-    assumeTrue(mounted.isPresent(), "needs the right to make mount namespaces");
+    assertThat(mounted)
+        .withFailMessage(
+            "This test needs unshare (Debian: apt-get install util-linux) and permission to create user and mount namespaces")
+        .isPresent();
     try (SmallDisk small = mounted.get()) {
       small.takeSpace(BALLAST_MIB);
       long acknowledged;

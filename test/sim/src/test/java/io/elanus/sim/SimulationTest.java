@@ -3,6 +3,7 @@ package io.elanus.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +20,7 @@ class SimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
+  @Tag("full")
   void everySeedKeepsTheRules(long seed) {
     Simulation.Outcome outcome = Simulation.run(seed);
 
@@ -32,6 +34,9 @@ class SimulationTest {
   @ParameterizedTest
   @ValueSource(longs = {7, 9})
   void oneSeedIsOneRun(long seed) {
-    assertThat(Simulation.run(seed).traceHash()).isEqualTo(Simulation.run(seed).traceHash());
+    Simulation.Outcome first = Simulation.run(seed);
+
+    assertThat(first.violations()).isEmpty();
+    assertThat(Simulation.run(seed).traceHash()).isEqualTo(first.traceHash());
   }
 }

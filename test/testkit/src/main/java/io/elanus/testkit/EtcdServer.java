@@ -1,14 +1,11 @@
 package io.elanus.testkit;
 
-import static org.assertj.core.api.Assumptions.assumeThat;
-
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /// A real etcd for tests, a process of its own on free ports of this machine: the program that
-/// `ELANUS_ETCD` names, or `etcd` on the path. Tests are skipped where there is none.
+/// `ELANUS_ETCD` names, or `etcd` on the path. Tests fail where there is none.
 public final class EtcdServer implements AutoCloseable {
   private final Path folder;
   private final String program;
@@ -25,11 +22,8 @@ public final class EtcdServer implements AutoCloseable {
 
   /// Starts one that keeps its data in `folder`.
   public static EtcdServer start(Path folder) throws IOException, InterruptedException {
-    Optional<String> program = Servers.program("ELANUS_ETCD", "etcd");
-    assumeThat(program)
-        .as("etcd on the path or at ELANUS_ETCD (Debian: apt-get install etcd-server)")
-        .isPresent();
-    EtcdServer server = new EtcdServer(folder, program.orElseThrow());
+    String program = Servers.program("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
+    EtcdServer server = new EtcdServer(folder, program);
     server.start();
     return server;
   }

@@ -2,7 +2,6 @@ package io.elanus.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -42,16 +41,8 @@ public abstract class MetaStoreContract {
   /// The store under test.
   protected MetaStore store;
 
-  /// Opens the store; called again after a close, with the same data when [#isPersistent].
+  /// Opens the store under test.
   protected abstract MetaStore open();
-
-  /// Whether entries outlive a close.
-  protected abstract boolean isPersistent();
-
-  /// Whether a close ends the leases too.
-  protected boolean endsLeasesOnClose() {
-    return isPersistent();
-  }
 
   /// Whether nothing but the tests' own transactions raises the revision.
   protected boolean isAlone() {
@@ -108,15 +99,15 @@ public abstract class MetaStoreContract {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private TxnResult put(String key, String value) {
+  TxnResult put(String key, String value) {
     return await(store.txn(Txn.put(key, bytes(value))));
   }
 
-  private KeyValue get(String key) {
+  KeyValue get(String key) {
     return await(store.get(key)).orElseThrow(() -> new AssertionError("no key " + key));
   }
 
-  private List<String> keys(KeyRange range) {
+  List<String> keys(KeyRange range) {
     return keys(await(store.range(range)));
   }
 
@@ -516,44 +507,6 @@ public abstract class MetaStoreContract {
     store.close();
 
     assertThat(await(accepted).succeeded()).isTrue();
-  }
-
-  @Test
-  void entriesAndRevisionsOutliveAClose() {
-    assumeThat(isPersistent()).isTrue();
-    put("a", "1");
-    put("a", "2");
-    put("b", "1");
-    long last = await(store.txn(Txn.delete("b"))).revision();
-    KeyValue before = get("a");
-
-    store.close();
-    store = open();
-
-    assertThat(get("a")).isEqualTo(before);
-    assertThat(keys(KeyRange.ALL)).containsExactly("a");
-    long next = put("c", "1").revision();
-    assertThat(next).isGreaterThan(last);
-    if (isAlone()) {
-      assertThat(next).isEqualTo(last + 1);
-    }
-  }
-
-  @Test
-  void leasesEndWithTheProcess() {
-    assumeThat(isPersistent()).isTrue();
-    assumeThat(endsLeasesOnClose()).isTrue();
-    LeaseId lease = await(store.grantLease(leaseTtl()));
-    await(
-        store.txn(
-            Txn.builder().put("l/1", bytes("1"), lease).put("l/2", bytes("1"), lease).build()));
-    long last = put("l/2", "free").revision();
-
-    store.close();
-    store = open();
-
-    assertThat(keys(KeyRange.ALL)).containsExactly("l/2");
-    assertThat(put("z", "1").revision()).isGreaterThan(last);
   }
 
   @Test

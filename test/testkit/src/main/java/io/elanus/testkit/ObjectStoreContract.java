@@ -2,7 +2,6 @@ package io.elanus.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -31,16 +30,8 @@ public abstract class ObjectStoreContract {
   /// The store under test.
   protected ObjectStore store;
 
-  /// Opens the store; called again after a close, with the same data when [#isPersistent].
+  /// Opens the store under test.
   protected abstract ObjectStore open();
-
-  /// Whether objects outlive a close.
-  protected abstract boolean isPersistent();
-
-  /// Whether a key that is a folder of objects is refused as an object, and the other way round.
-  protected boolean tellsObjectsFromFolders() {
-    return true;
-  }
 
   @BeforeEach
   void openStore() {
@@ -271,9 +262,8 @@ public abstract class ObjectStoreContract {
     assertThat(keys("")).isEmpty();
   }
 
-  @Test
-  void keyIsAnObjectOrAFolderNeverBoth() {
-    assumeThat(tellsObjectsFromFolders()).isTrue();
+  /// For stores whose keys form directories, unlike those of S3.
+  protected final void assertKeyIsNeverBothObjectAndDirectory() {
     store.put("a/b", bytes("1"));
 
     assertFails(() -> store.put("a", bytes("2")), ErrorCode.PARAMETER_INVALID);
@@ -308,16 +298,5 @@ public abstract class ObjectStoreContract {
       assertFails(() -> store.delete(key), ErrorCode.PARAMETER_INVALID);
     }
     assertThat(keys("")).isEmpty();
-  }
-
-  @Test
-  void objectsOutliveAClose() {
-    assumeThat(isPersistent()).isTrue();
-    store.put("a/b", bytes("1"));
-
-    store.close();
-    store = open();
-
-    assertThat(store.get("a/b")).isEqualTo(bytes("1"));
   }
 }

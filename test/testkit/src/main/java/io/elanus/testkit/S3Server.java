@@ -1,15 +1,14 @@
 package io.elanus.testkit;
 
-import static org.assertj.core.api.Assumptions.assumeThat;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Optional;
 
 /// A service that speaks S3 for tests, a process of its own on a free port of this machine:
-/// versitygw, the program that `ELANUS_VERSITYGW` names or the one on the path. Tests are skipped
-/// where there is none.
+/// versitygw, the program that `ELANUS_VERSITYGW` names or the one on the path. Tests fail where
+/// there is none.
+///
+/// Not MinIO: it occasionally rejects a put with 403 while a sibling key is being deleted.
 public final class S3Server implements AutoCloseable {
   public static final String ACCESS_KEY = "elanus";
   public static final String SECRET_KEY = "elanus-secret";
@@ -24,18 +23,17 @@ public final class S3Server implements AutoCloseable {
 
   /// Starts one that keeps its objects in `folder`.
   public static S3Server start(Path folder) throws IOException, InterruptedException {
-    Optional<String> program = Servers.program("ELANUS_VERSITYGW", "versitygw");
-    assumeThat(program)
-        .as(
-            "versitygw on the path or at ELANUS_VERSITYGW"
-                + " (go install github.com/versity/versitygw/cmd/versitygw@v1.8.0)")
-        .isPresent();
+    String program =
+        Servers.program(
+            "ELANUS_VERSITYGW",
+            "versitygw",
+            "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0");
     int port = Servers.freePort();
     Path output = folder.resolve("s3.log");
     Path objects = Files.createDirectories(folder.resolve("s3"));
     Process process =
         new ProcessBuilder(
-                program.orElseThrow(),
+                program,
                 "--access",
                 ACCESS_KEY,
                 "--secret",

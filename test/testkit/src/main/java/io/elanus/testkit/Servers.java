@@ -10,7 +10,6 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -50,16 +49,21 @@ public final class Servers {
   }
 
   /// The program that `variable` of the environment names, or the one called `name` on the path.
-  static Optional<String> program(String variable, String name) {
+  /// Throws with `installHint` when there is none.
+  static String program(String variable, String name, String installHint) throws IOException {
     String named = System.getenv(variable);
     if (named != null) {
-      return Optional.of(named);
+      return named;
     }
     return Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
         .map(folder -> new File(folder, name))
         .filter(File::canExecute)
         .map(File::getPath)
-        .findFirst();
+        .findFirst()
+        .orElseThrow(() ->
+            new IOException(
+                "This test needs %s on the PATH or in $%s. Install it: %s"
+                    .formatted(name, variable, installHint)));
   }
 
   /// Waits until `process` listens on `port`; fails with what it said in `output` when it ends.

@@ -2,7 +2,6 @@ package io.elanus.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -31,11 +30,8 @@ public abstract class WalBackendContract {
   /// The backend under test.
   protected WalBackend wal;
 
-  /// Opens the backend; called again after a close, with the same data when [#isPersistent].
+  /// Opens the backend under test.
   protected abstract WalBackend open();
-
-  /// Whether records outlive a close.
-  protected abstract boolean isPersistent();
 
   /// The channels of one test; engines that outlive a test give each its own.
   protected PChannel channel(int index) {
@@ -412,50 +408,5 @@ public abstract class WalBackendContract {
 
     assertFails(wal.open(channel(0), 2, new WalOpenOptions(last.next())), ErrorCode.DATA_INTEGRITY);
     await(wal.open(channel(0), 2, new WalOpenOptions(last)));
-  }
-
-  @Test
-  void recordsOutliveAClose() {
-    assumeThat(isPersistent()).isTrue();
-    WalLog log = log(1);
-    List<MessageId> ids = await(append(log, "a", "b"));
-
-    reopen();
-    WalLog again = await(wal.open(channel(0), 2, new WalOpenOptions(ids.getLast())));
-
-    assertThat(again.firstId()).isEqualTo(ids.getFirst());
-    assertThat(again.lastId()).isEqualTo(ids.getLast());
-    assertThat(readAll(again, MessageId.NONE)).containsExactly("a", "b");
-    assertThat(await(append(again, "c")).getFirst().isAfter(ids.getLast())).isTrue();
-  }
-
-  @Test
-  void fenceOutlivesAClose() {
-    assumeThat(isPersistent()).isTrue();
-    log(7);
-
-    reopen();
-
-    assertFails(wal.open(channel(0), 6, WalOpenOptions.DEFAULT), ErrorCode.CHANNEL_NOT_AVAILABLE);
-    log(7);
-  }
-
-  @Test
-  void truncationOutlivesAClose() {
-    assumeThat(isPersistent()).isTrue();
-    WalLog log = log(1);
-    List<MessageId> ids = new ArrayList<>();
-    for (int i = 0; i < 50; i++) {
-      ids.addAll(await(append(log, "r" + i)));
-    }
-    await(log.truncate(ids.get(30)));
-    MessageId first = log.firstId();
-
-    reopen();
-    WalLog again = log(2);
-
-    assertThat(again.firstId()).isEqualTo(first);
-    assertThat(again.lastId()).isEqualTo(ids.getLast());
-    assertThat(readAll(again, ids.get(30))).hasSize(20).startsWith("r30");
   }
 }

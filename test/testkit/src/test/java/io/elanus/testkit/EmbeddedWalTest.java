@@ -7,16 +7,11 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
 /// The contract on a real disk with ordinary segments.
-class EmbeddedWalTest extends WalBackendContract {
+class EmbeddedWalTest extends PersistentWalBackendContract {
   @TempDir Path folder;
 
   @Override
   protected WalBackend open() {
     return new EmbeddedWal(folder.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT);
-  }
-
-  @Override
-  protected boolean isPersistent() {
-    return true;
   }
 }

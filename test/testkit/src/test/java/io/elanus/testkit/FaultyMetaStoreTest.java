@@ -8,9 +8,4 @@ class FaultyMetaStoreTest extends MetaStoreContract {
   protected MetaStore open() {
     return new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
   }
-
-  @Override
-  protected boolean isPersistent() {
-    return false;
-  }
 }

@@ -8,9 +8,4 @@ class FaultyWalTest extends WalBackendContract {
   protected WalBackend open() {
     return new FaultyWal(new MemoryWal());
   }
-
-  @Override
-  protected boolean isPersistent() {
-    return false;
-  }
 }

@@ -13,17 +13,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class LocalObjectStoreTest extends ObjectStoreContract {
+class LocalObjectStoreTest extends PersistentObjectStoreContract {
   @TempDir Path folder;
 
   @Override
   protected ObjectStore open() {
     return new LocalObjectStore(folder.resolve("objects"));
-  }
-
-  @Override
-  protected boolean isPersistent() {
-    return true;
   }
 
   private static List<Path> below(Path folder) throws IOException {
@@ -88,5 +83,10 @@ class LocalObjectStoreTest extends ObjectStoreContract {
     store.delete("a/d");
     assertThat(folder.resolve("objects/a")).doesNotExist();
     assertThat(folder.resolve("objects/.tmp")).exists();
+  }
+
+  @Test
+  void keyIsAnObjectOrAFolderNeverBoth() {
+    assertKeyIsNeverBothObjectAndDirectory();
   }
 }

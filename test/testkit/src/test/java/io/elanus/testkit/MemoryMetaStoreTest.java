@@ -8,9 +8,4 @@ class MemoryMetaStoreTest extends MetaStoreContract {
   protected MetaStore open() {
     return new MemoryMetaStore(threads.clock(), threads.timers());
   }
-
-  @Override
-  protected boolean isPersistent() {
-    return false;
-  }
 }

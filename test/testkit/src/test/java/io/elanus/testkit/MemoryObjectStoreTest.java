@@ -2,6 +2,7 @@ package io.elanus.testkit;
 
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import org.junit.jupiter.api.Test;
 
 class MemoryObjectStoreTest extends ObjectStoreContract {
   @Override
@@ -9,8 +10,8 @@ class MemoryObjectStoreTest extends ObjectStoreContract {
     return new MemoryObjectStore();
   }
 
-  @Override
-  protected boolean isPersistent() {
-    return false;
+  @Test
+  void keyIsAnObjectOrAFolderNeverBoth() {
+    assertKeyIsNeverBothObjectAndDirectory();
   }
 }

@@ -8,9 +8,4 @@ class MemoryWalTest extends WalBackendContract {
   protected WalBackend open() {
     return new MemoryWal();
   }
-
-  @Override
-  protected boolean isPersistent() {
-    return false;
-  }
 }

@@ -20,12 +20,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// A process that appends and stores is killed; what it was told to be durable is there.
 @Timeout(120)
+@Tag("full")
 class ProcessKillIT {
   private static final PChannel CHANNEL = new PChannel("p");
 

@@ -8,6 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.LeaseId;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.RocksMetaStore;
 import io.elanus.engine.storage.meta.Txn;
@@ -33,17 +34,12 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
-class RocksMetaStoreTest extends MetaStoreContract {
+class RocksMetaStoreTest extends PersistentMetaStoreContract {
   @TempDir Path folder;
 
   @Override
   protected MetaStore open() {
     return RocksMetaStore.open(folder.resolve("meta"), threads);
-  }
-
-  @Override
-  protected boolean isPersistent() {
-    return true;
   }
 
   private List<Path> logs() throws IOException {
@@ -181,5 +177,20 @@ class RocksMetaStoreTest extends MetaStoreContract {
     }
     TxnResult result = shared.txn(txn.build()).get();
     return result.succeeded();
+  }
+
+  @Test
+  void leasesEndWithTheProcess() {
+    LeaseId lease = await(store.grantLease(leaseTtl()));
+    await(
+        store.txn(
+            Txn.builder().put("l/1", bytes("1"), lease).put("l/2", bytes("1"), lease).build()));
+    long last = put("l/2", "free").revision();
+
+    store.close();
+    store = open();
+
+    assertThat(keys(KeyRange.ALL)).containsExactly("l/2");
+    assertThat(put("z", "1").revision()).isGreaterThan(last);
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -30,5 +31,12 @@ class ServersTest {
     try (ServerSocket taken = new ServerSocket(next, 1, InetAddress.getLoopbackAddress())) {
       assertThat(Servers.freePort()).isNotEqualTo(taken.getLocalPort());
     }
+  }
+
+  @Test
+  void aMissingProgramFailsWithAnInstallHint() {
+    assertThatIOException()
+        .isThrownBy(() -> Servers.program("ELANUS_ABSENT", "elanus-absent", "apt-get install it"))
+        .withMessageContainingAll("elanus-absent", "$ELANUS_ABSENT", "apt-get install it");
   }
 }

@@ -16,7 +16,7 @@ import io.elanus.engine.storage.meta.TxnResult;
 import io.elanus.engine.storage.meta.WatchEvent;
 import io.elanus.engine.storage.meta.WatchListener;
 import io.elanus.testkit.EtcdServer;
-import io.elanus.testkit.MetaStoreContract;
+import io.elanus.testkit.PersistentMetaStoreContract;
 import io.etcd.jetcd.ByteSequence;
 import io.etcd.jetcd.Client;
 import io.etcd.jetcd.options.GetOption;
@@ -38,13 +38,15 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// [EtcdMetaStore] against a real etcd.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-class EtcdMetaStoreTest extends MetaStoreContract {
+@Tag("full")
+class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   @TempDir static Path folder = Path.of("unset");
 
   private static final long WAIT_S = 30;
@@ -86,16 +88,6 @@ class EtcdMetaStoreTest extends MetaStoreContract {
   @Override
   protected MetaStore open() {
     return open("10s");
-  }
-
-  @Override
-  protected boolean isPersistent() {
-    return true;
-  }
-
-  @Override
-  protected boolean endsLeasesOnClose() {
-    return false;
   }
 
   @Override

@@ -14,7 +14,7 @@ import io.elanus.engine.log.WalErrors;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.testkit.KafkaBroker;
-import io.elanus.testkit.WalBackendContract;
+import io.elanus.testkit.PersistentWalBackendContract;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,13 +35,15 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// [KafkaWal] against a real broker.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-class KafkaWalTest extends WalBackendContract {
+@Tag("full")
+class KafkaWalTest extends PersistentWalBackendContract {
   @TempDir static Path folder = Path.of("unset");
 
   private static final long WAIT_S = 60;
@@ -86,11 +88,6 @@ class KafkaWalTest extends WalBackendContract {
                     "elanus.kafka.maxRecordMb",
                     Integer.toString(maxRecordMb))))
         .at(Objects.requireNonNull(broker).address());
-  }
-
-  @Override
-  protected boolean isPersistent() {
-    return true;
   }
 
   @Override

@@ -9,7 +9,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.testkit.ObjectStoreContract;
+import io.elanus.testkit.PersistentObjectStoreContract;
 import io.elanus.testkit.S3Server;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;
@@ -26,13 +26,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// [S3ObjectStore] against a service that speaks S3.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
-class S3ObjectStoreTest extends ObjectStoreContract {
+@Tag("full")
+class S3ObjectStoreTest extends PersistentObjectStoreContract {
   @TempDir static Path folder = Path.of("unset");
 
   private static @Nullable S3Server server;
@@ -71,16 +73,6 @@ class S3ObjectStoreTest extends ObjectStoreContract {
   protected ObjectStore open() {
     return S3ObjectStore.open(
         config(Objects.requireNonNull(server).address(), root, Map.of()), temp());
-  }
-
-  @Override
-  protected boolean isPersistent() {
-    return true;
-  }
-
-  @Override
-  protected boolean tellsObjectsFromFolders() {
-    return false;
   }
 
   @AfterEach

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// all the time is killed again and again: every acknowledged transaction is there, whole, exactly
 /// once.
 @Timeout(300)
+@Tag("full")
 final class StreamingKillIT {
   private static final Map<String, String> SETTINGS =
       Map.of(

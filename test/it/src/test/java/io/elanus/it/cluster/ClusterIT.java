@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// Six processes over etcd, Kafka and S3, two of them coordinators.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("full")
 class ClusterIT {
   private static final JsonMapper JSON = new JsonMapper();
   private static final int CLIENTS = 8;

@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What a cluster stores in. Tests that use it are skipped where etcd or the S3 service is missing.
+/// What a cluster stores in. Tests that use it fail where etcd or the S3 service is missing.
 ///
 /// Immutable.
 public record Services(EtcdServer etcd, KafkaBroker kafka, S3Server s3) implements AutoCloseable {
@@ -15,9 +15,18 @@ public record Services(EtcdServer etcd, KafkaBroker kafka, S3Server s3) implemen
   /// Starts all three with their data below `folder`.
   public static Services start(Path folder) throws IOException, InterruptedException {
     EtcdServer etcd = EtcdServer.start(folder);
-    S3Server s3 = S3Server.start(folder);
-    KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(folder.resolve("kafka")));
-    return new Services(etcd, kafka, s3);
+    S3Server s3 = null;
+    try {
+      s3 = S3Server.start(folder);
+      KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(folder.resolve("kafka")));
+      return new Services(etcd, kafka, s3);
+    } catch (IOException e) {
+      etcd.close();
+      if (s3 != null) {
+        s3.close();
+      }
+      throw e;
+    }
   }
 
   @Override

@@ -22,12 +22,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// [CrashPoints] over etcd and Kafka, which take seconds for each life: one kind of DDL, unless
 /// `-Delanus.crash.kinds=all`.
 @Timeout(value = 900, unit = TimeUnit.SECONDS)
+@Tag("full")
 final class ClusterCrashPointIT extends CrashPoints {
   @TempDir static Path folder = Path.of("unset");
 

@@ -1,7 +1,6 @@
 package io.elanus.it.crash;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assumptions.assumeThat;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
@@ -58,14 +57,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /// For every step of a DDL's six phases that touches a store: the process dies there, another one
 /// recovers, and the DDL is whole or absent; its retry under the same idempotency key is answered
 /// and runs once (rules B-11 to B-15, B-30, B-41).
 ///
 /// Subclasses name the engines. Each life uses the same engines, which stay open, as services do.
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class CrashPoints {
   private static final String DB = "default";
   private static final String FILE = "import/rows.jsonl";
@@ -368,9 +369,8 @@ abstract class CrashPoints {
   }
 
   @ParameterizedTest
-  @EnumSource(Kind.class)
+  @MethodSource("kinds")
   void deathAtAnyStepLeavesItWholeOrAbsentAndItsRetryRunsOnce(Kind kind) throws Exception {
-    assumeThat(kinds()).contains(kind);
     List<Step> steps = Step.numbered(stepsOf(kind));
     assertThat(steps)
         .extracting(Step::name)

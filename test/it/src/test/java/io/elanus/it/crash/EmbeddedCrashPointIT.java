@@ -12,11 +12,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// [CrashPoints] over the engines of a standalone server.
 @Timeout(value = 300, unit = TimeUnit.SECONDS)
+@Tag("full")
 final class EmbeddedCrashPointIT extends CrashPoints {
   @TempDir static Path folder = Path.of("unset");
 

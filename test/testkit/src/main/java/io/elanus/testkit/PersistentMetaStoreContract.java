@@ -1,0 +1,32 @@
+package io.elanus.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import org.junit.jupiter.api.Test;
+
+/// The contract of every [MetaStore] that still has its data when it is closed and opened again.
+public abstract class PersistentMetaStoreContract extends MetaStoreContract {
+  @Test
+  void entriesAndRevisionsOutliveAClose() {
+    put("a", "1");
+    put("a", "2");
+    put("b", "1");
+    long last = await(store.txn(Txn.delete("b"))).revision();
+    KeyValue before = get("a");
+
+    store.close();
+    store = open();
+
+    assertThat(get("a")).isEqualTo(before);
+    assertThat(keys(KeyRange.ALL)).containsExactly("a");
+    long next = put("c", "1").revision();
+    assertThat(next).isGreaterThan(last);
+    if (isAlone()) {
+      assertThat(next).isEqualTo(last + 1);
+    }
+  }
+}

@@ -1,0 +1,19 @@
+package io.elanus.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.engine.storage.object.ObjectStore;
+import org.junit.jupiter.api.Test;
+
+/// The contract of every [ObjectStore] that still has its data when it is closed and opened again.
+public abstract class PersistentObjectStoreContract extends ObjectStoreContract {
+  @Test
+  void objectsOutliveAClose() {
+    store.put("a/b", bytes("1"));
+
+    store.close();
+    store = open();
+
+    assertThat(store.get("a/b")).isEqualTo(bytes("1"));
+  }
+}
