@@ -21,10 +21,14 @@ public final class ColumnBuilder {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
+  private static final int MAX_FIRST_VECTOR_BYTES = 1 << 20;
+  private static final int VECTOR_GROWTH = 8;
+
   private final DataType type;
   private final int dim;
   private final int width;
   private byte[] data;
+  private long expectedBytes;
   private int size;
   private byte[] offsets;
   private byte[] validity;
@@ -33,11 +37,8 @@ public final class ColumnBuilder {
 
   /// `dim` is 0 for scalars; `expectedRows` only sizes the first buffers.
   public ColumnBuilder(DataType type, int dim, int expectedRows) {
-    this(
-        type,
-        dim,
-        expectedRows,
-        (long) Math.max(1, expectedRows) * (type.isVariableWidth() ? 16 : type.widthBytes(dim)));
+    this(type, dim, expectedRows, firstBytes(type, expectedBytes(type, dim, expectedRows)));
+    this.expectedBytes = expectedBytes(type, dim, expectedRows);
   }
 
   /// Creates a builder that takes `dataBytes` of values without reallocating.
@@ -49,6 +50,20 @@ public final class ColumnBuilder {
     this.data = new byte[Math.toIntExact(dataBytes)];
     this.offsets = width == 0 ? new byte[4 * (hint + 1)] : new byte[0];
     this.validity = new byte[(hint + 7) / 8];
+  }
+
+  private static long expectedBytes(DataType type, int dim, int rows) {
+    return (long) Math.max(1, rows) * (type.isVariableWidth() ? 16 : type.widthBytes(dim));
+  }
+
+  /// A few bytes of input can announce gigabytes of vectors that turn out null or invalid, so the
+  /// buffer reaches the expected size in steps, as values arrive.
+  private static long firstBytes(DataType type, long expectedBytes) {
+    long bytes = expectedBytes;
+    while (type.isVector() && bytes > MAX_FIRST_VECTOR_BYTES) {
+      bytes = Math.ceilDiv(bytes, VECTOR_GROWTH);
+    }
+    return bytes;
   }
 
   public int rows() {
@@ -63,9 +78,11 @@ public final class ColumnBuilder {
   private void room(int more) {
     int need = Math.addExact(size, more);
     if (need > data.length) {
-      data =
-          Arrays.copyOf(
-              data, (int) Math.max(need, Math.min(Integer.MAX_VALUE - 8L, data.length * 2L)));
+      long grown =
+          data.length < expectedBytes
+              ? Math.min(expectedBytes, (long) VECTOR_GROWTH * data.length)
+              : 2L * data.length;
+      data = Arrays.copyOf(data, (int) Math.max(need, Math.min(Integer.MAX_VALUE - 8L, grown)));
     }
   }
 

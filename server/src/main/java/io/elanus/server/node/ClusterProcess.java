@@ -253,7 +253,8 @@ public final class ClusterProcess implements AutoCloseable {
                     leader.client(QueryCoordService.class),
                     routes,
                     members.links(Role.STREAMING_NODE, DelegatorService.class)),
-                new ProxyNode.Surroundings(host.threads(), host.rng(), host.metrics(), models),
+                new ProxyNode.Surroundings(
+                    host.threads(), host.rng(), host.metrics(), models, host.memory()),
                 settings.edge().proxy()));
     serve(ProxyCacheService.class, node);
     return node;

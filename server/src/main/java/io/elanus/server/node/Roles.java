@@ -126,7 +126,7 @@ public final class Roles implements AutoCloseable {
                 coordinator.queryCoord(),
                 streaming,
                 delegatorLinks),
-            new ProxyNode.Surroundings(threads, host.rng(), host.metrics(), models),
+            new ProxyNode.Surroundings(threads, host.rng(), host.metrics(), models, host.memory()),
             settings.edge().proxy());
     proxyLinks.add(NODE, proxy);
   }

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
@@ -8,6 +9,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -30,6 +32,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Rows as they arrive, in off-heap chunks that double in size. Searches scan them, but for full
@@ -50,6 +54,9 @@ public final class GrowingSegment implements Segment {
   private final FieldSchema keyField;
   private final boolean textKeys;
   private final SegmentArena arena;
+  private final Cancellation retired = new Cancellation();
+  private final Queue<Workspace> indexMemory = new ConcurrentLinkedQueue<>();
+  private final MemoryBudget budget;
   private final Pins pins = new Pins(this::free);
   private final KeyTable keys;
   private final DeleteTicks deletes;
@@ -66,6 +73,7 @@ public final class GrowingSegment implements Segment {
 
   /// Creates an empty segment that reserves from `budget`, and spills to disk beyond it.
   public GrowingSegment(CollectionSchema schema, MemoryBudget budget) {
+    this.budget = budget;
     this.arena = new SegmentArena(budget);
     this.keys = new KeyTable(arena);
     this.deletes = new DeleteTicks(arena);
@@ -80,7 +88,23 @@ public final class GrowingSegment implements Segment {
 
   private void free() {
 
+    indexMemory.forEach(Workspace::close);
     arena.close();
+  }
+
+  /// Opens the workspace of an interim index, which is closed with the segment at the latest. The
+  /// caller must hold the segment.
+  public Workspace openIndexWorkspace() {
+    Workspace workspace = Workspace.open(budget, "an interim index", retired);
+    indexMemory.add(workspace);
+    return workspace;
+  }
+
+  /// Releases the owner's hold, and cancels the builds of interim indexes so that they release
+  /// theirs.
+  public void retire() {
+    retired.cancel(DbException.described(ErrorCode.CANCELED, "the growing segment was released"));
+    release();
   }
 
   /// A change of the schema seals the segment: no rows come after it.

@@ -9,6 +9,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
@@ -19,6 +20,7 @@ import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
+import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -234,6 +236,22 @@ class GrowingSegmentTest {
     assertThat(segment.memoryBytes()).isGreaterThan(2 * pool.limitBytes());
     assertThat(pool.reservedBytes()).isBetween(1L, pool.limitBytes());
     assertThat(segment.select(ts(9), null).toRows()).hasSize(2998).doesNotContain(1, 2999);
+
+    segment.release();
+    assertThat(budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void retiringCancelsAnInterimIndexAndTheLastHolderFreesIt() {
+    MemoryBudget budget = MemoryBudget.unlimited();
+    GrowingSegment segment = new GrowingSegment(schema, budget);
+    segment.retain();
+    Workspace workspace = segment.openIndexWorkspace();
+    MemorySegment index = workspace.allocate(1 << 10);
+
+    segment.retire();
+    assertThat(workspace.cancellation().isCancelled()).isTrue();
+    assertThat(index.scope().isAlive()).isTrue();
 
     segment.release();
     assertThat(budget.reservedBytes()).isZero();

@@ -65,10 +65,24 @@ final class AppendAdmission {
       small.force(bytes);
       return sequencer.append(context, request).whenComplete((_, _) -> small.shrink(bytes));
     }
+    // An append from another process is in no request's reservation here.
+    Reservation received = memory.budget().pool(MemoryUse.REQUESTS).open("a received append");
+    if (context.memory().equals(Reservation.UNTRACKED) && !received.tryGrow(bytes)) {
+      return CompletableFuture.failedFuture(busy(request));
+    }
     Wait wait = new Wait(context, request, bytes);
     wait.poll();
-    return wait.admitted.thenCompose(
-        permit -> sequencer.append(context, request).whenComplete((_, _) -> permit.close()));
+    return wait.admitted
+        .thenCompose(
+            permit -> sequencer.append(context, request).whenComplete((_, _) -> permit.close()))
+        .whenComplete((_, _) -> received.close());
+  }
+
+  private static DbException busy(AppendRequest request) {
+    return DbException.described(
+        ErrorCode.RATE_LIMIT,
+        "writes to %s arrive faster than they are stored; retry later or raise %s"
+            .formatted(request.vchannel(), MemoryBudget.SETTING));
   }
 
   private static boolean hasInsert(AppendRequest request) {
@@ -109,11 +123,7 @@ final class AppendAdmission {
       if (!giveUp.hasPassed(threads.clock()) && !context.cancellation().isCancelled()) {
         threads.timers().after(POLL_INTERVAL, Runnable::run, this::poll);
       } else if (permit == null || permit.cancel(false)) {
-        admitted.completeExceptionally(
-            DbException.described(
-                ErrorCode.RATE_LIMIT,
-                "writes to %s arrive faster than they are stored; retry later or raise %s"
-                    .formatted(request.vchannel(), MemoryBudget.SETTING)));
+        admitted.completeExceptionally(busy(request));
       }
     }
   }

@@ -100,7 +100,8 @@ public final class VectorValues {
   /// Float32 vectors as a column of the narrower `type`, each number rounded to the nearest one;
   /// refuses those that are too large.
   public static Column rounded(Column floats, DataType type) {
-    ColumnBuilder out = new ColumnBuilder(type, floats.dim(), floats.rows());
+    ColumnBuilder out =
+        new ColumnBuilder(type, floats.dim(), floats.rows(), floats.data().byteSize() / 2);
     for (int row = 0; row < floats.rows(); row++) {
       if (floats.isNull(row)) {
         out.addNull();

@@ -5,6 +5,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Timers;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -67,6 +70,13 @@ public final class Quotas implements AutoCloseable {
     if (watch != null) {
       config.rates().rates().forEach(this::showRate);
     }
+  }
+
+  /// Returns how full the pool is that holds the heap structures of segments. The other pools are
+  /// left out: they fill up in normal operation, and then spill or make writers wait.
+  public static DoubleSupplier segmentHeapShare(MemoryBudget budget) {
+    MemoryPool pool = budget.pool(MemoryUse.METADATA);
+    return () -> Math.min(1, (double) pool.reservedBytes() / pool.limitBytes());
   }
 
   private void showRate(RateClass type, RateTable.Rates rates) {

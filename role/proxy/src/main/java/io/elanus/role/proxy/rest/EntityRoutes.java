@@ -27,6 +27,7 @@ import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.rows.RestValues;
 import io.elanus.wire.rows.RowReader;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,8 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe: stateless.
 final class EntityRoutes {
+  private static final long CELL_BYTES = 20;
+
   private static final String DEFAULT_LIMIT = "100";
 
   private final ProxyApi proxy;
@@ -88,7 +91,7 @@ final class EntityRoutes {
           boolean acceptsKeys =
               Booleans.isTrue(meta.options().properties().get("allow_insert_auto_id"));
           RowReader.Mode mode = acceptsKeys ? RowReader.Mode.UPSERT : RowReader.Mode.INSERT;
-          RowReader read = RowReader.read(meta.schema(), rows, mode);
+          RowReader read = readRows(call.context(), meta.schema(), rows, mode);
           return proxy.insert(
               call.context(),
               new WriteRequest.Insert(
@@ -117,7 +120,7 @@ final class EntityRoutes {
     return schema(call)
         .thenCompose(schema -> {
           RowReader.Mode mode = partial ? RowReader.Mode.PARTIAL : RowReader.Mode.UPSERT;
-          RowReader read = RowReader.read(schema, rows, mode);
+          RowReader read = readRows(call.context(), schema, rows, mode);
           return proxy.upsert(
               call.context(),
               new WriteRequest.Upsert(
@@ -500,5 +503,12 @@ final class EntityRoutes {
     }
     throw DbException.invalid(
         "exprParams " + name + " should be a boolean, number, string or array, got " + node);
+  }
+
+  /// A row takes room in every column, also in those of the fields that it omits.
+  private static RowReader readRows(
+      CallContext context, CollectionSchema schema, JsonNode rows, RowReader.Mode mode) {
+    context.memory().grow(CELL_BYTES * rows.size() * schema.fields().size());
+    return RowReader.read(schema, rows, mode);
   }
 }

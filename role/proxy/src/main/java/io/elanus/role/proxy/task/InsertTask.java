@@ -45,10 +45,14 @@ final class InsertTask {
         request,
         request.schemaTimestamp(),
         collection ->
-            parts.onFittingThread(
-                collection,
-                sizeBytes(request.columns()),
-                () -> insert(write, collection, request)));
+            parts.withMemory(
+                context,
+                WriteFootprint.ofConversion(collection, request.columns()),
+                () ->
+                    parts.onFittingThread(
+                        collection,
+                        sizeBytes(request.columns()),
+                        () -> insert(write, collection, request))));
   }
 
   static void checkSize(ProxyConfig config, List<NamedColumn> columns) {
@@ -152,8 +156,22 @@ final class InsertTask {
           PrimaryKeys keys = keysOf(collection, batch);
           return write
               .append(RowRouter.inserts(collection, partition, batch))
+              .exceptionally(failure -> {
+                throw errorOf(write, WireStatus.classify(failure));
+              })
               .thenApply(tick -> new WriteReply(keys, batch.rows(), 0, 0, tick));
         });
+  }
+
+  /// SDKs resend a rate-limited insert, which would duplicate the rows that other shards accepted.
+  private static DbException errorOf(WalWriter.Write write, DbException error) {
+    return error.code() == ErrorCode.RATE_LIMIT && write.mayBeApplied()
+        ? DbException.described(
+                ErrorCode.SERVICE_INTERNAL,
+                "some of the rows may have been inserted, read them before retrying: "
+                    + error.getMessage())
+            .causedBy(error)
+        : error;
   }
 
   /// Reserves the memory for completing and routing the rows, then fills in defaults and the

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.text.file.TextFiles;
@@ -28,7 +29,6 @@ import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.model.Models;
 import io.elanus.role.proxy.quota.Demand;
-import io.elanus.role.proxy.quota.LiveHeap;
 import io.elanus.role.proxy.quota.Quotas;
 import io.elanus.role.proxy.quota.RateClass;
 import io.elanus.wire.meta.AccessMeta;
@@ -76,7 +76,8 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
   private final TextFiles.Reading fileReading;
 
   /// What a proxy takes from its process, which closes `models`.
-  public record Surroundings(Threads threads, Rng rng, MeterRegistry metrics, Models models) {}
+  public record Surroundings(
+      Threads threads, Rng rng, MeterRegistry metrics, Models models, MemoryBudget memory) {}
 
   public ProxyNode(ProxyServices services, Surroundings surroundings, ProxyConfig config) {
     Threads threads = surroundings.threads();
@@ -120,7 +121,10 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     this.quotas =
         new Quotas(
             config.quotas(),
-            new Quotas.Sources(services.catalog(), services.data(), new LiveHeap()),
+            new Quotas.Sources(
+                services.catalog(),
+                services.data(),
+                Quotas.segmentHeapShare(surroundings.memory())),
             threads,
             surroundings.metrics());
   }

@@ -48,10 +48,15 @@ final class UpsertTask {
             request,
             request.options().schemaTimestamp(),
             collection ->
-                parts.onFittingThread(
-                    collection,
-                    InsertTask.sizeBytes(request.columns()),
-                    () -> upsert(write, collection, request, partial)));
+                parts.withMemory(
+                    context,
+                    WriteFootprint.ofConversion(collection, request.columns())
+                        + WriteFootprint.ofReplacedKeys(collection, request.columns()),
+                    () ->
+                        parts.onFittingThread(
+                            collection,
+                            InsertTask.sizeBytes(request.columns()),
+                            () -> upsert(write, collection, request, partial))));
     return partial == null
         ? reply
         : reply.exceptionallyCompose(

@@ -113,7 +113,14 @@ final class WalWriter {
     /// Makes the write until it ends with something else than a `passing` error, or time is up.
     CompletableFuture<WriteReply> make(
         Predicate<DbException> passing, Supplier<CompletableFuture<WriteReply>> work) {
-      return retry.whilePassing(context, passing, work).whenComplete((_, _) -> end());
+      long before = context.memory().bytes();
+      Supplier<CompletableFuture<WriteReply>> attempt =
+          () -> {
+            // The previous attempt's rows are garbage by now.
+            context.memory().shrink(Math.max(0, context.memory().bytes() - before));
+            return work.get();
+          };
+      return retry.whilePassing(context, passing, attempt).whenComplete((_, _) -> end());
     }
 
     /// Answers the largest tick when everything is durable, or the first error when all have

@@ -3,12 +3,15 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.LongConsumer;
 
@@ -21,6 +24,12 @@ record WriteFootprint(long bytes, long functionBytes) {
   private static final int ROUTING_BYTES = 20;
 
   private static final int STRING_BYTES = 48;
+
+  /// A boxed key in a hash set.
+  private static final int KEY_SET_BYTES = 80;
+
+  /// Four characters become two doubles, in a buffer that grows by doubling.
+  private static final int GEOMETRY_GROWTH = 8;
 
   /// A model's vectors exist as floats, as bytes and as a column.
   private static final int EMBEDDING_COPIES = 3;
@@ -65,6 +74,29 @@ record WriteFootprint(long bytes, long functionBytes) {
   /// Returns the bytes needed to route a delete of `keys`.
   static long ofDelete(PrimaryKeys keys) {
     return (long) (ROUTING_BYTES + Long.BYTES) * keys.size();
+  }
+
+  /// Returns the bytes needed to convert the given columns to the types of their fields.
+  static long ofConversion(CachedCollection collection, List<NamedColumn> columns) {
+    long bytes = 0;
+    for (NamedColumn given : columns) {
+      FieldSchema field = collection.schema().field(given.name());
+      if (field != null && field.type() != given.column().type()) {
+        bytes +=
+            given.column().sizeBytes() * (field.type() == DataType.GEOMETRY ? GEOMETRY_GROWTH : 1);
+      }
+    }
+    return bytes;
+  }
+
+  /// Returns the bytes needed to check an upsert's keys for duplicates and to delete their old
+  /// rows.
+  static long ofReplacedKeys(CachedCollection collection, List<NamedColumn> columns) {
+    return columns.stream()
+        .filter(given -> given.name().equals(collection.primaryKey().name()))
+        .mapToLong(
+            given -> 2 * given.column().sizeBytes() + (long) KEY_SET_BYTES * given.column().rows())
+        .sum();
   }
 
   /// Returns the bytes needed to generate `count` primary keys.

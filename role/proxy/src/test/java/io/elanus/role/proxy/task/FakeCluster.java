@@ -13,6 +13,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -164,7 +165,8 @@ public final class FakeCluster {
             threads,
             new Rng(1),
             new SimpleMeterRegistry(),
-            Models.of(ProxyConfig.DEFAULT.models(), threads)),
+            Models.of(ProxyConfig.DEFAULT.models(), threads),
+            MemoryBudget.unlimited()),
         config);
   }
 

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -11,10 +12,15 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.trace.Span;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.testkit.RecordedTraces;
@@ -660,5 +666,102 @@ class WriteTasksTest {
         proxy.delete(CONTEXT, delete("n > 3")),
         ErrorCode.COLLECTION_NOT_LOADED,
         "collection not loaded[collection=7]");
+  }
+
+  private static CallContext within(MemoryPool pool) {
+    return new CallContext(
+        Deadline.NONE,
+        "test",
+        "",
+        Span.NONE,
+        Cancellation.NONE,
+        pool.open("the request"),
+        CONTEXT.caller());
+  }
+
+  private static MemoryPool smallPool() {
+    return new MemoryBudget(16 << 20, 0).pool(MemoryUse.REQUESTS);
+  }
+
+  private static FakeCluster withField(FieldSchema field) {
+    return new FakeCluster(
+        FakeCluster.collection(
+            0, 2, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), field)));
+  }
+
+  private static FakeCluster withLongDefault() {
+    return withField(
+        new FieldSchema(
+            new FieldId(102),
+            "t",
+            "",
+            DataType.VARCHAR,
+            null,
+            FieldSchema.Flags.NONE,
+            Map.of("max_length", "65535"),
+            new FieldSchema.DefaultValue.Text("x".repeat(60_000))));
+  }
+
+  @Test
+  void rejectsDefaultsThatCanNeverFitBeforeFillingThemIn() {
+    FakeCluster cluster = withLongDefault();
+    int rows = 50_000;
+
+    CompletableFuture<WriteReply> inserted =
+        cluster.proxy().insert(within(smallPool()), insert(rows, ids(range(rows)), vectors(rows)));
+    CompletableFuture<WriteReply> upserted =
+        cluster
+            .proxy()
+            .upsert(within(smallPool()), upsert(false, rows, ids(range(rows)), vectors(rows)));
+    cluster.threads.pump();
+
+    refused(inserted, ErrorCode.MEMORY_LIMIT_EXCEEDED, MemoryBudget.SETTING);
+    refused(upserted, ErrorCode.MEMORY_LIMIT_EXCEEDED, MemoryBudget.SETTING);
+    assertThat(cluster.appends).isEmpty();
+  }
+
+  @Test
+  void waitsForTheMemoryOfDefaults() {
+    FakeCluster cluster = withLongDefault();
+    MemoryPool pool = smallPool();
+    Reservation others = pool.open("other requests");
+    others.grow(pool.limitBytes());
+
+    CompletableFuture<WriteReply> reply =
+        cluster.proxy().insert(within(pool), insert(20, ids(range(20)), vectors(20)));
+    cluster.threads.pump();
+    assertThat(reply).isNotDone();
+
+    others.close();
+    assertThat(cluster.threads.await(reply).inserted()).isEqualTo(20);
+  }
+
+  @Test
+  void nullVectorsTakeNoMemory() {
+    FakeCluster cluster =
+        withField(
+            FieldSchema.of(102, "w", DataType.FLOAT_VECTOR)
+                .withTypeParams(Map.of("dim", "32768"))
+                .withFlags(FieldSchema.Flags.NONE.nullable(true)));
+    int rows = 50_000;
+
+    WriteReply reply =
+        cluster.threads.await(
+            cluster
+                .proxy()
+                .insert(within(smallPool()), insert(rows, ids(range(rows)), vectors(rows))));
+
+    assertThat(reply.inserted()).isEqualTo(rows);
+  }
+
+  @Test
+  void backpressureOnOneOfTwoShardsIsNotRetriable() {
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+    cluster.appendFailures.add(DbException.of(ErrorCode.RATE_LIMIT));
+
+    refused(
+        cluster.proxy().insert(CONTEXT, insert(20, ids(range(20)), vectors(20))),
+        ErrorCode.SERVICE_INTERNAL,
+        "may have been inserted");
   }
 }

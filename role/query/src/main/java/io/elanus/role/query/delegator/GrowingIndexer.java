@@ -3,6 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
@@ -54,10 +55,12 @@ final class GrowingIndexer implements AutoCloseable {
     }
     try {
       builder.execute(() -> {
+        Workspace workspace = segment.openIndexWorkspace();
         try {
-          build(part, type, index.buildParams());
+          build(part, type, index.buildParams(), workspace);
         } catch (RuntimeException e) {
-          log.atWarn()
+          workspace.close();
+          (workspace.cancellation().isCancelled() ? log.atDebug() : log.atWarn())
               .addKeyValue("index", index.id())
               .setCause(e)
               .log("rows of a growing segment stay without an index");
@@ -71,7 +74,8 @@ final class GrowingIndexer implements AutoCloseable {
     }
   }
 
-  private static void build(GrowingPart part, IndexType type, Map<String, String> params) {
+  private static void build(
+      GrowingPart part, IndexType type, Map<String, String> params, Workspace workspace) {
     @Nullable String metric = params.get("metric_type");
     if (metric == null) {
       return;
@@ -79,7 +83,10 @@ final class GrowingIndexer implements AutoCloseable {
     BuildParams build = IndexParams.parseBuild(type, params);
     part.use(
         VectorIndexBuilder.build(
-            build, MetricType.ofName(metric), part.vectors(), BuildContext.onCaller(1)));
+            build,
+            MetricType.ofName(metric),
+            part.vectors(),
+            new BuildContext(1, Runnable::run, 1, workspace)));
   }
 
   /// Ends a build that runs. Idempotent.

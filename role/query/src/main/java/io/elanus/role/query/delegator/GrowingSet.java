@@ -75,7 +75,7 @@ final class GrowingSet {
       retired.add(id);
       Growing gone = growing.remove(id);
       if (gone != null) {
-        gone.segment.release();
+        gone.segment.retire();
       }
     }
   }
