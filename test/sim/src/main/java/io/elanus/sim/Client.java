@@ -65,7 +65,8 @@ final class Client {
       Deployment deployment,
       Violations violations,
       List<Client> clients,
-      List<String> addedFields) {}
+      List<String> addedFields,
+      SharedRows shared) {}
 
   Client(int number, World world, SimMachine machine, Rng rng) {
     this.number = number;
@@ -135,6 +136,9 @@ final class Client {
 
   private CompletableFuture<?> operation() {
     int draw = rng.nextInt(100);
+    if (draw < 5) {
+      return world.shared().operate(this, rng);
+    }
     if (draw < 40) {
       return write(rng.nextInt(4) == 0);
     }
@@ -350,7 +354,7 @@ final class Client {
     return query(filter, level, outputs()).thenApply(this::rows);
   }
 
-  private CompletableFuture<QueryReply> query(String filter, Level level, List<String> outputs) {
+  CompletableFuture<QueryReply> query(String filter, Level level, List<String> outputs) {
     return proxy()
         .query(
             context(),
@@ -390,7 +394,7 @@ final class Client {
     return rows;
   }
 
-  private static Column column(QueryReply reply, String name) {
+  static Column column(QueryReply reply, String name) {
     for (NamedColumn column : reply.columns()) {
       if (column.name().equals(name)) {
         return column.column();
@@ -401,6 +405,9 @@ final class Client {
 
   /// After the faults: everything is as it was acknowledged.
   CompletableFuture<?> settle() {
-    return readAll(Level.STRONG).thenCompose(_ -> countRows()).thenCompose(_ -> names.settle(this));
+    return readAll(Level.STRONG)
+        .thenCompose(_ -> countRows())
+        .thenCompose(_ -> world.shared().check(this))
+        .thenCompose(_ -> names.settle(this));
   }
 }

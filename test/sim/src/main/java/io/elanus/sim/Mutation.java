@@ -38,6 +38,8 @@ enum Mutation {
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 154),
   /// A channel takes a client's write that comes again for a new one.
   WRITES_ARE_NOT_KNOWN_AGAIN("W-12", 11),
+  /// A channel applies a partial update without validating what it was based on.
+  PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The bound of granted timestamps isn't stored, nor is that of ids.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
   /// A broadcast is appended before its task is stored.
@@ -113,11 +115,15 @@ enum Mutation {
               ? with((Record) read, new ReadRequest.Guarantee(new HybridTs(1), null))
               : request;
       case WRITES_ARE_NOT_KNOWN_AGAIN ->
-          request instanceof AppendRequest append
+          request instanceof AppendRequest append && append.precondition() == null
               ? new AppendRequest(
                   append.vchannel(),
                   append.messages().stream().map(Mutation::withoutName).toList(),
                   append.atomic())
+              : request;
+      case PRECONDITIONS_ARE_IGNORED ->
+          request instanceof AppendRequest append
+              ? new AppendRequest(append.vchannel(), append.messages(), append.atomic())
               : request;
       case CHECKPOINTS_RUN_AHEAD ->
           request instanceof ChannelCheckpoint checkpoint

@@ -197,7 +197,8 @@ final class NameHistory {
             List.of(
                 FieldSchema.of(0, "id", DataType.INT64).withFlags(key),
                 FieldSchema.of(0, "value", DataType.INT64).withFlags(sorted),
-                FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"))));
+                FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2")),
+                SharedRows.ARRAY));
     return new DdlRequest.CreateCollection(
         Client.DATABASE,
         schema,

@@ -66,7 +66,14 @@ public final class Simulation {
             : new SimCluster(scheduler, network, own, violations, mutation);
     this.faults = new Faults(scheduler, deployment, rng.split("faults"));
     Client.World world =
-        new Client.World(scheduler, network, deployment, violations, clients, new ArrayList<>());
+        new Client.World(
+            scheduler,
+            network,
+            deployment,
+            violations,
+            clients,
+            new ArrayList<>(),
+            new SharedRows(scheduler, violations));
     for (int i = 0; i < CLIENTS; i++) {
       SimMachine machine =
           new SimMachine(scheduler, rng.split("client-" + i), "client-" + i, violations::fault);

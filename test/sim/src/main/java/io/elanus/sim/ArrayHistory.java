@@ -1,0 +1,78 @@
+package io.elanus.sim;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// The writes of all clients to the array of one shared row, and whether a Strong read of it fits a
+/// linear order of them (W-13). Every write has a unique element, so the array shows the order in
+/// which writes took effect. A write without an acknowledgement may take effect at any later time,
+/// or never.
+///
+/// Confined to the thread of the simulation.
+final class ArrayHistory {
+  enum Kind {
+    /// A partial upsert that appends its element.
+    APPEND,
+    /// A full upsert that leaves only its element.
+    REPLACE,
+    DELETE
+  }
+
+  private record Write(Kind kind, long element, long invokedAt, long ackedAt) {
+    boolean precedes(Write other) {
+      return ackedAt < other.invokedAt;
+    }
+  }
+
+  private final Map<Long, Write> writes = new TreeMap<>();
+
+  void invoked(Kind kind, long element, long now) {
+    writes.put(element, new Write(kind, element, now, Long.MAX_VALUE));
+  }
+
+  void acked(long element, long now) {
+    writes.computeIfPresent(
+        element, (_, write) -> new Write(write.kind(), element, write.invokedAt(), now));
+  }
+
+  /// Returns what is wrong with the result of a read that began at `began`, or an empty string.
+  String check(List<Long> array, long began) {
+    List<Write> shown = new ArrayList<>();
+    for (long element : array) {
+      Write write = writes.get(element);
+      if (write == null || shown.contains(write)) {
+        return "element " + element + " appears more often than it was written";
+      }
+      if (shown.stream().anyMatch(write::precedes)
+          || (write.kind() != Kind.APPEND && !shown.isEmpty())) {
+        return write + " is out of order";
+      }
+      shown.add(write);
+    }
+    List<Write> resets = possibleResets(shown);
+    for (Write write : writes.values()) {
+      if (write.ackedAt() < began && !shown.contains(write)) {
+        boolean overwritten =
+            shown.stream().noneMatch(other -> other.precedes(write))
+                && resets.stream().anyMatch(reset -> !reset.precedes(write));
+        if (!overwritten) {
+          return write + " is lost";
+        }
+      }
+    }
+    return "";
+  }
+
+  /// Returns the writes that may have been the last to discard the array's earlier elements.
+  private List<Write> possibleResets(List<Write> shown) {
+    if (!shown.isEmpty() && shown.getFirst().kind() == Kind.REPLACE) {
+      return List.of(shown.getFirst());
+    }
+    return writes.values().stream()
+        .filter(write ->
+            write.kind() == Kind.DELETE && shown.stream().noneMatch(other -> other.precedes(write)))
+        .toList();
+  }
+}

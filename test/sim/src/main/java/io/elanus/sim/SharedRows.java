@@ -1,0 +1,162 @@
+package io.elanus.sim;
+
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.proxy.api.ArrayOp;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.wire.rows.Hashing;
+import io.elanus.wire.rows.NamedColumn;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// One row per shard that all clients update concurrently, each checked by an [ArrayHistory].
+///
+/// Confined to the thread of the simulation.
+final class SharedRows {
+  static final FieldSchema ARRAY =
+      new FieldSchema(
+          new FieldId(0),
+          "elements",
+          "",
+          DataType.ARRAY,
+          DataType.INT64,
+          new FieldSchema.Flags(false, false, false, false, false, true, false),
+          Map.of("max_capacity", "4096"),
+          null);
+
+  private final SimScheduler scheduler;
+  private final Violations violations;
+  private final TreeMap<Long, ArrayHistory> histories = new TreeMap<>();
+  private long lastElement;
+
+  SharedRows(SimScheduler scheduler, Violations violations) {
+    this.scheduler = scheduler;
+    this.violations = violations;
+    for (long key = 1; histories.size() < Client.SHARDS; key++) {
+      if (Hashing.ofLong(key) % Client.SHARDS == histories.size()) {
+        histories.put(key, new ArrayHistory());
+      }
+    }
+  }
+
+  /// Races two writes, each through any proxy, and then checks the rows.
+  CompletableFuture<?> operate(Client client, Rng rng) {
+    return CompletableFuture.allOf(write(client, rng), write(client, rng))
+        .thenCompose(_ -> check(client));
+  }
+
+  private CompletableFuture<?> write(Client client, Rng rng) {
+    List<Long> all = List.copyOf(histories.keySet());
+    List<Long> keys = rng.nextInt(2) == 0 ? all : List.of(all.get(rng.nextInt(all.size())));
+    long element = ++lastElement;
+    int draw = rng.nextInt(10);
+    if (draw < 2) {
+      // Updates the other fields, which must leave the array alone.
+      return upsert(client, keys, columns(keys), new WriteRequest.Upsert.Options(0, true));
+    }
+    ArrayHistory.Kind kind =
+        draw < 8
+            ? ArrayHistory.Kind.APPEND
+            : draw == 8 ? ArrayHistory.Kind.REPLACE : ArrayHistory.Kind.DELETE;
+    List<ArrayHistory> written = keys.stream().map(histories::get).toList();
+    written.forEach(history -> history.invoked(kind, element, scheduler.nowNanos()));
+    List<NamedColumn> columns = new ArrayList<>(columns(keys));
+    columns.add(arrays(keys.size(), element));
+    CompletableFuture<WriteReply> reply =
+        switch (kind) {
+          case APPEND ->
+              upsert(
+                  client,
+                  keys,
+                  columns,
+                  new WriteRequest.Upsert.Options(0, true, Map.of(ARRAY.name(), ArrayOp.APPEND)));
+          case REPLACE -> upsert(client, keys, columns, new WriteRequest.Upsert.Options(0, false));
+          case DELETE -> {
+            String filter = "id in " + keys + (rng.nextInt(2) == 0 ? "" : " and value > 0");
+            yield client
+                .proxy()
+                .delete(
+                    client.context(),
+                    new WriteRequest.Delete(
+                        Client.DATABASE, Client.COLLECTION, "", filter, Map.of()));
+          }
+        };
+    return reply.thenRun(
+        () -> written.forEach(history -> history.acked(element, scheduler.nowNanos())));
+  }
+
+  private static CompletableFuture<WriteReply> upsert(
+      Client client,
+      List<Long> keys,
+      List<NamedColumn> columns,
+      WriteRequest.Upsert.Options options) {
+    return client
+        .proxy()
+        .upsert(
+            client.context(),
+            new WriteRequest.Upsert(
+                Client.DATABASE, Client.COLLECTION, "", columns, keys.size(), options));
+  }
+
+  private static List<NamedColumn> columns(List<Long> keys) {
+    ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, keys.size());
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, keys.size());
+    for (long key : keys) {
+      ids.addInteger(key);
+      vectors.addFloatVector(new float[] {key, 0}, 0);
+    }
+    Column numbers = ids.build();
+    return List.of(
+        new NamedColumn("id", false, numbers),
+        new NamedColumn("value", false, numbers),
+        new NamedColumn("v", false, vectors.build()));
+  }
+
+  private static NamedColumn arrays(int rows, long element) {
+    ArrayRows.Writer writer = new ArrayRows.Writer(DataType.INT64);
+    writer.addInteger(element);
+    ColumnBuilder column = new ColumnBuilder(DataType.ARRAY, 0, rows);
+    Collections.nCopies(rows, writer.finish()).forEach(column::addBytes);
+    return NamedColumn.of(ARRAY, column.build());
+  }
+
+  CompletableFuture<?> check(Client client) {
+    long began = scheduler.nowNanos();
+    return client
+        .query("id in " + histories.keySet(), KeyHistory.Level.STRONG, List.of("id", ARRAY.name()))
+        .thenAccept(reply ->
+            histories.forEach((key, history) -> {
+              List<Long> array = arrayOf(reply, key);
+              String wrong = history.check(array, began);
+              if (!wrong.isEmpty()) {
+                violations.report("shared key " + key + " holds " + array + ": " + wrong);
+              }
+            }));
+  }
+
+  private static List<Long> arrayOf(QueryReply reply, long key) {
+    Column ids = Client.column(reply, "id");
+    Column arrays = Client.column(reply, ARRAY.name());
+    List<Long> elements = new ArrayList<>();
+    for (int row = 0; row < ids.rows(); row++) {
+      if (ids.longAt(row) == key && !arrays.isNull(row)) {
+        byte[] bytes = arrays.bytesAt(row);
+        for (int i = 0; i < ArrayRows.length(DataType.INT64, bytes, 0, bytes.length); i++) {
+          elements.add(ArrayRows.integerAt(DataType.INT64, bytes, 0, i));
+        }
+      }
+    }
+    return elements;
+  }
+}
