@@ -265,6 +265,11 @@ final class Endpoints {
               DataCoordService.RowCount.class,
               DataCoordService::countRows),
           new Endpoint<>(
+              "DataCoordService/pinReads",
+              DataCoordService.PinReads.class,
+              Done.class,
+              DataCoordService::pinReads),
+          new Endpoint<>(
               "DataCoordService/storedSizes",
               DataCoordService.ListStoredSizes.class,
               DataCoordService.StoredSizes.class,

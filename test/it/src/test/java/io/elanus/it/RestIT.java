@@ -51,6 +51,37 @@ class RestIT {
   }
 
   @Test
+  void aGuaranteeTimestampIsALowerBound() throws Exception {
+    create("rest_guarantee");
+    ok("entities/insert", rows("rest_guarantee", 1, 2));
+    String query = "{'collectionName':'rest_guarantee','filter':'id > 0','explain':true,%s}";
+    JsonObject session = post("entities/query", query.formatted("'consistencyLevel':'Session'"));
+    assertThat(session.getAsJsonArray("data")).hasSize(2);
+    assertThat(
+            ok(
+                    "entities/query",
+                    query.formatted("'consistencyLevel':'Customized','guaranteeTimestamp':100"))
+                .getAsJsonArray())
+        .hasSize(2);
+
+    long ahead = guaranteeOf(session) + (100L << 18); // 100 ms later.
+    assertThat(
+            guaranteeOf(post("entities/query", query.formatted("'guaranteeTimestamp':" + ahead))))
+        .isGreaterThanOrEqualTo(ahead);
+    assertThat(
+            post("entities/query", query.formatted("'guaranteeTimestamp':-1"))
+                .get("code")
+                .getAsInt())
+        .isEqualTo(1100);
+  }
+
+  private static long guaranteeOf(JsonObject reply) {
+    return step(reply.getAsJsonObject("explain"), "Delegator-Query")
+        .get("guarantee.timetick")
+        .getAsLong();
+  }
+
+  @Test
   void readsSayWhatTheyDid() throws Exception {
     create("rest_explain");
     ok("entities/insert", rows("rest_explain", 1, 2, 3));

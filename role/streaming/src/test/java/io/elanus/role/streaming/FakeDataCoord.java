@@ -184,6 +184,11 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
   }
 
   @Override
+  public CompletableFuture<Done> pinReads(CallContext context, PinReads request) {
+    return unsupported();
+  }
+
+  @Override
   public CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request) {
     return unsupported();
   }

@@ -40,6 +40,10 @@ public interface DataCoordService {
 
   CompletableFuture<CompactionStatus> compactionStatus(CallContext context, FindCompaction request);
 
+  /// Keeps compactions that are planned from now on from dropping rows visible at or after a
+  /// timestamp, until the pin has not been renewed for `elanus.iterator.idleTimeout`.
+  CompletableFuture<Done> pinReads(CallContext context, PinReads request);
+
   // What workers report.
 
   /// A segment is in the object store: registers it, durably, before answering. Idempotent.
@@ -56,6 +60,8 @@ public interface DataCoordService {
   /// gone.
   CompletableFuture<ChannelRecovery> channelRecovery(
       CallContext context, FindChannelRecovery request);
+
+  record PinReads(CollectionId collectionId, HybridTs readTs) {}
 
   record ListStoredSizes() {}
 
@@ -123,16 +129,38 @@ public interface DataCoordService {
   /// `targets` have the rows that `sources` had; segment -1 when none were left.
   record MergedSegments(List<SegmentId> sources, List<SegmentId> targets) {}
 
-  /// Rows with ticks up to `truncatedTo` were truncated; zero when that never happened.
+  /// Rows with ticks up to `truncatedTo` were truncated; zero when that never happened. `emptiedTo`
+  /// is the latest tick up to which a compaction applied deletes and left no row, and so no segment
+  /// to record that tick; only the coordinator sets it.
   record ChannelCheckpoint(
-      VChannel vchannel, MessageId position, HybridTs tick, HybridTs truncatedTo) {
+      VChannel vchannel,
+      MessageId position,
+      HybridTs tick,
+      HybridTs truncatedTo,
+      HybridTs emptiedTo) {
     public ChannelCheckpoint {
       // Checkpoints stored before there was truncation don't say.
       truncatedTo = Objects.requireNonNullElse(truncatedTo, HybridTs.ZERO);
+      emptiedTo = Objects.requireNonNullElse(emptiedTo, HybridTs.ZERO);
+    }
+
+    public ChannelCheckpoint(
+        VChannel vchannel, MessageId position, HybridTs tick, HybridTs truncatedTo) {
+      this(vchannel, position, tick, truncatedTo, HybridTs.ZERO);
     }
 
     public ChannelCheckpoint(VChannel vchannel, MessageId position, HybridTs tick) {
       this(vchannel, position, tick, HybridTs.ZERO);
+    }
+
+    /// Returns this checkpoint with `truncatedTo` and `emptiedTo` no lower than the given ticks.
+    public ChannelCheckpoint raisedTo(HybridTs truncated, HybridTs emptied) {
+      return new ChannelCheckpoint(
+          vchannel,
+          position,
+          tick,
+          HybridTs.max(truncatedTo, truncated),
+          HybridTs.max(emptiedTo, emptied));
     }
   }
 

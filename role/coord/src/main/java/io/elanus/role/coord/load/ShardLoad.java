@@ -618,7 +618,7 @@ final class ShardLoad {
 
   /// Up to when deleted rows are missing from the view's segments.
   private HybridTs readableFrom(ShardView next) {
-    HybridTs from = next.truncatedTo();
+    HybridTs from = stored().readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored().record(id);
       if (record != null) {
@@ -632,8 +632,7 @@ final class ShardLoad {
   /// earlier time must not get it, or a row would be missing whose newer version it doesn't see
   /// yet.
   private HybridTs neededServiceTime(ShardView next) {
-    HybridTs needed =
-        next.truncatedTo().isAfter(view.truncatedTo()) ? next.truncatedTo() : HybridTs.ZERO;
+    HybridTs needed = stored().readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored().record(id);
       if (record != null && !view.segments().containsKey(id)) {

@@ -74,6 +74,14 @@ public final class CollectionSegments {
     return checkpoint == null ? HybridTs.ZERO : checkpoint.truncatedTo();
   }
 
+  /// Returns the tick before which reads would miss rows, whichever segments they use.
+  public HybridTs readableFrom(VChannel vchannel) {
+    ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
+    return checkpoint == null
+        ? HybridTs.ZERO
+        : HybridTs.max(checkpoint.truncatedTo(), checkpoint.emptiedTo());
+  }
+
   public List<SegmentRecord> live() {
     return records.values().stream().filter(SegmentRecord::isLive).toList();
   }

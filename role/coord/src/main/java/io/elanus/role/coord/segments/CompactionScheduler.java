@@ -15,6 +15,7 @@ import io.elanus.role.coord.part.CatalogView;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DataNodeService.Compact;
 import io.elanus.wire.service.DataNodeService.Compacted;
@@ -96,6 +97,7 @@ final class CompactionScheduler {
   private final Observer observer;
   private final Supplier<Set<SegmentId>> untouchable;
   private final AttemptTracker attempts;
+  private final ReadPins pins;
   private final NodeSlots slots;
   private final Set<Task> tasks = new LinkedHashSet<>();
 
@@ -122,6 +124,7 @@ final class CompactionScheduler {
     this.observer = observer;
     this.untouchable = untouchable;
     this.attempts = new AttemptTracker(parts, BACKOFF);
+    this.pins = new ReadPins(config.iteratorIdleTimeout(), work::nanoTime);
     this.slots = new NodeSlots(work, nodes);
   }
 
@@ -132,6 +135,11 @@ final class CompactionScheduler {
     if (reviewTimer != null) {
       reviewTimer.cancel();
     }
+  }
+
+  /// Keeps the rows that are visible at `readTs` in all later plans, until the pin expires.
+  void pinReads(CollectionId collection, HybridTs readTs) {
+    pins.pin(collection, readTs);
   }
 
   /// Something was stored: looks for work a little later.
@@ -163,7 +171,8 @@ final class CompactionScheduler {
               collection.options().properties().get("collection.autocompaction.enabled"))) {
         continue;
       }
-      HybridTs horizon = HybridTs.of(work.wallMs() - config.retention().toMillis(), 0);
+      HybridTs retained = HybridTs.of(work.wallMs() - config.retention().toMillis(), 0);
+      HybridTs horizon = HybridTs.min(retained, pins.oldest(id));
       CompactionPlanner planner =
           new CompactionPlanner(
               config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
@@ -212,7 +221,7 @@ final class CompactionScheduler {
             config,
             segments.of(id),
             CompactionPlanner.Mode.MANUAL,
-            HybridTs.MAX,
+            pins.oldest(id),
             catalog.collection(id));
     return sortedBy == null ? planner.plan(taken()) : planner.planSorted(taken(), sortedBy);
   }
@@ -388,6 +397,10 @@ final class CompactionScheduler {
                 change.put(record.replaced(targets));
               }
               written.forEach(segment -> change.put(SegmentRecord.live(segment)));
+              ChannelCheckpoint checkpoint = state.checkpoint(plan.place().vchannel());
+              if (written.isEmpty() && checkpoint != null) {
+                change.put(checkpoint.raisedTo(HybridTs.ZERO, plan.readTs()));
+              }
               task.ending.prepare(change, targets);
               return true;
             }),

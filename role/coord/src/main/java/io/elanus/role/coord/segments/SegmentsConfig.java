@@ -89,13 +89,26 @@ public record SegmentsConfig(Indexing indexing, Compaction compaction, Garbage g
               unit = "s",
               defaultValue = "10m",
               doc =
-                  "How long deleted rows outlive their deletion, so that iterators and reads at an"
-                      + " earlier time still see them; a compaction that a client asks for drops them"
-                      + " at once.")
-          Duration retention) {
+                  "How long automatic compactions keep deleted rows. A manual compaction keeps only"
+                      + " those that an iterator needs.")
+          Duration retention,
+      @Key(
+              value = "elanus.iterator.idleTimeout",
+              unit = "s",
+              defaultValue = "10m",
+              doc = "How long after its last page an iterator's snapshot is kept from compaction.")
+          Duration iteratorIdleTimeout) {
     public static final Compaction DEFAULT =
         new Compaction(
-            true, 1_000_000, 1024, 4, 0.2, 16, Duration.ofSeconds(5), Duration.ofMinutes(10));
+            true,
+            1_000_000,
+            1024,
+            4,
+            0.2,
+            16,
+            Duration.ofSeconds(5),
+            Duration.ofMinutes(10),
+            Duration.ofMinutes(10));
 
     /// Most inputs of one compaction; keeps the swap below the store's limit of operations.
     public static final int MAX_INPUTS = 48;

@@ -581,6 +581,14 @@ public final class SegmentsPart implements DataCoordService, CoordinatorPart {
   }
 
   @Override
+  public CompletableFuture<Done> pinReads(CallContext context, PinReads request) {
+    return serve(() -> {
+      compaction.pinReads(find(request.collectionId()).id(), request.readTs());
+      return now(Done.INSTANCE);
+    });
+  }
+
+  @Override
   public CompletableFuture<StoredSizes> storedSizes(CallContext context, ListStoredSizes request) {
     return serve(() -> {
       List<StoredSize> sizes = new ArrayList<>();
@@ -736,12 +744,9 @@ public final class SegmentsPart implements DataCoordService, CoordinatorPart {
                   return false;
                 }
                 change.put(
-                    new ChannelCheckpoint(
-                        checkpoint.vchannel(),
-                        checkpoint.position(),
-                        checkpoint.tick(),
-                        HybridTs.max(
-                            checkpoint.truncatedTo(), state.truncatedTo(checkpoint.vchannel()))));
+                    before == null
+                        ? checkpoint
+                        : checkpoint.raisedTo(before.truncatedTo(), before.emptiedTo()));
                 return true;
               });
       work.then(

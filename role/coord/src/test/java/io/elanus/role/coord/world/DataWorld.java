@@ -228,7 +228,8 @@ public final class DataWorld {
                 before.deletedShare(),
                 before.maxDeltas(),
                 before.checkDelay(),
-                before.retention()),
+                before.retention(),
+                before.iteratorIdleTimeout()),
             config.garbage());
     restart();
   }

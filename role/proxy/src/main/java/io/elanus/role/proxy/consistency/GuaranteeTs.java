@@ -13,12 +13,14 @@ import java.time.Duration;
 /// | Strong | tMax | tMax |
 /// | Bounded | tMax - gracefulTime | each shard's own |
 /// | Session | as given by the client | each shard's own |
+/// | Session without a timestamp | tMax | tMax |
 /// | Eventually | 1 | each shard's own |
-/// | Customized | as given | as given |
+/// | Customized | as given | each shard's own |
 /// | iterator, first page | tMax | tMax |
 /// | iterator, later pages | as given | as given |
 ///
-/// The guarantee, never the read timestamp, is raised to the collection's update timestamp.
+/// The guarantee, never the read timestamp, is raised to the collection's update timestamp. An
+/// explicit lower bound raises the guarantee of every level.
 ///
 /// Immutable.
 public final class GuaranteeTs {
@@ -51,10 +53,10 @@ public final class GuaranteeTs {
       return isTimestamp ? Want.GIVEN_EXACTLY : Want.NOW;
     }
     if (asked.useDefault()) {
-      return wantOf(collectionLevel);
+      return wantOf(collectionLevel, asked);
     }
     if (asked.level() != ConsistencyLevel.STRONG) {
-      return wantOf(asked.level());
+      return wantOf(asked.level(), asked);
     }
     if (given == MARKER_STRONG) {
       return Want.NOW;
@@ -65,13 +67,14 @@ public final class GuaranteeTs {
     return given == MARKER_BOUNDED ? Want.BOUNDED : Want.GIVEN_AT_LEAST;
   }
 
-  private static Want wantOf(ConsistencyLevel level) {
+  private static Want wantOf(ConsistencyLevel level, Consistency asked) {
+    boolean hasTimestamp = asked.guaranteeTimestamp() != 0 || asked.lowerBound() != 0;
     return switch (level) {
       case STRONG -> Want.NOW;
-      case SESSION -> Want.GIVEN_AT_LEAST;
+      case SESSION -> hasTimestamp ? Want.GIVEN_AT_LEAST : Want.NOW;
       case BOUNDED -> Want.BOUNDED;
       case EVENTUALLY -> Want.EVENTUALLY;
-      case CUSTOMIZED -> Want.GIVEN_EXACTLY;
+      case CUSTOMIZED -> Want.GIVEN_AT_LEAST;
     };
   }
 
@@ -93,15 +96,14 @@ public final class GuaranteeTs {
       HybridTs now,
       HybridTs schemaTs) {
     HybridTs given = new HybridTs(asked.guaranteeTimestamp());
+    HybridTs lowerBound = new HybridTs(asked.lowerBound());
+    HybridTs floor = HybridTs.max(lowerBound, schemaTs);
     return switch (want(asked, collectionLevel, iterator)) {
-      case NOW -> at(now, schemaTs);
-      case BOUNDED -> atLeast(now.minusMs(gracefulTime.toMillis()), schemaTs);
-      case EVENTUALLY -> atLeast(new HybridTs(1), schemaTs);
-      case GIVEN_AT_LEAST -> atLeast(given, schemaTs);
-      case GIVEN_EXACTLY ->
-          Long.compareUnsigned(given.value(), MARKER_BOUNDED) > 0
-              ? at(given, schemaTs)
-              : atLeast(given, schemaTs);
+      case NOW -> at(HybridTs.max(now, lowerBound), schemaTs);
+      case BOUNDED -> atLeast(now.minusMs(gracefulTime.toMillis()), floor);
+      case EVENTUALLY -> atLeast(new HybridTs(1), floor);
+      case GIVEN_AT_LEAST -> atLeast(given, floor);
+      case GIVEN_EXACTLY -> at(given, schemaTs);
     };
   }
 
@@ -110,7 +112,7 @@ public final class GuaranteeTs {
     return new ReadRequest.Guarantee(HybridTs.max(readTs, schemaTs), readTs);
   }
 
-  private static ReadRequest.Guarantee atLeast(HybridTs guarantee, HybridTs schemaTs) {
-    return new ReadRequest.Guarantee(HybridTs.max(guarantee, schemaTs), null);
+  private static ReadRequest.Guarantee atLeast(HybridTs guarantee, HybridTs floor) {
+    return new ReadRequest.Guarantee(HybridTs.max(guarantee, floor), null);
   }
 }

@@ -456,7 +456,12 @@ final class EntityRoutes {
 
   private static Consistency consistency(RestCall call) {
     String name = call.text("consistencyLevel", "");
-    return name.isEmpty() ? Consistency.DEFAULT : new Consistency(false, level(name), 0);
+    long lowerBound = call.whole("guaranteeTimestamp", 0);
+    if (lowerBound < 0) {
+      throw DbException.outOfRange("guaranteeTimestamp", lowerBound, 0, Long.MAX_VALUE);
+    }
+    return new Consistency(
+        name.isEmpty(), name.isEmpty() ? ConsistencyLevel.STRONG : level(name), 0, lowerBound);
   }
 
   static ConsistencyLevel level(String name) {

@@ -83,14 +83,16 @@ final class Retry {
 
   private static <T> CompletableFuture<T> whileOutdated(
       Supplier<CompletableFuture<T>> read, int attempts) {
-    CompletableFuture<T> answer = read.get();
-    if (attempts == 1) {
-      return answer;
-    }
-    return answer.exceptionallyCompose(failure ->
-        WireStatus.classify(failure).code() == ErrorCode.INCONSISTENT_REQUERY
-            ? whileOutdated(read, attempts - 1)
-            : CompletableFuture.failedFuture(failure));
+    return read.get()
+        .exceptionallyCompose(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.INCONSISTENT_REQUERY) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          return attempts > 1
+              ? whileOutdated(read, attempts - 1)
+              : CompletableFuture.failedFuture(error.asFinal());
+        });
   }
 
   private <T> void attempt(

@@ -15,6 +15,7 @@ import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.reduce.QueryReduce;
 import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadReply;
@@ -22,6 +23,7 @@ import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -38,8 +40,29 @@ final class ShardReads {
     this.parts = parts;
   }
 
-  /// The guarantee of a read; asks for a timestamp only when the level needs one.
+  /// The guarantee of a read; asks for a timestamp only when the level needs one. A page of an
+  /// iterator also pins its snapshot, or renews the pin (rule C-08).
   CompletableFuture<ReadRequest.Guarantee> guarantee(
+      CallContext context, CachedCollection collection, Consistency asked, boolean iterating) {
+    CompletableFuture<ReadRequest.Guarantee> resolved =
+        resolve(context, collection, asked, iterating);
+    if (!iterating) {
+      return resolved;
+    }
+    // A first page takes a second timestamp: no compaction planned before the pin reaches that one.
+    return resolved
+        .thenCompose(at ->
+            parts
+                .services()
+                .data()
+                .pinReads(
+                    context,
+                    new DataCoordService.PinReads(
+                        collection.id(), Objects.requireNonNull(at.readTs()))))
+        .thenCompose(_ -> resolve(context, collection, asked, true));
+  }
+
+  private CompletableFuture<ReadRequest.Guarantee> resolve(
       CallContext context, CachedCollection collection, Consistency asked, boolean iterating) {
     ConsistencyLevel level = collection.meta().options().consistency();
     HybridTs schemaTs = collection.meta().updateTs();

@@ -36,15 +36,17 @@ class GuaranteeTsTest {
     "false, BOUNDED, STRONG, 0, false, bounded, own, true",
     "false, BOUNDED, STRONG, written, false, bounded, own, true",
     "false, SESSION, STRONG, written, false, written, own, false",
+    "false, SESSION, BOUNDED, 0, false, now, now, true",
     "false, EVENTUALLY, STRONG, 0, false, 1, own, false",
     "false, EVENTUALLY, STRONG, written, false, 1, own, false",
-    "false, CUSTOMIZED, STRONG, written, false, written, written, false",
+    "false, CUSTOMIZED, STRONG, written, false, written, own, false",
     // Rule C-03, the collection's level counts.
     "true, STRONG, STRONG, written, false, now, now, true",
     "true, STRONG, BOUNDED, 1, false, bounded, own, true",
+    "true, STRONG, SESSION, 0, false, now, now, true",
     "true, EVENTUALLY, SESSION, written, false, written, own, false",
     "true, STRONG, EVENTUALLY, written, false, 1, own, false",
-    "true, STRONG, CUSTOMIZED, written, false, written, written, false",
+    "true, STRONG, CUSTOMIZED, written, false, written, own, false",
     "true, STRONG, CUSTOMIZED, 1, false, 1, own, false",
     // Rule C-03, markers of old clients.
     "false, STRONG, BOUNDED, 2, false, bounded, own, true",
@@ -91,5 +93,25 @@ class GuaranteeTsTest {
     assertThat(iterator.readTs()).isEqualTo(new HybridTs(WRITTEN));
     assertThat(weak.guaranteeTs()).isEqualTo(schemaTs);
     assertThat(weak.readTs()).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "STRONG, now",
+    "BOUNDED, bounded",
+    "SESSION, written",
+    "EVENTUALLY, written",
+    "CUSTOMIZED, written"
+  })
+  void aLowerBoundRaisesEveryLevelAndWeakensNone(ConsistencyLevel level, String withPastBound) {
+    assertThat(withLowerBound(level, WRITTEN)).isEqualTo(value(withPastBound));
+    assertThat(withLowerBound(level, NOW.value() + 9)).isEqualTo(NOW.value() + 9);
+  }
+
+  private long withLowerBound(ConsistencyLevel level, long bound) {
+    return guarantees
+        .guarantee(new Consistency(false, level, 0, bound), level, false, NOW, HybridTs.ZERO)
+        .guaranteeTs()
+        .value();
   }
 }

@@ -73,6 +73,7 @@ public final class FakeCluster {
   final List<StreamingService.AppendRequest> appends = new ArrayList<>();
   final List<ReadRequest> reads = new ArrayList<>();
   final List<VChannel> unlocked = new ArrayList<>();
+  final List<HybridTs> pinned = new ArrayList<>();
   final List<DdlRequest> ddls = new ArrayList<>();
   final Map<FileResourceMeta, byte[]> files = new HashMap<>();
   final Deque<DbException> appendFailures = new ArrayDeque<>();
@@ -239,6 +240,10 @@ public final class FakeCluster {
         DataCoordService.class,
         request ->
             switch (request) {
+              case DataCoordService.PinReads pin -> {
+                pinned.add(pin.readTs());
+                yield CompletableFuture.completedFuture(Done.INSTANCE);
+              }
               case DataCoordService.ListIndexes list ->
                   CompletableFuture.completedFuture(
                       new DataCoordService.IndexList(

@@ -424,7 +424,7 @@ class ReadTasksTest {
 
     SearchReply page = proxy.search(CONTEXT, search(first)).join();
 
-    assertThat(page.paging().sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
+    assertThat(page.paging().sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
     assertThat(page.paging().token()).hasSize(36);
     assertThat(page.paging().lastBound()).isEqualTo(0.75f);
 
@@ -723,7 +723,7 @@ class ReadTasksTest {
 
     QueryReply reply = query(target("id > 3"), page);
 
-    assertThat(reply.sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS));
+    assertThat(reply.sessionTs()).isEqualTo(new HybridTs(FakeCluster.FIRST_TS + 1));
   }
 
   private void refusedQuery(ReadTarget target, Map<String, String> params, String message) {

@@ -186,9 +186,10 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
             ErrorCode.INCONSISTENT_REQUERY,
             "the read's timestamp "
                 + fixed
-                + " is older than a compaction, which keeps what is readable from "
+                + " is older than a compaction or truncation at "
                 + current.readableFrom()
-                + " on");
+                + "; an iterator's snapshot expires after elanus.iterator.idleTimeout"
+                + " without a page, start a new iterator");
       }
     }
   }

@@ -1,0 +1,82 @@
+package io.elanus.role.coord.segments;
+
+import static io.elanus.role.coord.world.DataWorld.CONTEXT;
+import static io.elanus.role.coord.world.DataWorld.ID;
+import static io.elanus.role.coord.world.DataWorld.V0;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.world.DataWorld;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.PinReads;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+final class ReadPinsTest {
+  private static final HybridTs SNAPSHOT = new HybridTs(500);
+
+  private final DataWorld world = new DataWorld(1);
+
+  private void page() {
+    world.await(world.segments.pinReads(CONTEXT, new PinReads(ID, SNAPSHOT)));
+  }
+
+  private void compact() {
+    world.await(world.segments.compact(CONTEXT, new CompactCollection(ID, false)));
+    world.threads.advance(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void compactionsStopAtAPinUntilItExpires() {
+    page();
+    world.flush(1, 100);
+    world.flush(2, 100);
+    world.delta(1, V0, 150, 600, 700);
+    world.checkpoint(V0, 1000);
+
+    compact();
+    for (int i = 0; i < 4; i++) {
+      page();
+      world.threads.advance(Duration.ofMinutes(9));
+    }
+    assertThat(world.live()).extracting(SegmentMeta::deletesAppliedTs).containsExactly(SNAPSHOT);
+
+    world.threads.advance(Duration.ofMinutes(2));
+    assertThat(world.live())
+        .extracting(SegmentMeta::deletesAppliedTs)
+        .containsExactly(new HybridTs(1000));
+  }
+
+  @Test
+  void aCompactionThatLeavesNoRowStillRejectsOlderReads() {
+    world.flush(1, 100);
+    world.load();
+    world.delta(1, V0, 100, 600, 700);
+    world.checkpoint(V0, 1000);
+    world.dataNode.compactedRows = 0;
+
+    compact();
+    assertThat(world.served().segments()).isEmpty();
+    assertThat(world.served().readableFrom()).isEqualTo(new HybridTs(1000));
+
+    world.checkpoint(V0, 2000);
+    world.threads.advance(Duration.ofMinutes(5));
+    world.restart();
+    assertThat(world.served().readableFrom()).isEqualTo(new HybridTs(1000));
+  }
+
+  @Test
+  void mergedPinsNeverExpireEarlyAndOnlySlightlyLate() {
+    AtomicLong now = new AtomicLong();
+    ReadPins pins = new ReadPins(Duration.ofNanos(1000), now::get);
+    while (now.incrementAndGet() < 10_000) {
+      pins.pin(ID, new HybridTs(now.get()));
+      assertThat(pins.oldest(ID).value())
+          .isBetween(now.get() - 1100, Math.max(1, now.get() - 1000));
+    }
+    now.addAndGet(1000);
+    assertThat(pins.oldest(ID)).isEqualTo(HybridTs.MAX);
+  }
+}
