@@ -52,8 +52,9 @@ final class SharedRows {
 
   /// Races two writes, each through any proxy, and then checks the rows.
   CompletableFuture<?> operate(Client client, Rng rng) {
-    return CompletableFuture.allOf(write(client, rng), write(client, rng))
-        .thenCompose(_ -> check(client));
+    CompletableFuture<?> first = write(client, rng);
+    CompletableFuture<?> second = write(client, rng);
+    return CompletableFuture.allOf(first, second).thenCompose(_ -> check(client));
   }
 
   private CompletableFuture<?> write(Client client, Rng rng) {
