@@ -66,7 +66,8 @@ final class RowWriter {
         out.set(named.name(), value(named, row));
       } else if (!column.isNull(row)) {
         JsonNode dynamic = RestHandler.JSON.readTree(column.bytesAt(row));
-        dynamic.properties().forEach(e -> out.set(e.getKey(), e.getValue()));
+        // A field that was added later hides the dynamic key of its name.
+        dynamic.properties().forEach(e -> out.putIfAbsent(e.getKey(), e.getValue()));
       }
     }
     return out;
