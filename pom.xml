@@ -80,7 +80,8 @@
     <jetcd.version>0.8.7</jetcd.version>
     <kafka.version>4.3.1</kafka.version>
     <!-- Codecs for files to import; the Kafka client uses them too. -->
-    <hardwood.version>1.0.1.Final</hardwood.version>
+    <brotli.version>0.1.2</brotli.version>
+    <lz4.version>1.10.2</lz4.version>
     <snappy.version>1.1.10.7</snappy.version>
     <zstd.version>1.5.7-9</zstd.version>
     <awssdk.version>2.59.1</awssdk.version>
@@ -145,7 +146,8 @@
       <dependency><groupId>io.etcd</groupId><artifactId>jetcd-core</artifactId><version>${jetcd.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka.version}</version></dependency>
-      <dependency><groupId>dev.hardwood</groupId><artifactId>hardwood-core</artifactId><version>${hardwood.version}</version></dependency>
+      <dependency><groupId>org.brotli</groupId><artifactId>dec</artifactId><version>${brotli.version}</version></dependency>
+      <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version></dependency>
       <dependency><groupId>com.github.luben</groupId><artifactId>zstd-jni</artifactId><version>${zstd.version}</version></dependency>
       <dependency><groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${awssdk.version}</version></dependency>

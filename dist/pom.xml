@@ -12,7 +12,7 @@
   <artifactId>elanus-dist</artifactId>
   <name>Elanus distribution</name>
   <properties>
-    <cluster.groups>io.etcd,io.vertx,dev.failsafe,javax.annotation,org.apache.kafka,at.yawk.lz4,software.amazon.awssdk,org.reactivestreams</cluster.groups>
+    <cluster.groups>io.etcd,io.vertx,dev.failsafe,javax.annotation,org.apache.kafka,software.amazon.awssdk,org.reactivestreams</cluster.groups>
     <cluster.artifacts>elanus-adapter-etcd,elanus-adapter-kafka,elanus-adapter-s3,netty-codec-classes-quic,netty-codec-http3,netty-resolver-dns,netty-codec-dns,netty-tcnative-classes</cluster.artifacts>
   </properties>
   <dependencies>

@@ -15,7 +15,6 @@ final class UnsupportedSettings {
 
   private static final List<Rule> RULES =
       List.of(
-          new Rule("common.security.internaltlsEnabled", "false", "TLS between cluster processes"),
           new Rule("common.namespace.enabled", "false", "isolation by namespace"),
           new Rule("cipherPlugin.soPathGo", "", "encryption at rest"),
           new Rule("cipherPlugin.soPathCpp", "", "encryption at rest"),
@@ -31,6 +30,10 @@ final class UnsupportedSettings {
           new Rule("proxy.soPath", "", "a hook plugin"));
 
   private UnsupportedSettings() {}
+
+  static List<String> keys() {
+    return RULES.stream().map(Rule::key).toList();
+  }
 
   /// Throws error 1100 for the first such setting.
   static void reject(Settings settings) {

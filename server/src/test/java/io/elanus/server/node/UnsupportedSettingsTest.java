@@ -1,8 +1,10 @@
 package io.elanus.server.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -29,5 +31,11 @@ class UnsupportedSettingsTest {
             Map.of("proxy.http.enabled", "true", "kafka.ssl.enabled", "False", "proxy.soPath", ""));
 
     assertThatCode(() -> NodeSettings.bind(stock)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void noImplementedSettingIsRejected() {
+    assertThat(ConfigBinder.knownKeys(NodeSettings.records()))
+        .doesNotContainAnyElementsOf(UnsupportedSettings.keys());
   }
 }

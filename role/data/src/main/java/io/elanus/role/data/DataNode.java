@@ -38,9 +38,6 @@ import org.slf4j.LoggerFactory;
 public final class DataNode implements DataNodeService, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataNode.class);
 
-  /// Rows that wait for their segment take at most this part of the heap.
-  private static final int HEAP_SHARE = 8;
-
   /// The coordinator limits concurrent builds; here none may have to wait for a long one.
   private static final int MIN_BUILD_SLOTS = 16;
 
@@ -79,8 +76,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
                 : new FolderFiles(Path.of(config.importFolder())),
             store,
             embeddings,
-            new ImportTask.Limits(
-                config.maxImportFileBytes(), Runtime.getRuntime().maxMemory() / HEAP_SHARE));
+            ImportTask.Limits.of(config.maxImportFileBytes(), memory));
   }
 
   @Override
@@ -100,13 +96,15 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request) {
-    return run(importing, context, _ -> imports.check(request));
+    return run(importing, context, workspace -> imports.check(request, workspace));
   }
 
   @Override
   public CompletableFuture<FileImported> importFile(CallContext context, ImportFile request) {
     return run(
-        importing, context, _ -> new FileImported(imports.write(request, context.deadline())));
+        importing,
+        context,
+        workspace -> new FileImported(imports.write(request, context.deadline(), workspace)));
   }
 
   @Override
@@ -117,7 +115,8 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<FileImported> stampSegments(CallContext context, StampSegments request) {
-    return run(importing, context, _ -> new FileImported(imports.stamp(request)));
+    return run(
+        importing, context, workspace -> new FileImported(imports.stamp(request, workspace)));
   }
 
   @Override

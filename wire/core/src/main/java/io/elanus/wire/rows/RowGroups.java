@@ -59,14 +59,10 @@ public final class RowGroups {
     if (count == 1) {
       return List.of(new Group(channels.get(0), partitions.get(0), rows));
     }
-    int[] shards = buckets(rows, primaryKey, channels.size());
-    int[] places =
-        partitionKey == null
-            ? new int[rows.rows()]
-            : buckets(rows, partitionKey, partitions.size());
+    int[] groupOf = groupsOf(rows);
     @Nullable RowList[] members = new @Nullable RowList[count];
-    for (int i = 0; i < shards.length; i++) {
-      int group = shards[i] * partitions.size() + places[i];
+    for (int i = 0; i < groupOf.length; i++) {
+      int group = groupOf[i];
       RowList list = members[group];
       if (list == null) {
         list = new RowList();
@@ -87,6 +83,30 @@ public final class RowGroups {
       }
     }
     return groups;
+  }
+
+  /// Returns the group number of each row, without copying rows.
+  public int[] groupsOf(ColumnBatch rows) {
+    int[] groups = buckets(rows, primaryKey, channels.size());
+    if (partitionKey != null) {
+      int[] partitions = buckets(rows, partitionKey, hashed.size());
+      Arrays.setAll(groups, row -> groups[row] * hashed.size() + partitions[row]);
+    }
+    return groups;
+  }
+
+  /// Returns the number of groups: shards times hashed partitions.
+  public int count() {
+    return channels.size() * Math.max(1, hashed.size());
+  }
+
+  public VChannel vchannel(int group) {
+    return channels.get(group / Math.max(1, hashed.size()));
+  }
+
+  /// Returns the partition of a group, which is `named` unless there is a partition key.
+  public PartitionId partition(int group, PartitionId named) {
+    return partitionKey == null ? named : hashed.get(group % hashed.size());
   }
 
   private static int[] buckets(ColumnBatch rows, FieldSchema field, int buckets) {

@@ -1,39 +1,38 @@
 package io.elanus.role.data.bulkimport;
 
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
 import java.io.Reader;
 import java.io.UncheckedIOException;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.exc.JacksonIOException;
 
 /// The records of a CSV text (RFC 4180, any separator, UTF-8). Empty lines are no records; a line
-/// may end with CR LF.
+/// may end with CR LF. Line breaks inside quotes are kept as they are.
 ///
 /// Confined to the caller.
 final class CsvRecords implements AutoCloseable {
-  private static final int BYTE_ORDER_MARK = 0xFEFF;
+  /// The heap size of a value without its characters.
+  static final int VALUE_BYTES = 48;
+
   private static final int END = -1;
 
   private final Reader in;
   private final char separator;
-  private final StringBuilder value = new StringBuilder();
+  private final BatchMemory memory;
+  private StringBuilder value = new StringBuilder();
 
-  CsvRecords(InputStream in, char separator) {
-    // A new decoder refuses what is no UTF-8; the charset alone would replace it.
-    this.in = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
+  CsvRecords(Reader in, char separator, BatchMemory memory) {
+    this.in = in;
+    this.memory = memory;
     this.separator = separator;
   }
 
   /// The values of the next record; null at the end. Throws [MalformedFile].
   @Nullable List<String> next() {
     int first = read();
-    while (first == '\n' || first == BYTE_ORDER_MARK) {
+    while (first == '\n') {
       first = read();
     }
     if (first == END) {
@@ -51,7 +50,8 @@ final class CsvRecords implements AutoCloseable {
 
   /// Reads a value that begins with `first`; answers what ended it.
   private int value(int first) {
-    value.setLength(0);
+    memory.add(VALUE_BYTES);
+    value = new StringBuilder(); // A reused one would keep the size of the longest value.
     if (first == '"') {
       return quoted();
     }
@@ -68,7 +68,7 @@ final class CsvRecords implements AutoCloseable {
 
   private int quoted() {
     while (true) {
-      int next = read();
+      int next = read(true);
       if (next == END) {
         throw new MalformedFile("a quoted value has no end");
       }
@@ -91,9 +91,13 @@ final class CsvRecords implements AutoCloseable {
 
   /// One character; CR LF counts as LF.
   private int read() {
+    return read(false);
+  }
+
+  private int read(boolean quoted) {
     try {
       int next = in.read();
-      if (next != '\r') {
+      if (quoted || next != '\r') {
         return next;
       }
       in.mark(1);
@@ -102,12 +106,8 @@ final class CsvRecords implements AutoCloseable {
       }
       in.reset();
       return next;
-    } catch (CharacterCodingException e) {
-      MalformedFile malformed = new MalformedFile("the text is no UTF-8");
-      malformed.initCause(e);
-      throw malformed;
     } catch (IOException e) {
-      throw new UncheckedIOException(e);
+      throw JacksonIOException.construct(e);
     }
   }
 

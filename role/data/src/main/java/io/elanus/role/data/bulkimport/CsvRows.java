@@ -21,22 +21,23 @@ import tools.jackson.databind.node.ObjectNode;
 final class CsvRows implements RowSource {
   private final CollectionSchema schema;
   private final CsvForm form;
-  private final WeighedInput input;
+  private final BatchMemory memory;
   private final CsvRecords records;
   private final List<String> columns;
   private long rows;
 
-  CsvRows(InputStream in, CollectionSchema schema, CsvForm form, long maxRowBytes) {
+  CsvRows(InputStream in, CollectionSchema schema, CsvForm form, BatchMemory memory) {
     this.schema = schema;
     this.form = form;
-    this.input = new WeighedInput(in, maxRowBytes);
-    this.records = new CsvRecords(input, form.separator());
+    this.memory = memory;
+    this.records = new CsvRecords(WeighedInput.reader(in, memory), form.separator(), memory);
     List<String> header = records.next();
     if (header == null) {
       throw new MalformedFile("a CSV file should begin with the names of its columns");
     }
     Set<String> names = new HashSet<>();
     for (String name : header) {
+      memory.workspace().reserveHeap(CsvRecords.VALUE_BYTES + 2L * name.length());
       if (!names.add(name)) {
         throw new MalformedFile("there are two columns '" + name + "'");
       }
@@ -47,9 +48,8 @@ final class CsvRows implements RowSource {
   @Override
   public List<JsonNode> next() {
     List<JsonNode> batch = new ArrayList<>();
-    long until = input.bytes() + BATCH_BYTES;
-    while (batch.size() < BATCH_ROWS && input.bytes() < until) {
-      input.beginRow();
+    while (!memory.isFull()) {
+      memory.addRow();
       List<String> values = records.next();
       if (values == null) {
         break;
@@ -76,12 +76,13 @@ final class CsvRows implements RowSource {
     @Nullable FieldSchema field = schema.field(column);
     @Nullable StructSchema struct = schema.struct(column);
     if (field == null && struct == null) {
+      memory.add(3L * column.length()); // Every row stores the names of its dynamic keys.
       return JsonNodeFactory.instance.stringNode(text);
     }
     boolean mayBeNull =
         field == null
             ? struct != null && schema.isNullable(struct)
-            : field.isNullable() || field.defaultValue() != null;
+            : field.isNullable() || field.isDynamic() || field.defaultValue() != null;
     return mayBeNull && text.equals(form.nullText())
         ? JsonNodeFactory.instance.nullNode()
         : TextCell.of(column, field, text);

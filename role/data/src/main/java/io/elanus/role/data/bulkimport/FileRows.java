@@ -5,6 +5,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.function.TextFunctions;
@@ -17,11 +18,13 @@ import io.elanus.wire.rows.RowReader;
 import io.elanus.wire.service.DataNodeService.FileUnit;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.JacksonIOException;
 import tools.jackson.databind.JsonNode;
 
 /// A unit of files as complete rows, checked by the rules of an insert. What is wrong with one is
@@ -31,6 +34,9 @@ import tools.jackson.databind.JsonNode;
 final class FileRows implements AutoCloseable {
   private static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
 
+  /// The keys of a file are allocated as one range, whose length is an int.
+  private static final long MAX_ROWS = 2_000_000_000;
+
   private final CollectionSchema schema;
   private final TextFunctions functions;
   private final CollectionMeta collection;
@@ -38,11 +44,13 @@ final class FileRows implements AutoCloseable {
   private final boolean refusesKeys;
   private final String name;
   private final RowSource source;
+  private final BatchMemory memory;
   private long rows;
 
-  /// Error 2100 when a file can't be opened or has another form, and later for a row that takes
-  /// more than `maxRowBytes` of memory.
-  FileRows(ImportFiles files, CollectionMeta collection, FileUnit unit, long maxRowBytes) {
+  /// Error 2100 when a file can't be opened or has another form. The reader reserves its memory in
+  /// `workspace` and stops when that is cancelled.
+  FileRows(ImportFiles files, CollectionMeta collection, FileUnit unit, Workspace workspace) {
+    this.memory = new BatchMemory(workspace, collection.schema());
     this.schema = collection.schema();
     this.functions = new TextFunctions(schema);
     this.collection = collection;
@@ -52,23 +60,23 @@ final class FileRows implements AutoCloseable {
             && !Booleans.isTrue(collection.options().properties().get(ALLOW_INSERT_AUTO_ID));
     this.name = unit.name();
     try {
-      this.source = open(files, unit, maxRowBytes);
+      this.source = open(files, unit);
     } catch (JacksonException e) {
-      throw wrong(e.getOriginalMessage()).causedBy(e);
+      throw wrong(reason(e)).causedBy(e);
     }
   }
 
-  private RowSource open(ImportFiles files, FileUnit unit, long maxRowBytes) {
+  private RowSource open(ImportFiles files, FileUnit unit) {
     String path = unit.paths().getFirst();
     return switch (FileFormat.of(unit.paths())) {
-      case JSON -> opened(files.open(path), in -> new JsonRows(in, false, maxRowBytes));
-      case JSON_LINES -> opened(files.open(path), in -> new JsonRows(in, true, maxRowBytes));
+      case JSON -> opened(files.open(path), in -> new JsonRows(in, false, schema, memory));
+      case JSON_LINES -> opened(files.open(path), in -> new JsonRows(in, true, schema, memory));
       case CSV -> {
         CsvForm form = CsvForm.of(unit.options());
-        yield opened(files.open(path), in -> new CsvRows(in, schema, form, maxRowBytes));
+        yield opened(files.open(path), in -> new CsvRows(in, schema, form, memory));
       }
-      case PARQUET -> new ParquetRows(files, path, schema, maxRowBytes);
-      case NUMPY -> new NpyRows(files, unit.paths(), schema, maxRowBytes);
+      case PARQUET -> new ParquetRows(files, path, schema, memory);
+      case NUMPY -> new NpyRows(files, unit.paths(), schema, memory);
     };
   }
 
@@ -85,6 +93,12 @@ final class FileRows implements AutoCloseable {
     }
   }
 
+  private static String reason(JacksonException error) {
+    boolean undecodable =
+        error instanceof JacksonIOException && error.getCause() instanceof CharacterCodingException;
+    return undecodable ? "the file is not valid UTF-8" : error.getOriginalMessage();
+  }
+
   private DbException wrong(String why) {
     return DbException.of(ErrorCode.IMPORT_FAILED, "file " + name + ": " + why);
   }
@@ -96,11 +110,12 @@ final class FileRows implements AutoCloseable {
 
   /// The next rows; null at the end. The file's n-th row gets automatic key `firstKey` + n.
   @Nullable ColumnBatch next(long firstKey) {
+    memory.beginBatch();
     List<JsonNode> batch;
     try {
       batch = source.next();
     } catch (JacksonException e) {
-      throw wrong("after row " + source.rows() + ": " + e.getOriginalMessage()).causedBy(e);
+      throw wrong("after row " + source.rows() + ": " + reason(e)).causedBy(e);
     }
     if (Thread.currentThread().isInterrupted()) { // Then a file seems to end early.
       throw DbException.of(ErrorCode.CANCELED); // The node is stopping.
@@ -115,7 +130,22 @@ final class FileRows implements AutoCloseable {
       throw culprit(batch, e);
     }
     rows += batch.size();
-    return columns;
+    if (rows > MAX_ROWS) {
+      throw wrong("it has more than " + MAX_ROWS + " rows; split it");
+    }
+    return complete(columns);
+  }
+
+  private ColumnBatch complete(ColumnBatch columns) {
+    try {
+      return functions.complete(columns, memory::add);
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.PARAMETER_INVALID) {
+        throw e;
+      }
+      throw wrong("rows " + (rows - columns.rows() + 1) + " to " + rows + ": " + e.getMessage())
+          .causedBy(e);
+    }
   }
 
   private ColumnBatch assemble(List<JsonNode> batch, long firstKey) {
@@ -129,7 +159,7 @@ final class FileRows implements AutoCloseable {
     if (generatesKeys && !assembly.has(key)) {
       assembly.put(key, RowGroups.automaticKeys(key, firstKey, read.rows()));
     }
-    ColumnBatch complete = functions.complete(assembly.build());
+    ColumnBatch complete = assembly.build();
     MissingVectors.functions(schema, complete)
         .forEach(function -> checkTexts(function.inputs().getFirst(), complete));
     return complete;

@@ -1,14 +1,17 @@
 package io.elanus.role.data.bulkimport;
 
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.wire.rows.ExactJson;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 import tools.jackson.core.StreamReadFeature;
-import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.core.json.JsonFactory;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.ObjectNode;
 
 /// The rows of a JSON file, some at a time.
 ///
@@ -20,22 +23,27 @@ import tools.jackson.databind.json.JsonMapper;
 /// Confined to the caller.
 final class JsonRows implements RowSource {
   private static final JsonMapper MAPPER =
-      JsonMapper.builder()
+      // A symbol table would keep the dynamic keys of all rows.
+      JsonMapper.builder(
+              JsonFactory.builder()
+                  .disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
+                  .build())
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .disable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS) // More rows follow.
           .build();
 
-  private final WeighedInput input;
+  private final CollectionSchema schema;
+  private final BatchMemory memory;
   private final JsonParser parser;
   private final boolean lines;
   private final boolean wrapped;
   private long rows;
 
-  /// `lines` for JSON Lines; a row may take `maxRowBytes` of memory, roughly. Throws
-  /// [tools.jackson.core.JacksonException] for what is no such file, here and in `next`.
-  JsonRows(InputStream in, boolean lines, long maxRowBytes) {
-    this.input = new WeighedInput(in, maxRowBytes);
-    this.parser = MAPPER.createParser(input);
+  /// `lines` for JSON Lines. Throws [tools.jackson.core.JacksonException] for what is no such file,
+  /// here and in `next`.
+  JsonRows(InputStream in, boolean lines, CollectionSchema schema, BatchMemory memory) {
+    this.schema = schema;
+    this.memory = memory;
+    this.parser = MAPPER.createParser(WeighedInput.reader(in, memory));
     this.lines = lines;
     JsonToken first = parser.nextToken();
     this.wrapped = !lines && first == JsonToken.START_OBJECT;
@@ -55,9 +63,8 @@ final class JsonRows implements RowSource {
   @Override
   public List<JsonNode> next() {
     List<JsonNode> batch = new ArrayList<>();
-    long until = input.bytes() + BATCH_BYTES;
-    while (batch.size() < BATCH_ROWS && input.bytes() < until) {
-      input.beginRow();
+    while (!memory.isFull()) {
+      memory.addRow();
       JsonToken token = parser.currentToken();
       if (token == null || token == JsonToken.END_ARRAY) {
         checkEnd(token);
@@ -66,11 +73,21 @@ final class JsonRows implements RowSource {
       if (token != JsonToken.START_OBJECT) {
         throw new MalformedFile("a row should be a JSON object");
       }
-      batch.add(MAPPER.readTree(parser));
+      batch.add(row());
       rows++;
       parser.nextToken();
     }
     return batch;
+  }
+
+  private ObjectNode row() {
+    ObjectNode row = MAPPER.createObjectNode();
+    while (parser.nextToken() != JsonToken.END_OBJECT) {
+      String name = parser.currentName();
+      parser.nextToken();
+      row.set(name, ExactJson.of(schema, name).read(parser));
+    }
+    return row;
   }
 
   private void checkEnd(JsonToken last) {

@@ -9,4 +9,8 @@ final class MalformedFile extends JacksonException {
   MalformedFile(String message) {
     super(message);
   }
+
+  MalformedFile(String message, Throwable cause) {
+    super(message, cause);
+  }
 }

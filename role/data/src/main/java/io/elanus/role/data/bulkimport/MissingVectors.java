@@ -3,6 +3,7 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
@@ -11,6 +12,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
@@ -19,7 +21,11 @@ import java.util.stream.IntStream;
 ///
 /// Confined to the caller, which it blocks.
 record MissingVectors(
-    Embeddings embeddings, CollectionSchema schema, String fileName, Deadline deadline) {
+    Embeddings embeddings,
+    CollectionSchema schema,
+    String fileName,
+    Deadline deadline,
+    Workspace workspace) {
 
   /// The functions whose vectors models have yet to make.
   static List<FunctionSchema> functions(CollectionSchema schema, ColumnBatch rows) {
@@ -46,7 +52,8 @@ record MissingVectors(
       out.accept(rows);
       return;
     }
-    int most = (int) Math.max(1, RowSource.BATCH_BYTES / rowBytes);
+    // The batch has reserved the width of every vector field already.
+    int most = (int) Math.max(1, BatchMemory.BATCH_BYTES / rowBytes);
     for (int from = 0; from < rows.rows(); from += most) {
       int to = Math.min(rows.rows(), from + most);
       out.accept(complete(rows.take(IntStream.range(from, to).toArray()), before + from));
@@ -56,11 +63,15 @@ record MissingVectors(
   /// What a model refuses it would refuse again.
   private ColumnBatch complete(ColumnBatch part, long before) {
     try {
-      return embeddings.complete(schema, part, deadline).get();
+      CompletableFuture<ColumnBatch> pending = embeddings.complete(schema, part, deadline).copy();
+      try (var _ = workspace.cancellation().onCancel(pending::completeExceptionally)) {
+        return pending.get();
+      }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw DbException.of(ErrorCode.CANCELED).causedBy(e); // The node is stopping.
     } catch (ExecutionException | DbException e) {
+      workspace.check();
       DbException error = WireStatus.classify(e);
       throw error.isRetriable() || error.code() == ErrorCode.DEADLINE_EXCEEDED
           ? error

@@ -4,7 +4,6 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.nio.charset.StandardCharsets;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
@@ -19,9 +18,11 @@ final class NpyColumn {
   private final FieldSchema field;
   private final NpyHeader header;
   private final int rowBytes;
+  private final BatchMemory memory;
 
   /// Throws [MalformedFile] for an array that is no column of the field.
-  NpyColumn(ImportFiles files, String path, FieldSchema field) {
+  NpyColumn(ImportFiles files, String path, FieldSchema field, BatchMemory memory) {
+    this.memory = memory;
     this.files = files;
     this.path = path;
     this.field = field;
@@ -43,9 +44,7 @@ final class NpyColumn {
   }
 
   private MalformedFile named(String why, RuntimeException cause) {
-    MalformedFile named = new MalformedFile("file " + path + ": " + why);
-    named.initCause(cause);
-    return named;
+    return new MalformedFile("file " + path + ": " + why, cause);
   }
 
   private void check() {
@@ -108,8 +107,27 @@ final class NpyColumn {
 
   /// The bytes of `count` rows from row `from` on.
   ByteBuffer read(long from, int count) {
-    byte[] rows = files.range(path, header.dataFrom() + from * rowBytes, count * rowBytes);
+    memory.add(2L * count * rowBytes); // The bytes, and the values made of them.
+    byte[] rows =
+        header.columnMajor()
+            ? transpose(from, count)
+            : files.range(path, header.dataFrom() + from * rowBytes, count * rowBytes);
     return ByteBuffer.wrap(rows).order(header.order());
+  }
+
+  private byte[] transpose(long from, int count) {
+    int itemBytes = header.itemBytes();
+    byte[] rows = new byte[count * rowBytes];
+    for (int element = 0; element < rowBytes / itemBytes; element++) {
+      memory.workspace().check();
+      long offset = header.dataFrom() + (element * header.rows() + from) * itemBytes;
+      byte[] items = files.range(path, offset, count * itemBytes);
+      for (int row = 0; row < count; row++) {
+        System.arraycopy(
+            items, row * itemBytes, rows, row * rowBytes + element * itemBytes, itemBytes);
+      }
+    }
+    return rows;
   }
 
   /// The `i`-th of the rows that were read.
@@ -151,7 +169,7 @@ final class NpyColumn {
                 default -> rows.getLong(at);
               });
       case 'f' -> NODES.numberNode(real(rows, at));
-      default -> TextCell.of(field.name(), field, text(rows, at));
+      default -> TextCell.reserving(field.name(), field, text(rows, at), memory);
     };
   }
 
@@ -166,12 +184,13 @@ final class NpyColumn {
     if (bytes == 1) {
       byte[] text = new byte[length];
       rows.get(at, text);
-      return new String(text, StandardCharsets.UTF_8);
+      return TextCell.decode(field.name(), text);
     }
     StringBuilder characters = new StringBuilder();
     for (int i = 0; i < length; i++) {
       int codePoint = rows.getInt(at + 4 * i);
-      if (!Character.isValidCodePoint(codePoint)) {
+      if (!Character.isValidCodePoint(codePoint)
+          || Character.getType(codePoint) == Character.SURROGATE) {
         throw new MalformedFile("column '" + field.name() + "' holds what is no character");
       }
       characters.appendCodePoint(codePoint);

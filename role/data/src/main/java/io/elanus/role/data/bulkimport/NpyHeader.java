@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /// What a NumPy array file says of itself (NEP 1). `kind` and `itemBytes` are those of its
 /// elements: `b` booleans, `i` and `u` integers, `f` floats, `U` and `S` texts. The elements follow
-/// from byte `dataFrom` on, row by row.
+/// from byte `dataFrom` on, row by row unless `columnMajor` (Fortran order).
 ///
 /// | bytes | what |
 /// | --- | --- |
@@ -19,7 +19,13 @@ import java.util.regex.Pattern;
 /// | then | a Python literal: `{'descr': '<f4', 'fortran_order': False, 'shape': (3, 2), }` |
 ///
 /// Immutable.
-record NpyHeader(char kind, int itemBytes, ByteOrder order, List<Long> shape, int dataFrom) {
+record NpyHeader(
+    char kind,
+    int itemBytes,
+    ByteOrder order,
+    List<Long> shape,
+    boolean columnMajor,
+    int dataFrom) {
   private static final String MAGIC = "\u0093NUMPY";
   private static final Pattern ELEMENT =
       Pattern.compile("'descr':\\s*'([<>|=]?)([a-zA-Z])(\\d{1,9})'");
@@ -56,9 +62,7 @@ record NpyHeader(char kind, int itemBytes, ByteOrder order, List<Long> shape, in
       throw new MalformedFile("has a header that is not understood: " + header.strip());
     }
     List<Long> sizes = sizes(shape.group(1));
-    if (COLUMN_MAJOR.matcher(header).find() && sizes.size() > 1) {
-      throw new MalformedFile("holds its array column by column (fortran_order)");
-    }
+
     int itemBytes =
         Math.multiplyExact(
             Integer.parseInt(element.group(3)), element.group(2).equals("U") ? 4 : 1);
@@ -70,6 +74,7 @@ record NpyHeader(char kind, int itemBytes, ByteOrder order, List<Long> shape, in
         itemBytes,
         element.group(1).equals(">") ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN,
         sizes,
+        sizes.size() > 1 && COLUMN_MAJOR.matcher(header).find(),
         dataFrom);
   }
 

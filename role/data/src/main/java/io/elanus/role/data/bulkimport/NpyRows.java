@@ -14,18 +14,21 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Confined to the caller.
 final class NpyRows implements RowSource {
-  /// What a value takes besides its bytes.
-  private static final int VALUE_BYTES = 64;
+  private final BatchMemory memory;
 
   private final List<NpyColumn> columns = new ArrayList<>();
   private final int batchRows;
   private long rows;
 
-  NpyRows(ImportFiles files, List<String> paths, CollectionSchema schema, long maxRowBytes) {
+  NpyRows(ImportFiles files, List<String> paths, CollectionSchema schema, BatchMemory memory) {
+    this.memory = memory;
     for (String path : paths) {
       FieldSchema field = schema.field(nameOf(path));
       if (field != null) {
-        columns.add(new NpyColumn(files, path, field));
+        if (columns.stream().anyMatch(column -> column.name().equals(field.name()))) {
+          throw new MalformedFile("there are two files for field '" + field.name() + "'");
+        }
+        columns.add(new NpyColumn(files, path, field, memory));
       }
     }
     if (columns.isEmpty()) {
@@ -42,12 +45,9 @@ final class NpyRows implements RowSource {
                     column.name(),
                     column.rows()));
       }
-      rowBytes += column.rowBytes() + VALUE_BYTES;
+      rowBytes += 2L * column.rowBytes();
     }
-    if (rowBytes > maxRowBytes) {
-      throw new MalformedFile("a row takes more than " + maxRowBytes + " bytes of memory");
-    }
-    this.batchRows = Math.clamp(BATCH_BYTES / rowBytes, 1, BATCH_ROWS);
+    this.batchRows = memory.rowsPerBatch(rowBytes);
   }
 
   private static String nameOf(String path) {
@@ -63,6 +63,7 @@ final class NpyRows implements RowSource {
     }
     List<JsonNode> batch = new ArrayList<>(count);
     for (int row = 0; row < count; row++) {
+      memory.addRow();
       ObjectNode out = JsonNodeFactory.instance.objectNode();
       for (int i = 0; i < columns.size(); i++) {
         out.set(columns.get(i).name(), columns.get(i).value(read.get(i), row));

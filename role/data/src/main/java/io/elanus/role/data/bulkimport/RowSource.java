@@ -8,10 +8,6 @@ import tools.jackson.databind.JsonNode;
 ///
 /// Confined to the caller.
 interface RowSource extends AutoCloseable {
-  /// What the rows of one batch may take in memory.
-  long BATCH_BYTES = 8 << 20;
-
-  int BATCH_ROWS = 8192;
 
   /// The next rows; empty at the end. Throws [tools.jackson.core.JacksonException], most often a
   /// [MalformedFile], for a file that has another form than its name says.

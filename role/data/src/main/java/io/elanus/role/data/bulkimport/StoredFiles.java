@@ -13,7 +13,7 @@ import java.util.OptionalLong;
 /// Thread-safe.
 public final class StoredFiles implements ImportFiles {
   private static final String AREA = "import/";
-  private static final int BUFFER_BYTES = 4 << 20;
+  static final int BUFFER_BYTES = 2 << 20;
 
   private final ObjectStore store;
 

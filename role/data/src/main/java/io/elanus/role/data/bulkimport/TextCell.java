@@ -3,7 +3,12 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.wire.rows.ExactJson;
 import io.elanus.wire.rows.JsonText;
+import io.elanus.wire.rows.JsonWeight;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
@@ -25,8 +30,8 @@ final class TextCell {
       case BOOL -> bool(text);
       case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> NODES.stringNode(text);
       case VARCHAR, STRING, TEXT, GEOMETRY, TIMESTAMPTZ -> NODES.stringNode(text);
-      case JSON,
-          ARRAY,
+      case JSON -> document(column, text);
+      case ARRAY,
           FLOAT_VECTOR,
           BINARY_VECTOR,
           FLOAT16_VECTOR,
@@ -35,7 +40,7 @@ final class TextCell {
           SPARSE_FLOAT_VECTOR,
           ARRAY_OF_VECTOR,
           ARRAY_OF_STRUCT ->
-          json(column, text);
+          json(column, field == null ? ExactJson.DOUBLE : ExactJson.of(field), text);
     };
   }
 
@@ -44,14 +49,46 @@ final class TextCell {
     return value == null ? NODES.stringNode(text) : NODES.booleanNode(value);
   }
 
-  private static JsonNode json(String column, String text) {
+  /// A JSON document stays a string, so that it is stored byte for byte.
+  private static JsonNode document(String column, String text) {
+    String fault = JsonText.valueFault(text.getBytes(StandardCharsets.UTF_8));
+    if (fault != null) {
+      throw new MalformedFile("column '" + column + "' holds no JSON: " + fault);
+    }
+    return NODES.stringNode(text);
+  }
+
+  private static JsonNode json(String column, ExactJson parser, String text) {
     try {
-      return JsonText.mapper().readTree(text);
+      return parser.read(text);
     } catch (JacksonException e) {
-      MalformedFile malformed =
-          new MalformedFile("column '" + column + "' holds no JSON: " + e.getOriginalMessage());
-      malformed.initCause(e);
-      throw malformed;
+      throw new MalformedFile(
+          "column '" + column + "' holds no JSON: " + e.getOriginalMessage(), e);
+    }
+  }
+
+  /// Like [#of], for binary files, whose readers have reserved only the string itself.
+  static JsonNode reserving(
+      String column, @Nullable FieldSchema field, String text, BatchMemory memory) {
+    if (field == null || field.type().isVector()) {
+      memory.add(parsedBytes(text));
+    } else if (field.isDynamic()) {
+      memory.addScratch(parsedBytes(text));
+    }
+    return of(column, field, text);
+  }
+
+  private static long parsedBytes(String json) {
+    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+    return JsonWeight.of(bytes, 0, bytes.length);
+  }
+
+  /// Decodes UTF-8 without replacing invalid bytes.
+  static String decode(String column, byte[] utf8) {
+    try {
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
+    } catch (CharacterCodingException e) {
+      throw new MalformedFile("column '" + column + "': a string is not valid UTF-8", e);
     }
   }
 }

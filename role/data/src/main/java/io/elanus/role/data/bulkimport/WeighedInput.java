@@ -1,34 +1,45 @@
 package io.elanus.role.data.bulkimport;
 
 import io.elanus.wire.rows.JsonWeight;
+import java.io.BufferedReader;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
+import tools.jackson.core.exc.JacksonIOException;
 
-/// Text of rows that refuses to be read on in a row that memory can't hold: without an end to it
-/// the server would go down, and again whenever it came back to the file.
+/// A text file that reserves the parsed size of its bytes before a parser sees them.
 ///
 /// Confined to the caller.
 final class WeighedInput extends FilterInputStream {
-  /// Parsers read some thousand bytes ahead of the row they are at.
-  private static final long AHEAD_BYTES = 1 << 20;
+  private static final int BYTE_ORDER_MARK = 0xFEFF;
 
-  private final long maxRowBytes;
-  private long bytes;
-  private long rowBegan;
+  private final BatchMemory memory;
 
-  WeighedInput(InputStream in, long maxRowBytes) {
+  private WeighedInput(InputStream in, BatchMemory memory) {
     super(in);
-    this.maxRowBytes = maxRowBytes;
+    this.memory = memory;
   }
 
-  void beginRow() {
-    rowBegan = bytes;
-  }
-
-  /// What all that was read takes in memory once it is parsed, roughly.
-  long bytes() {
-    return bytes;
+  /// Returns the characters after an optional byte order mark. The reader supports `mark`, and
+  /// throws `CharacterCodingException` instead of replacing invalid UTF-8.
+  static Reader reader(InputStream in, BatchMemory memory) {
+    memory.workspace().reserveHeap(StoredFiles.BUFFER_BYTES);
+    Reader reader =
+        new BufferedReader(
+            new InputStreamReader(
+                new WeighedInput(in, memory), StandardCharsets.UTF_8.newDecoder()));
+    try {
+      reader.mark(1);
+      if (reader.read() != BYTE_ORDER_MARK) {
+        reader.reset();
+      }
+      return reader;
+    } catch (IOException e) {
+      throw JacksonIOException.construct(e);
+    }
   }
 
   @Override
@@ -39,11 +50,11 @@ final class WeighedInput extends FilterInputStream {
 
   @Override
   public int read(byte[] target, int offset, int length) throws IOException {
-    if (bytes - rowBegan > maxRowBytes + AHEAD_BYTES) {
-      throw new MalformedFile("a row takes more than " + maxRowBytes + " bytes of memory");
-    }
     int count = in.read(target, offset, length);
-    bytes += JsonWeight.of(target, offset, Math.max(0, count));
+    if (count > 0) {
+      // Parsers buffer two bytes per character, including whitespace inside strings.
+      memory.add(JsonWeight.of(target, offset, count) + 2L * count);
+    }
     return count;
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.role.data.bulkimport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
@@ -12,6 +13,8 @@ import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
@@ -72,7 +75,9 @@ class FileRowsTest {
   }
 
   private ColumnBatch read(FileUnit unit) {
-    try (FileRows rows = new FileRows(new StoredFiles(store), collection(), unit, 1 << 20)) {
+    try (Workspace workspace =
+            Workspace.open(new MemoryBudget(24 << 20, 0), "the import", Cancellation.NONE);
+        FileRows rows = new FileRows(new StoredFiles(store), collection(), unit, workspace)) {
       ColumnBatch batch = Objects.requireNonNull(rows.next(0));
       assertThat(rows.next(0)).isNull();
       return batch;
@@ -158,12 +163,15 @@ class FileRowsTest {
     refused(csv("id,v\n1,\"[1,2]\"x\n", Map.of()), "goes on behind its last quote");
     refused(csv("id,v\n1,a\"b\n", Map.of()), "a quote stands within a value");
     store.put("import/b.csv", new byte[] {'i', 'd', '\n', (byte) 0xff, '\n'});
-    refused(new FileUnit(List.of("import/b.csv"), Map.of()), "the text is no UTF-8");
+    refused(new FileUnit(List.of("import/b.csv"), Map.of()), "not valid UTF-8");
   }
 
   @Test
   void aQuoteWithoutEndFillsNoMemory() {
-    refused(csv("id,v\n1,\"" + "x".repeat(3 << 20), Map.of()), "a row takes more than 1048576");
+    for (String filler : List.of("x", " ")) {
+      assertThatThrownBy(() -> read(csv("id,v\n1,\"" + filler.repeat(3 << 20), Map.of())))
+          .hasMessageContaining(MemoryBudget.SETTING);
+    }
   }
 
   // NumPy.
@@ -258,5 +266,63 @@ class FileRowsTest {
     refused(columns("import/a.npy", "import/b.csv"), "inconsistency in file types");
     refused(columns("import/a.csv", "import/b.csv"), "for CSV import, accepts only one file");
     refused(columns("import/a.txt"), "unexpected file type, files=[import/a.txt]");
+  }
+
+  @Test
+  void csvAltersNoValue() {
+    ColumnBatch rows =
+        read(
+            csv(
+                "s,id,v,$meta\r\n\"a\r\nb\",9007199254740993,\"[1,2]\",\r\n\uFEFFc,2,\"[1,2]\",\"{\"\"x\"\":1e-400}\"",
+                Map.of()));
+
+    assertThat(column(rows, TEXT).textAt(0)).isEqualTo("a\r\nb");
+    assertThat(column(rows, TEXT).textAt(1)).isEqualTo("\uFEFFc");
+    assertThat(column(rows, KEY).longAt(0)).isEqualTo(9007199254740993L);
+    assertThat(column(rows, DYNAMIC).textAt(0)).isEqualTo("{}");
+    assertThat(column(rows, DYNAMIC).textAt(1)).isEqualTo("{\"x\":1e-400}");
+  }
+
+  /// Each character of `members` is one byte of the file.
+  private FileUnit json(String members) {
+    store.put(
+        "import/a.jsonl",
+        ("{'id':1," + members + "}").replace('\'', '"').getBytes(StandardCharsets.ISO_8859_1));
+    return columns("import/a.jsonl");
+  }
+
+  @Test
+  void jsonAltersNoValue() {
+    String numbers = "[0.12345678901234567890123,1.10,1e2,18446744073709551617,-0.0]";
+
+    ColumnBatch rows = read(json("'v':[7.038531e-26,-0.0],'x':" + numbers));
+
+    assertThat(floats(column(rows, VECTOR), 0)).containsExactly(7.038531e-26f, -0f);
+    assertThat(column(rows, DYNAMIC).textAt(0)).isEqualTo("{\"x\":" + numbers + "}");
+    refused(json("'v':[1e39,1]"), "not a number or infinity");
+    refused(json("'v':['5d',1]"), "expected=FloatVector");
+    refused(json("'v':[1,1],'x':1e400"), "beyond the range of a double");
+    refused(json("'v':[1,1],'s':'\\ud800'"), "surrogate");
+    refused(json("'v':[1,1],'x':['\\ud800']"), "surrogate");
+    refused(json("'v':[1,1],'s':'\u00c0\u0080'"), "not valid UTF-8");
+  }
+
+  @Test
+  void numpyAltersNoValue() {
+    String vectors =
+        npy(
+            "v",
+            ">f8",
+            "(3, 2)",
+            numbers(ByteOrder.BIG_ENDIAN, 8, bits(1), bits(2), bits(3), bits(4), bits(5), bits(6)));
+    String rowMajor = new String(store.get(vectors), StandardCharsets.ISO_8859_1);
+    store.put(vectors, rowMajor.replace("False", "True ").getBytes(StandardCharsets.ISO_8859_1));
+
+    assertThat(floats(column(read(columns(keys(1, 2, 3), vectors)), VECTOR), 1))
+        .containsExactly(2f, 5f);
+    refused(columns(npy("s", "|S1", "(1,)", new byte[] {-1})), "not valid UTF-8");
+    refused(
+        columns(npy("s", "<U1", "(1,)", numbers(ByteOrder.LITTLE_ENDIAN, 4, 0xD800))),
+        "no character");
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.role.data.bulkimport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -13,6 +14,8 @@ import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
@@ -48,6 +51,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 class ImportTaskTest {
@@ -55,7 +59,7 @@ class ImportTaskTest {
   private static final VChannel V1 = new VChannel("dml_1_1v1");
   private static final PartitionId PARTITION = new PartitionId(7);
   private static final HybridTs TS = new HybridTs(1234);
-  private static final ImportTask.Limits LIMITS = new ImportTask.Limits(1 << 20, 1 << 20);
+  private static final ImportTask.Limits LIMITS = new ImportTask.Limits(1 << 20, 1 << 20, 1 << 20);
 
   private final MemoryObjectStore store = new MemoryObjectStore();
   private Embeddings embeddings = (_, rows, _) -> CompletableFuture.completedFuture(rows);
@@ -94,17 +98,20 @@ class ImportTaskTest {
   }
 
   private long check(String path) {
-    return task(LIMITS).check(new CheckFile(collection(false), unit(path))).rows();
+    return task(LIMITS)
+        .check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED)
+        .rows();
   }
 
   private List<SegmentMeta> write(CollectionMeta collection, String path, long heldBytes) {
-    FileChecked checked = task(LIMITS).check(new CheckFile(collection, unit(path)));
+    FileChecked checked =
+        task(LIMITS).check(new CheckFile(collection, unit(path)), Workspace.UNTRACKED);
     return write(collection, path, heldBytes, checked);
   }
 
   private List<SegmentMeta> write(
       CollectionMeta collection, String path, long heldBytes, FileChecked checked) {
-    return task(new ImportTask.Limits(1 << 20, heldBytes))
+    return task(new ImportTask.Limits(1 << 20, heldBytes, 1 << 20))
         .write(
             new ImportFile(
                 collection,
@@ -112,7 +119,8 @@ class ImportTaskTest {
                 unit(path),
                 checked,
                 new ImportFile.Destination(TS, 5000, new IdRange(900, 100), 1 << 20)),
-            Deadline.NONE);
+            Deadline.NONE,
+            Workspace.UNTRACKED);
   }
 
   /// Key → dynamic part; checks each row's place and timestamp.
@@ -267,13 +275,13 @@ class ImportTaskTest {
     }
     Embeddings models = (_, rows, _) -> CompletableFuture.completedFuture(rows);
 
-    new MissingVectors(models, schema, "a", Deadline.NONE)
+    new MissingVectors(models, schema, "a", Deadline.NONE, Workspace.UNTRACKED)
         .fill(
             new ColumnBatch(100, Map.of(text.id(), texts.build())),
             0,
             part -> parts.add(part.rows()));
 
-    assertThat(parts).containsExactly(64, 36);
+    assertThat(parts).containsExactly(16, 16, 16, 16, 16, 16, 4);
   }
 
   @Test
@@ -308,7 +316,7 @@ class ImportTaskTest {
             null,
             new ImportFile.Destination(TS, 5000, new IdRange(900, 100), 1));
 
-    assertThatThrownBy(() -> task.write(request, Deadline.NONE))
+    assertThatThrownBy(() -> task.write(request, Deadline.NONE, Workspace.UNTRACKED))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CANCELED));
     assertThat(store.list("segments/")).isEmpty();
@@ -391,10 +399,11 @@ class ImportTaskTest {
 
   @Test
   void refusesARowThatMemoryCannotHold() {
-    String large = "{'id':1,'v':[1,1],'x':[" + "{},".repeat(20_000) + "{}]}";
+    String large = "{'id':1,'v':[1,1],'x':[" + "{},".repeat(50_000) + "{}]}";
     String path = put("a.jsonl", row(1) + "\n" + large);
 
-    assertThatThrownBy(() -> check(path)).hasMessageContaining("a row takes more than 1048576");
+    assertThatThrownBy(() -> writeInSmallBudget(collection(false), path, Cancellation.NONE))
+        .hasMessageContaining(MemoryBudget.SETTING);
     assertThat(check(put("b.jsonl", row(1) + " ".repeat(900_000) + row(2)))).isEqualTo(2);
   }
 
@@ -444,13 +453,16 @@ class ImportTaskTest {
     Files.createSymbolicLink(folder.resolve("link.json"), temp.resolve("secret.json"));
     ImportTask task = new ImportTask(new FolderFiles(folder), store, embeddings, LIMITS);
 
-    assertThat(task.check(new CheckFile(collection(false), unit("sub/a.json"))).rows())
+    assertThat(
+            task.check(new CheckFile(collection(false), unit("sub/a.json")), Workspace.UNTRACKED)
+                .rows())
         .isEqualTo(2);
     List<String> refused = new ArrayList<>(List.of("../secret.json", "link.json", "none.json"));
     refused.add(temp.resolve("secret.json").toString());
     refused.add("sub/../../secret.json");
     for (String path : refused) {
-      assertThatThrownBy(() -> task.check(new CheckFile(collection(false), unit(path))))
+      assertThatThrownBy(
+              () -> task.check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED))
           .as(path)
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IMPORT_FAILED));
@@ -460,9 +472,10 @@ class ImportTaskTest {
   @Test
   void refusesFilesAboveTheLimit() {
     String path = put("a.jsonl", rows(20, "\n"));
-    ImportTask task = task(new ImportTask.Limits(10, 1 << 20));
+    ImportTask task = task(new ImportTask.Limits(10, 1 << 20, 1 << 20));
 
-    assertThatThrownBy(() -> task.check(new CheckFile(collection(false), unit(path))))
+    assertThatThrownBy(
+            () -> task.check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED))
         .hasMessageContaining("the limit is 10");
   }
 
@@ -494,8 +507,91 @@ class ImportTaskTest {
 
     assertThatThrownBy(() ->
             new ImportTask(files, store, embeddings, LIMITS)
-                .check(new CheckFile(collection(false), unit("a.json"))))
+                .check(new CheckFile(collection(false), unit("a.json")), Workspace.UNTRACKED))
         .hasMessageContaining("should hold an array of rows");
     assertThat(closed).isTrue();
+  }
+
+  /// Writes with about 12 MB of heap, and checks that all of it is returned.
+  private List<SegmentMeta> writeInSmallBudget(
+      CollectionMeta collection, String path, Cancellation cancellation) {
+    MemoryBudget budget = new MemoryBudget(24 << 20, 8 << 20);
+    ImportFile request =
+        new ImportFile(
+            collection,
+            PARTITION,
+            unit(path),
+            null,
+            new ImportFile.Destination(TS, 0, new IdRange(900, 4096), 1 << 30));
+    try (Workspace workspace = Workspace.open(budget, "the import", cancellation)) {
+      return task(ImportTask.Limits.of(1 << 30, budget)).write(request, Deadline.NONE, workspace);
+    } finally {
+      assertThat(budget.reservedBytes()).isZero();
+    }
+  }
+
+  /// Returns a collection whose field `text` has a default of 60,000 bytes.
+  private static CollectionMeta withLongDefault(List<FunctionSchema> functions) {
+    List<FieldSchema> fields = new ArrayList<>(collection(false).schema().fields());
+    fields.set(1, fields.get(1).withFlags(FieldSchema.Flags.NONE.computed(!functions.isEmpty())));
+    fields.add(
+        new FieldSchema(
+            new FieldId(103),
+            "text",
+            "",
+            DataType.VARCHAR,
+            null,
+            FieldSchema.Flags.NONE,
+            Map.of("max_length", "60000"),
+            new FieldSchema.DefaultValue.Text("x".repeat(60_000))));
+    return collection(false)
+        .withSchema(new CollectionSchema("c", "", true, 1, fields, List.of(), functions));
+  }
+
+  @Test
+  void defaultsLargerThanTheBudgetAreExpandedInSmallBatches() {
+    CollectionMeta collection = withLongDefault(List.of());
+    String path = put("a.jsonl", rows(400, "\n"));
+
+    try (FileRows rows =
+        new FileRows(new StoredFiles(store), collection, unit(path), Workspace.UNTRACKED)) {
+      assertThat(Objects.requireNonNull(rows.next(0)).sizeBytes())
+          .isLessThan(BatchMemory.BATCH_BYTES);
+    }
+    assertThat(read(writeInSmallBudget(collection, path, Cancellation.NONE))).hasSize(400);
+  }
+
+  @Test
+  void cancellationStopsReadingAtTheNextBatch() {
+    Cancellation cancellation = new Cancellation();
+    String path = put("a.jsonl", rows(20_000, "\n"));
+    try (Workspace workspace =
+            Workspace.open(MemoryBudget.unlimited(), "the import", cancellation);
+        FileRows rows =
+            new FileRows(new StoredFiles(store), collection(false), unit(path), workspace)) {
+      assertThat(rows.next(0)).isNotNull();
+      cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+
+      assertThatThrownBy(() -> rows.next(0)).isSameAs(cancellation.reason());
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void cancellationEndsTheWaitForAModel() {
+    Cancellation cancellation = new Cancellation();
+    embeddings =
+        (_, _, _) -> {
+          cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+          return new CompletableFuture<>();
+        };
+    FunctionSchema function =
+        new FunctionSchema(
+            100, "f", "", FunctionType.TEXT_EMBEDDING, List.of("text"), List.of("v"), Map.of());
+
+    assertThatThrownBy(() ->
+            writeInSmallBudget(
+                withLongDefault(List.of(function)), put("a.jsonl", "{'id':1}"), cancellation))
+        .isSameAs(cancellation.reason());
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -64,7 +65,11 @@ class ParquetRowsTest {
     store.put("import/a.parquet", content);
     List<JsonNode> all = new ArrayList<>();
     try (ParquetRows rows =
-        new ParquetRows(new StoredFiles(store), "import/a.parquet", schema, 1 << 20)) {
+        new ParquetRows(
+            new StoredFiles(store),
+            "import/a.parquet",
+            schema,
+            new BatchMemory(Workspace.UNTRACKED, schema))) {
       for (List<JsonNode> batch = rows.next(); !batch.isEmpty(); batch = rows.next()) {
         all.addAll(batch);
       }
@@ -98,8 +103,8 @@ class ParquetRowsTest {
     assertThat(rows).hasSize(3);
     assertThat(rows.getFirst().propertyNames())
         .containsExactly("id", "v", "s", "b", "i", "a", "sp");
-    assertThat(rows.get(0).get("v").binaryValue()).containsExactly(0, 0, 128, 63, 0, 0, 32, 64);
-    assertThat(rows.get(0).get("b").binaryValue()).containsExactly(-1);
+    assertThat(rows.get(0).get("v")).hasToString("[1.0,2.5]");
+    assertThat(rows.get(0).get("b")).hasToString("[255]");
     assertThat(rows.get(1).get("i").intValue()).isEqualTo(-8);
     assertThat(rows.get(1).get("s").isNull()).isTrue();
     assertThat(rows.get(2).get("s").stringValue()).isEqualTo("ü");
@@ -132,11 +137,30 @@ class ParquetRowsTest {
   }
 
   @Test
-  void largeUnsignedNumbersAreRefused() {
-    refused(
-        file("decimals.parquet"),
-        schema(FieldSchema.of(103, "big", DataType.INT64)),
-        "column 'big' has unsigned numbers of 32 or 64 bits");
+  void numbersAndTimestampsConvertExactlyOrAreRejected() {
+    byte[] types = file("layouts/types-delta-zstd-v2-7.parquet");
+    CollectionSchema schema =
+        schema(
+            nullable("u32", DataType.INT64),
+            nullable("half", DataType.FLOAT),
+            nullable("at", DataType.TIMESTAMPTZ),
+            nullable("untyped", DataType.JSON));
+
+    List<NamedColumn> columns =
+        RowReader.read(schema, read(types, schema), RowReader.Mode.IMPORT).columns();
+
+    assertThat(columns.get(2).column().longAt(0)).isEqualTo(4294967295L);
+    assertThat(columns.get(3).column().floatAt(1)).isEqualTo(0.125f);
+    assertThat(columns.get(4).column().textAt(5)).isEqualTo("1970-01-01T00:00:00.000001Z");
+    assertThat(columns.get(5).column().isNull(0)).isTrue();
+    refused(types, schema(nullable("u32", DataType.INT32)), "actual=4294967295");
+    refused(types, schema(nullable("u64", DataType.INT64)), "expected=Int64");
+    refused(types, schema(nullable("price", DataType.INT64)), "actual=-1.25");
+    refused(types, schema(nullable("at", DataType.INT64)), "got 'timestamp int64'");
+  }
+
+  private static FieldSchema nullable(String name, DataType type) {
+    return FieldSchema.of(103, name, type).withFlags(TEXT.flags());
   }
 
   private void refused(byte[] content, CollectionSchema schema, String why) {
@@ -157,22 +181,23 @@ class ParquetRowsTest {
   }
 
   @Test
-  void aRowGroupThatMemoryCannotHoldIsRefused() {
-    store.put("import/a.parquet", file("rows.parquet"));
-
-    assertThatThrownBy(() ->
-            new ParquetRows(new StoredFiles(store), "import/a.parquet", schema(), 100).close())
-        .hasMessageContaining("memory takes 100; write smaller ones");
+  void invalidUtf8IsRejected() {
+    for (String column : List.of("s", "raw")) {
+      refused(
+          file("hostile/not-utf8.parquet"),
+          schema(nullable(column, DataType.VARCHAR)),
+          "column '" + column + "': a string is not valid UTF-8");
+    }
   }
 
   @Test
   void aDamagedFileIsNoIntactOne() {
     byte[] content = file("rows.parquet");
-    refused(Arrays.copyOf(content, content.length - 1), schema(), "is no intact Parquet file");
-    refused(new byte[0], schema(), "is no intact Parquet file");
+    refused(Arrays.copyOf(content, content.length - 1), schema(), "cannot read the Parquet file");
+    refused(new byte[0], schema(), "cannot read the Parquet file");
     byte[] damaged = content.clone();
     Arrays.fill(damaged, 4, 200, (byte) 0x55);
-    refused(damaged, schema(), "is no intact Parquet file");
+    refused(damaged, schema(), "cannot read the Parquet file");
   }
 
   @Test
@@ -180,13 +205,13 @@ class ParquetRowsTest {
   void pagesOfWrongSizesAreNotRead() {
     byte[] tooLong = file("rows.parquet");
     tooLong[LAST_PAGE_SIZE] = 0x4A; // 37 bytes instead of 9.
-    refused(tooLong, schema(TEXT), "column 's' has a page that is cut off");
+    refused(tooLong, schema(TEXT), "a page is truncated");
 
     byte[] content = file("rows.parquet");
     ByteBuffer tooLarge = ByteBuffer.allocate(content.length + 4);
     tooLarge.put(content, 0, FIRST_PAGE_MEMORY).put(new byte[] {-128, -128, -128, -128, 8});
     tooLarge.put(content, FIRST_PAGE_MEMORY + 1, content.length - FIRST_PAGE_MEMORY - 1);
-    refused(tooLarge.array(), schema(TEXT), "bytes, memory takes 1048576; write smaller pages");
+    refused(tooLarge.array(), schema(TEXT), "write smaller pages");
   }
 
   @Test
@@ -210,7 +235,13 @@ class ParquetRowsTest {
           }
         };
 
-    assertThatThrownBy(() -> new ParquetRows(files, "import/a.parquet", schema(), 1 << 20).close())
+    assertThatThrownBy(() ->
+            new ParquetRows(
+                    files,
+                    "import/a.parquet",
+                    schema(),
+                    new BatchMemory(Workspace.UNTRACKED, schema()))
+                .close())
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED));
   }

@@ -1,0 +1,94 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+
+/// Reserves heap for the batch of rows being read, decides when that batch is full, and checks for
+/// cancellation on the way. Readers call [#add] before they allocate.
+///
+/// Confined to the caller.
+final class BatchMemory {
+  /// The estimated size of the parsed rows of a full batch. A single row may be larger.
+  static final long BATCH_BYTES = 2 << 20;
+
+  private static final int BATCH_ROWS = 8192;
+
+  /// Parsed rows are converted to columns, whose builders grow by doubling.
+  private static final int COPIES = 3;
+
+  private static final long STEP_BYTES = 1 << 20;
+  private static final int MEMBER_BYTES = 48;
+
+  private final Workspace workspace;
+
+  /// The size of a row even if the file has none of its fields: defaults and fixed widths.
+  private final long fixedRowBytes;
+
+  private long batchBytes;
+  private long scratchBytes;
+  private long reservedBytes;
+  private int rows;
+
+  BatchMemory(Workspace workspace, CollectionSchema schema) {
+    this.workspace = workspace;
+    this.fixedRowBytes = schema.fields().stream().mapToLong(BatchMemory::fixedBytes).sum();
+  }
+
+  private static long fixedBytes(FieldSchema field) {
+    if (field.defaultValue() instanceof FieldSchema.DefaultValue.Text(String text)) {
+      return MEMBER_BYTES + 3L * text.length();
+    }
+    return MEMBER_BYTES
+        + (field.type().isVariableWidth() ? 0L : field.type().widthBytes(field.dim()));
+  }
+
+  Workspace workspace() {
+    return workspace;
+  }
+
+  /// Starts a batch; the previous one must no longer be referenced.
+  void beginBatch() {
+    batchBytes = 0;
+    scratchBytes = 0;
+    rows = 0;
+    long excess = reservedBytes - COPIES * BATCH_BYTES - STEP_BYTES;
+    if (excess > 0) {
+      workspace.releaseHeap(excess);
+      reservedBytes -= excess;
+    }
+  }
+
+  void addRow() {
+    rows++;
+    add(fixedRowBytes);
+  }
+
+  /// Accounts for values that live as long as the batch.
+  void add(long bytes) {
+    workspace.check();
+    batchBytes += bytes;
+    long missing = COPIES * (batchBytes + scratchBytes) - reservedBytes;
+    if (missing > 0) {
+      long step = Math.max(missing, STEP_BYTES);
+      workspace.reserveHeap(step);
+      reservedBytes += step;
+    }
+  }
+
+  /// Accounts for values of which only one row's exist at a time.
+  void addScratch(long bytes) {
+    scratchBytes = Math.max(scratchBytes, bytes);
+    add(0);
+  }
+
+  /// A batch without rows is never full, because it would mean the end of the file.
+  boolean isFull() {
+    return rows >= BATCH_ROWS || (rows > 0 && batchBytes >= BATCH_BYTES);
+  }
+
+  /// Returns how many rows of `rowBytes` each make a batch.
+  int rowsPerBatch(long rowBytes) {
+    return Math.clamp(BATCH_BYTES / (rowBytes + fixedRowBytes), 1, BATCH_ROWS);
+  }
+}

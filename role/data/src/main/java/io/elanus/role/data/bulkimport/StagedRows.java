@@ -1,0 +1,124 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.Columns;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Rows that wait off the heap for their segments. Batches stay whole and the rows of each group
+/// (shard and partition) form a linked list, so the heap does not grow with batches times groups.
+///
+/// Confined to the caller.
+final class StagedRows implements AutoCloseable {
+  private static final long END = -1;
+
+  /// Rows are gathered into chunks of about this size.
+  static final int CHUNK_BYTES = 512 << 10;
+
+  /// For each row, `next` refers to the following row of its group: batch index and row index in
+  /// the two halves of a long.
+  private record Batch(ColumnBatch rows, MemorySegment next) {}
+
+  private final Workspace workspace;
+  private final List<Batch> batches = new ArrayList<>();
+  private final long[] heads;
+  private final long[] tails;
+  private long sizeBytes;
+  private long heapBytes;
+
+  StagedRows(Workspace task, int groups) {
+    this.workspace = task.phase();
+    workspace.reserveHeap(2L * Long.BYTES * groups);
+    this.heads = new long[groups];
+    this.tails = new long[groups];
+    Arrays.fill(heads, END);
+  }
+
+  /// Copies `rows` into memory of `owner`.
+  static ColumnBatch copy(ColumnBatch rows, Workspace owner) {
+    owner.reserveHeap(overheadBytes(rows));
+    Map<FieldId, Column> columns = new TreeMap<>();
+    rows.columns()
+        .forEach((id, column) -> columns.put(id, Columns.concat(List.of(column), owner.arena())));
+    return new ColumnBatch(rows.rows(), columns);
+  }
+
+  /// Returns the heap that an off-heap copy of `rows` occupies.
+  static long overheadBytes(ColumnBatch rows) {
+    return 2L * Columns.OVERHEAD_BYTES * rows.columns().size();
+  }
+
+  void add(ColumnBatch rows, int[] groups) {
+    MemorySegment next = workspace.allocate((long) Long.BYTES * rows.rows()).fill((byte) END);
+    long first = (long) batches.size() << Integer.SIZE;
+    batches.add(new Batch(copy(rows, workspace), next));
+    for (int row = 0; row < groups.length; row++) {
+      int group = groups[row];
+      if (heads[group] == END) {
+        heads[group] = first + row;
+      } else {
+        int tailRow = (int) tails[group];
+        batch(tails[group]).next().setAtIndex(ValueLayout.JAVA_LONG, tailRow, first + row);
+      }
+      tails[group] = first + row;
+    }
+    sizeBytes += rows.sizeBytes();
+    heapBytes += overheadBytes(rows);
+  }
+
+  private Batch batch(long reference) {
+    return batches.get((int) (reference >>> Integer.SIZE));
+  }
+
+  long sizeBytes() {
+    return sizeBytes;
+  }
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  boolean hasRows(int group) {
+    return heads[group] != END;
+  }
+
+  /// Removes the oldest rows of a group that has some, and returns them on the heap: at least one,
+  /// and no more once they reach `maxBytes` or [#CHUNK_BYTES].
+  ColumnBatch poll(int group, long maxBytes) {
+    Map<FieldId, ColumnBuilder> builders = new TreeMap<>();
+    int rows = 0;
+    long bytes;
+    do {
+      Batch batch = batch(heads[group]);
+      int row = (int) heads[group];
+      bytes = 0;
+      for (Map.Entry<FieldId, Column> entry : batch.rows().columns().entrySet()) {
+        Column column = entry.getValue();
+        ColumnBuilder builder =
+            builders.computeIfAbsent(
+                entry.getKey(), _ -> new ColumnBuilder(column.type(), column.dim(), 1));
+        builder.addFrom(column, row);
+        bytes += builder.sizeBytes();
+      }
+      heads[group] = batch.next().getAtIndex(ValueLayout.JAVA_LONG, row);
+      rows++;
+    } while (hasRows(group) && bytes < Math.min(maxBytes, CHUNK_BYTES));
+    Map<FieldId, Column> columns = new TreeMap<>();
+    builders.forEach((id, builder) -> columns.put(id, builder.build()));
+    return new ColumnBatch(rows, columns);
+  }
+
+  @Override
+  public void close() {
+    workspace.close();
+  }
+}

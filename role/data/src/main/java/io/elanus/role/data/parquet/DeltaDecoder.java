@@ -1,0 +1,68 @@
+package io.elanus.role.data.parquet;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.function.LongSupplier;
+
+/// Decodes DELTA_BINARY_PACKED integers. Sums wrap around; callers cut 32-bit values to size.
+///
+/// Confined to the caller.
+final class DeltaDecoder implements LongSupplier {
+  private final Cursor in;
+  private final int miniblocks;
+  private final int miniblockValues;
+  private final int total;
+  private MemorySegment widths = MemorySegment.NULL;
+  private MemorySegment packed = MemorySegment.NULL;
+  private int miniblock;
+  private int width;
+  private long minDelta;
+  private long value;
+  private int returned;
+
+  DeltaDecoder(MemorySegment encoded) {
+    in = new Cursor(encoded);
+    int blockValues = in.count();
+    miniblocks = in.count();
+    ParquetException.check(
+        miniblocks > 0 && blockValues > 0 && blockValues % (8L * miniblocks) == 0,
+        "a delta block has an invalid size");
+    miniblockValues = blockValues / miniblocks;
+    total = in.count();
+    value = in.zigzag();
+  }
+
+  /// Returns the bytes that follow the integers at the start of `encoded`.
+  static MemorySegment after(MemorySegment encoded) {
+    DeltaDecoder skipping = new DeltaDecoder(encoded);
+    for (long seen = 1; seen < skipping.total; seen += skipping.miniblockValues) {
+      skipping.nextMiniblock();
+    }
+    return skipping.in.rest();
+  }
+
+  @Override
+  public long getAsLong() {
+    ParquetException.check(returned < total, "a page has too few values");
+    if (returned > 0) {
+      int index = (returned - 1) % miniblockValues;
+      if (index == 0) {
+        nextMiniblock();
+      }
+      value += minDelta + Cursor.unpack(packed, index, width);
+    }
+    returned++;
+    return value;
+  }
+
+  private void nextMiniblock() {
+    if (miniblock == widths.byteSize()) {
+      minDelta = in.zigzag();
+      widths = in.take(miniblocks);
+      miniblock = 0;
+    }
+    width = widths.get(ValueLayout.JAVA_BYTE, miniblock++) & 0xFF;
+    ParquetException.check(width <= Long.SIZE, "a bit width exceeds 64");
+    packed = in.takeAtMost(miniblockValues / 8L * width);
+  }
+}

@@ -1,0 +1,226 @@
+package io.elanus.role.data.parquet;
+
+import io.elanus.base.memory.Workspace;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Assembles the rows of a Parquet file as JSON objects. Lists become arrays, structs objects,
+/// timestamps ISO 8601 strings, and byte arrays without an annotation binary nodes.
+///
+/// Methods throw [ParquetException] for a file that cannot be read, and pass on the errors of the
+/// source and the workspace.
+///
+/// Confined to the caller.
+public final class ParquetReader implements AutoCloseable {
+  /// Random access to the file.
+  @FunctionalInterface
+  public interface Source {
+    /// Returns exactly `length` bytes.
+    byte[] read(long offset, int length);
+  }
+
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+  private static final int MAGIC = 0x31524150; // PAR1
+  private static final int ENCRYPTED_MAGIC = 0x45524150; // PARE
+  private static final int TAIL_BYTES = 8;
+  private static final int MAX_FOOTER_BYTES = 128 << 20;
+
+  // Estimated heap sizes.
+  private static final int VALUE_BYTES = 32;
+  private static final int GROUP_BYTES = 128;
+  private static final int READER_BYTES = 8192;
+
+  // Field ids of FileMetaData, RowGroup and ColumnChunk.
+  private static final int SCHEMA = 2;
+  private static final int ROW_GROUPS = 4;
+  private static final int GROUP_CHUNKS = 1;
+  private static final int GROUP_ROWS = 3;
+  private static final int CHUNK_FILE = 1;
+  private static final int CHUNK_METADATA = 3;
+  private static final int CHUNK_CRYPTO = 8;
+
+  private final Workspace workspace;
+  private final LongConsumer reserve;
+  private final FileBuffers buffers;
+  private final FileBuffers.Buffer scratch;
+  private final SchemaNode root;
+  private final Iterator<ThriftStruct> rowGroups;
+  private final List<SchemaNode> selected = new ArrayList<>();
+  private final @Nullable ColumnReader[] leaves;
+  private long leftInGroup;
+
+  /// Reads the footer.
+  ///
+  /// @param workspace holds the pages and the schema
+  /// @param reserve receives the heap size of each value before it is created, and may throw
+  public ParquetReader(Source source, long sizeBytes, Workspace workspace, LongConsumer reserve) {
+    workspace.reserveHeap(FileBuffers.READ_BYTES);
+    this.workspace = workspace;
+    this.reserve = reserve;
+    this.buffers = new FileBuffers(source, sizeBytes, workspace);
+    this.scratch = buffers.newBuffer();
+    try {
+      ThriftStruct footer = footer(buffers.newBuffer(), sizeBytes);
+      this.root = SchemaNode.root(footer.structs(SCHEMA), workspace);
+      this.rowGroups = footer.structs(ROW_GROUPS);
+      this.leaves = new @Nullable ColumnReader[root.endLeaf];
+    } catch (RuntimeException e) {
+      buffers.close();
+      throw inContext("footer", e);
+    }
+  }
+
+  private static ThriftStruct footer(FileBuffers.Buffer buffer, long sizeBytes) {
+    ParquetException.check(sizeBytes > TAIL_BYTES, "the file is too short");
+    Cursor tail = new Cursor(buffer.read(sizeBytes - TAIL_BYTES, TAIL_BYTES));
+    int length = tail.i32();
+    int magic = tail.i32();
+    ParquetException.check(magic != ENCRYPTED_MAGIC, "encryption is not supported");
+    ParquetException.check(magic == MAGIC, "the file does not end with PAR1");
+    ParquetException.check(length <= MAX_FOOTER_BYTES, "it is larger than 128 MB");
+    return new ThriftStruct(new Cursor(buffer.read(sizeBytes - TAIL_BYTES - length, length)));
+  }
+
+  private static RuntimeException inContext(String where, RuntimeException error) {
+    return switch (error) {
+      case ParquetException e -> new ParquetException(where + ": " + e.getMessage(), e);
+      case IndexOutOfBoundsException e ->
+          new ParquetException(where + ": the data is truncated", e);
+      default -> error;
+    };
+  }
+
+  /// Returns the top-level columns.
+  public List<SchemaNode> columns() {
+    return root.children();
+  }
+
+  /// Adds one of [#columns] to the rows; others are never read. Call it before [#next].
+  public void select(SchemaNode column) {
+    selected.add(column);
+    addReaders(column);
+  }
+
+  private void addReaders(SchemaNode node) {
+    ParquetException.check(node.firstLeaf < node.endLeaf, "a group has no columns");
+    ValueType type = node.type();
+    if (type != null) {
+      workspace.reserveHeap(READER_BYTES);
+      leaves[node.firstLeaf] =
+          new ColumnReader(
+              node, new ValueDecoder(type, buffers, reserve), buffers, scratch, workspace);
+    }
+    node.children().forEach(this::addReaders);
+  }
+
+  /// Returns the next row, or null at the end of the file.
+  public @Nullable ObjectNode next() {
+    try {
+      while (leftInGroup == 0 && rowGroups.hasNext()) {
+        open(rowGroups.next());
+      }
+    } catch (RuntimeException e) {
+      throw inContext("row group", e);
+    }
+    if (leftInGroup == 0) {
+      return null;
+    }
+    leftInGroup--;
+    ObjectNode row = NODES.objectNode();
+    for (SchemaNode column : selected) {
+      try {
+        row.set(column.name(), read(column));
+        checkEndOfRow(column);
+      } catch (RuntimeException e) {
+        throw inContext("column '" + column.name() + "'", e);
+      }
+    }
+    return row;
+  }
+
+  private void open(ThriftStruct group) {
+    workspace.check();
+    leftInGroup = group.count(GROUP_ROWS);
+    if (leftInGroup == 0) {
+      return; // The offsets of an empty group point nowhere.
+    }
+    Iterator<ThriftStruct> chunks = group.structs(GROUP_CHUNKS);
+    for (ColumnReader leaf : leaves) {
+      ParquetException.check(chunks.hasNext(), "a column chunk is missing");
+      ThriftStruct chunk = chunks.next();
+      if (leaf != null) {
+        ParquetException.check(!chunk.has(CHUNK_CRYPTO), "encryption is not supported");
+        ParquetException.check(
+            !chunk.has(CHUNK_FILE) || chunk.binary(CHUNK_FILE).byteSize() == 0,
+            "column chunks in other files are not supported");
+        leaf.open(chunk.struct(CHUNK_METADATA));
+      }
+    }
+  }
+
+  private void checkEndOfRow(SchemaNode column) {
+    for (int i = column.firstLeaf; i < column.endLeaf; i++) {
+      ParquetException.check(leaf(i).repetition() == 0, "a repetition level is invalid");
+      ParquetException.check(
+          leftInGroup > 0 || leaf(i).isExhausted(), "it has more rows than its row group");
+    }
+  }
+
+  private ColumnReader leaf(int index) {
+    return Objects.requireNonNull(leaves[index]);
+  }
+
+  /// All leaves below a node agree on its shape, so the levels of the first one decide.
+  private JsonNode read(SchemaNode node) {
+    ColumnReader first = leaf(node.firstLeaf);
+    if (first.definition() < node.definitionLevel) {
+      reserve.accept(VALUE_BYTES);
+      for (int i = node.firstLeaf; i < node.endLeaf; i++) {
+        ParquetException.check(
+            leaf(i).definition() == node.definitionLevel - 1, "a definition level is invalid");
+        leaf(i).advance();
+      }
+      return node.isRepeated() ? NODES.arrayNode() : NODES.nullNode();
+    }
+    if (!node.isRepeated()) {
+      return readPresent(node);
+    }
+    reserve.accept(GROUP_BYTES);
+    ArrayNode elements = NODES.arrayNode();
+    do {
+      elements.add(readPresent(node));
+    } while (first.repetition() == node.repetitionLevel);
+    return elements;
+  }
+
+  private JsonNode readPresent(SchemaNode node) {
+    if (node.type() != null) {
+      reserve.accept(VALUE_BYTES);
+      return leaf(node.firstLeaf).take();
+    }
+    if (node.isWrapper()) {
+      return read(node.children().getFirst());
+    }
+    reserve.accept(GROUP_BYTES);
+    ObjectNode struct = NODES.objectNode();
+    for (SchemaNode member : node.children()) {
+      reserve.accept(member.name().length()); // Error messages print the name with every value.
+      struct.set(member.name(), read(member));
+    }
+    return struct;
+  }
+
+  /// Frees the pages.
+  @Override
+  public void close() {
+    buffers.close();
+  }
+}

@@ -1,0 +1,131 @@
+package io.elanus.role.data.parquet;
+
+import io.elanus.base.memory.Workspace;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A column of a file or a part of one: a leaf with values, a list or a struct.
+///
+/// Immutable.
+public final class SchemaNode {
+  /// In the order of their numbers in the format.
+  private enum Repetition {
+    REQUIRED,
+    OPTIONAL,
+    REPEATED
+  }
+
+  // Field ids of SchemaElement.
+  private static final int TYPE = 1;
+  private static final int REPETITION = 3;
+  private static final int NAME = 4;
+  private static final int NUM_CHILDREN = 5;
+
+  /// The same number in ConvertedType and in LogicalType.
+  private static final int LIST = 3;
+
+  private static final int MAX_DEPTH = 100;
+  private static final int NODE_BYTES = 256;
+
+  private final String name;
+  private final boolean repeated;
+  private final boolean annotatedList;
+  private final boolean wrapper;
+  private final @Nullable ValueType type;
+  private final List<SchemaNode> children;
+
+  /// An entry with a lower definition level has no value for this node.
+  final int definitionLevel;
+
+  /// An entry with this repetition level starts another element of this node, if it is repeated.
+  final int repetitionLevel;
+
+  /// The leaves below this node are the column chunks `[firstLeaf, endLeaf)` of a row group.
+  final int firstLeaf;
+
+  final int endLeaf;
+
+  /// Reads the tree from the depth-first list of its elements.
+  static SchemaNode root(Iterator<ThriftStruct> elements, Workspace workspace) {
+    return new SchemaNode(elements, null, 0, 0, workspace);
+  }
+
+  private SchemaNode(
+      Iterator<ThriftStruct> elements,
+      @Nullable SchemaNode parent,
+      int firstLeaf,
+      int depth,
+      Workspace workspace) {
+    ParquetException.check(elements.hasNext(), "the schema is truncated");
+    ParquetException.check(depth <= MAX_DEPTH, "the schema is nested too deeply");
+    ThriftStruct element = elements.next();
+    workspace.reserveHeap(NODE_BYTES + 5 * element.binary(NAME).byteSize());
+    name = new String(element.binary(NAME).toArray(ValueLayout.JAVA_BYTE), StandardCharsets.UTF_8);
+    Repetition repetition =
+        parent == null
+            ? Repetition.REQUIRED
+            : element.constant(REPETITION, Repetition.values(), "repetition");
+    repeated = repetition == Repetition.REPEATED;
+    definitionLevel =
+        parent == null ? 0 : parent.definitionLevel + (repetition == Repetition.REQUIRED ? 0 : 1);
+    repetitionLevel = parent == null ? 0 : parent.repetitionLevel + (repeated ? 1 : 0);
+    int count = element.has(NUM_CHILDREN) ? element.count(NUM_CHILDREN) : 0;
+    type = count == 0 && element.has(TYPE) ? ValueType.of(element) : null;
+    annotatedList = count == 1 && isAnnotatedList(element);
+    this.firstLeaf = firstLeaf;
+    List<SchemaNode> nodes = new ArrayList<>();
+    int nextLeaf = type == null ? firstLeaf : firstLeaf + 1;
+    for (int i = 0; i < count; i++) {
+      nodes.add(new SchemaNode(elements, this, nextLeaf, depth + 1, workspace));
+      nextLeaf = nodes.getLast().endLeaf;
+    }
+    endLeaf = nextLeaf;
+    children = List.copyOf(nodes);
+    // The format's compatibility rules: in all other cases the repeated node is itself the element.
+    boolean middleOfList =
+        parent != null
+            && parent.annotatedList
+            && count == 1
+            && !nodes.getFirst().repeated
+            && !name.equals("array")
+            && !name.equals(parent.name + "_tuple");
+    wrapper = annotatedList || middleOfList;
+  }
+
+  private static boolean isAnnotatedList(ThriftStruct element) {
+    return element.has(ValueType.LOGICAL_TYPE)
+        ? element.struct(ValueType.LOGICAL_TYPE).has(LIST)
+        : element.has(ValueType.CONVERTED_TYPE) && element.count(ValueType.CONVERTED_TYPE) == LIST;
+  }
+
+  public String name() {
+    return name;
+  }
+
+  /// Returns the type of the values, or null if this is not a leaf.
+  public @Nullable ValueType type() {
+    return type;
+  }
+
+  /// Returns whether this is a list in any of the standard and legacy layouts.
+  public boolean isList() {
+    return annotatedList || repeated;
+  }
+
+  boolean isRepeated() {
+    return repeated;
+  }
+
+  /// Returns whether this group only encodes a list, so that its value is that of its one child.
+  boolean isWrapper() {
+    return wrapper;
+  }
+
+  List<SchemaNode> children() {
+    return children;
+  }
+}

@@ -1,0 +1,139 @@
+package io.elanus.role.data.parquet;
+
+import java.lang.foreign.MemorySegment;
+import java.util.Iterator;
+import java.util.stream.IntStream;
+
+/// A view of a struct in Thrift's compact protocol. Fields are decoded on access, so the heap that
+/// it needs does not depend on its content. Accessors reject missing and mistyped fields.
+///
+/// Immutable.
+final class ThriftStruct {
+  private static final int TRUE = 1;
+  private static final int FALSE = 2;
+  private static final int BYTE = 3;
+  private static final int I16 = 4;
+  private static final int I32 = 5;
+  private static final int I64 = 6;
+  private static final int DOUBLE = 7;
+  private static final int BINARY = 8;
+  private static final int LIST = 9;
+  private static final int SET = 10;
+  private static final int MAP = 11;
+  private static final int STRUCT = 12;
+
+  private static final int MAX_DEPTH = 16;
+
+  /// Fields with higher ids are skipped.
+  private static final int FIELD_IDS = 20;
+
+  private final MemorySegment bytes;
+  private final byte[] types = new byte[FIELD_IDS];
+  private final int[] offsets = new int[FIELD_IDS];
+
+  /// Consumes the struct at the position of `in`.
+  ThriftStruct(Cursor in) {
+    this(in, 0);
+  }
+
+  private ThriftStruct(Cursor in, int depth) {
+    bytes = in.rest();
+    long start = in.position();
+    int id = 0;
+    for (int header = in.u8(); header != 0; header = in.u8()) {
+      id = header >> 4 == 0 ? (int) in.zigzag() : id + (header >> 4);
+      int type = header & 0xF;
+      if (id >= 0 && id < FIELD_IDS) {
+        types[id] = (byte) type;
+        offsets[id] = (int) (in.position() - start);
+      }
+      if (type != TRUE && type != FALSE) { // A boolean field has its value in its header.
+        skip(in, type, depth + 1);
+      }
+    }
+  }
+
+  private static void skip(Cursor in, int type, int depth) {
+    ParquetException.check(depth <= MAX_DEPTH, "the metadata is nested too deeply");
+    switch (type) {
+      case TRUE, FALSE, BYTE -> in.u8();
+      case I16, I32, I64 -> in.varint();
+      case DOUBLE -> in.i64();
+      case BINARY -> in.take(in.count());
+      case LIST, SET -> {
+        int header = in.u8();
+        for (int left = listSize(header, in); left > 0; left--) {
+          skip(in, header & 0xF, depth + 1);
+        }
+      }
+      case MAP -> {
+        int size = in.count();
+        int header = size == 0 ? 0 : in.u8();
+        for (int i = 0; i < size; i++) {
+          skip(in, header >> 4, depth + 1);
+          skip(in, header & 0xF, depth + 1);
+        }
+      }
+      case STRUCT -> {
+        var _ = new ThriftStruct(in, depth);
+      }
+      default -> throw new ParquetException("the metadata has a field of unknown type " + type);
+    }
+  }
+
+  private static int listSize(int header, Cursor in) {
+    return header >> 4 == 0xF ? in.count() : header >> 4;
+  }
+
+  private Cursor field(int id, int type) {
+    ParquetException.check(types[id] == type, "the metadata lacks a required field");
+    return new Cursor(bytes.asSlice(offsets[id]));
+  }
+
+  boolean has(int id) {
+    return types[id] != 0;
+  }
+
+  boolean isFalse(int id) {
+    return types[id] == FALSE;
+  }
+
+  /// Returns the id of the member that a union holds, or 0 if it is not known.
+  int unionId() {
+    return IntStream.range(1, FIELD_IDS).filter(this::has).findFirst().orElse(0);
+  }
+
+  long number(int id) {
+    return field(id, Math.clamp(types[id], I16, I64)).zigzag();
+  }
+
+  /// Returns a size or an enum value, which must fit a non-negative int.
+  int count(int id) {
+    long value = number(id);
+    ParquetException.check(value >>> 31 == 0, "the metadata has a size out of range");
+    return (int) value;
+  }
+
+  /// Returns the one of `values` at the index that the field holds.
+  <E> E constant(int id, E[] values, String what) {
+    int index = count(id);
+    if (index >= values.length) {
+      throw new ParquetException(what + " " + index + " is not supported");
+    }
+    return values[index];
+  }
+
+  MemorySegment binary(int id) {
+    Cursor in = field(id, BINARY);
+    return in.take(in.count());
+  }
+
+  ThriftStruct struct(int id) {
+    return new ThriftStruct(field(id, STRUCT));
+  }
+
+  Iterator<ThriftStruct> structs(int id) {
+    Cursor in = field(id, LIST);
+    return IntStream.range(0, listSize(in.u8(), in)).mapToObj(_ -> new ThriftStruct(in)).iterator();
+  }
+}

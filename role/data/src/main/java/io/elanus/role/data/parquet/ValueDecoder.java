@@ -1,0 +1,170 @@
+package io.elanus.role.data.parquet;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+
+/// Decodes the non-null values of one leaf column, page after page.
+///
+/// Confined to the caller.
+final class ValueDecoder {
+  private final ValueType type;
+  private final LongConsumer reserve;
+  private final FileBuffers.Buffer offsetBuffer;
+  private final FileBuffers.Buffer previousBuffer;
+  private MemorySegment dictionary = MemorySegment.NULL;
+  private MemorySegment dictionaryOffsets = MemorySegment.NULL;
+  private int dictionarySize;
+
+  private Encoding encoding = Encoding.PLAIN;
+  private MemorySegment page = MemorySegment.NULL;
+  private @Nullable Supplier<JsonNode> values;
+  private MemorySegment previous = MemorySegment.NULL;
+  private long index;
+
+  ValueDecoder(ValueType type, FileBuffers buffers, LongConsumer reserve) {
+    this.type = type;
+    this.reserve = reserve;
+    this.offsetBuffer = buffers.newBuffer();
+    this.previousBuffer = buffers.newBuffer();
+  }
+
+  /// Replaces the dictionary with `size` plain values.
+  void setDictionary(MemorySegment entries, int size) {
+    dictionary = entries;
+    dictionarySize = size;
+    if (type.physical() == ValueType.Physical.BYTE_ARRAY) {
+      ParquetException.check(4L * size <= entries.byteSize(), "a dictionary is truncated");
+      dictionaryOffsets = offsetBuffer.resize(4L * size);
+      Cursor in = new Cursor(entries);
+      for (int i = 0; i < size; i++) {
+        dictionaryOffsets.setAtIndex(ValueLayout.JAVA_INT, i, (int) in.position());
+        in.take(in.i32());
+      }
+    }
+  }
+
+  void setPage(Encoding pageEncoding, MemorySegment encoded) {
+    encoding = pageEncoding;
+    page = encoded;
+    values = null; // Opened on demand: a page of nulls may lack even the header of its encoding.
+    index = 0;
+  }
+
+  JsonNode next() {
+    if (values == null) {
+      values = open(new Cursor(page));
+    }
+    return values.get();
+  }
+
+  private Supplier<JsonNode> open(Cursor in) {
+    boolean bool = type.physical() == ValueType.Physical.BOOLEAN;
+    return switch (encoding) {
+      case PLAIN -> bool ? numbers(() -> Cursor.unpack(page, index++, 1)) : () -> plain(in);
+      case PLAIN_DICTIONARY, RLE_DICTIONARY -> {
+        int width = in.u8();
+        RunDecoder indexes = new RunDecoder(in.rest(), width);
+        yield () -> lookUp(indexes.getAsLong());
+      }
+      case RLE -> {
+        require(bool);
+        yield numbers(new RunDecoder(in.take(in.i32()), 1));
+      }
+      case DELTA_BINARY_PACKED -> {
+        require(
+            type.physical() == ValueType.Physical.INT32
+                || type.physical() == ValueType.Physical.INT64);
+        yield numbers(new DeltaDecoder(page));
+      }
+      case DELTA_LENGTH_BYTE_ARRAY -> {
+        Supplier<MemorySegment> strings = lengthPrefixed(page);
+        yield () -> binary(strings.get());
+      }
+      case DELTA_BYTE_ARRAY -> {
+        DeltaDecoder prefixes = new DeltaDecoder(page);
+        Supplier<MemorySegment> suffixes = lengthPrefixed(DeltaDecoder.after(page));
+        yield () -> incremental((int) prefixes.getAsLong(), suffixes.get());
+      }
+      case BYTE_STREAM_SPLIT -> {
+        require(type.widthBytes() > 0 && page.byteSize() % type.widthBytes() == 0);
+        yield this::gather;
+      }
+      case GROUP_VAR_INT, BIT_PACKED -> throw mismatch();
+    };
+  }
+
+  private void require(boolean applicable) {
+    if (!applicable) {
+      throw mismatch();
+    }
+  }
+
+  private ParquetException mismatch() {
+    return new ParquetException("a page of " + type.physical() + " is not valid " + encoding);
+  }
+
+  private Supplier<JsonNode> numbers(LongSupplier bits) {
+    return () -> type.toJson(bits.getAsLong());
+  }
+
+  private JsonNode plain(Cursor in) {
+    return switch (type.physical()) {
+      case INT32, FLOAT -> type.toJson(in.i32());
+      case INT64, DOUBLE -> type.toJson(in.i64());
+      case BYTE_ARRAY -> binary(in.take(in.i32()));
+      case INT96, FIXED_LEN_BYTE_ARRAY -> binary(in.take(type.widthBytes()));
+      case BOOLEAN -> throw mismatch();
+    };
+  }
+
+  private JsonNode lookUp(long entry) {
+    ParquetException.check(entry < dictionarySize, "a dictionary index is out of range");
+    return switch (type.physical()) {
+      case BOOLEAN -> type.toJson(Cursor.unpack(dictionary, entry, 1));
+      case BYTE_ARRAY ->
+          plain(
+              new Cursor(
+                  dictionary.asSlice(dictionaryOffsets.getAtIndex(ValueLayout.JAVA_INT, entry))));
+      default -> plain(new Cursor(dictionary.asSlice(entry * type.widthBytes())));
+    };
+  }
+
+  private JsonNode binary(MemorySegment value) {
+    reserve.accept(3 * value.byteSize()); // The bytes, and the characters of a string.
+    return type.toJson(value.toArray(ValueLayout.JAVA_BYTE));
+  }
+
+  private Supplier<MemorySegment> lengthPrefixed(MemorySegment encoded) {
+    require(type.isBinary());
+    DeltaDecoder lengths = new DeltaDecoder(encoded);
+    Cursor data = new Cursor(DeltaDecoder.after(encoded));
+    return () -> data.take((int) lengths.getAsLong());
+  }
+
+  private JsonNode incremental(int prefixLength, MemorySegment suffix) {
+    MemorySegment shared = previous.asSlice(0, prefixLength);
+    reserve.accept(prefixLength);
+    MemorySegment prefix = MemorySegment.ofArray(shared.toArray(ValueLayout.JAVA_BYTE));
+    previous = previousBuffer.resize(prefixLength + suffix.byteSize());
+    previous.copyFrom(prefix).asSlice(prefixLength).copyFrom(suffix);
+    return binary(previous);
+  }
+
+  /// Collects a value from the streams that hold one of its bytes each.
+  private JsonNode gather() {
+    long count = page.byteSize() / type.widthBytes();
+    ParquetException.check(index < count, "a page has too few values");
+    reserve.accept(type.widthBytes());
+    byte[] value = new byte[type.widthBytes()];
+    for (int i = 0; i < value.length; i++) {
+      value[i] = page.get(ValueLayout.JAVA_BYTE, i * count + index);
+    }
+    index++;
+    return plain(new Cursor(MemorySegment.ofArray(value)));
+  }
+}
