@@ -143,7 +143,10 @@ final class ValueDecoder {
     require(type.isBinary());
     DeltaDecoder lengths = new DeltaDecoder(encoded);
     Cursor data = new Cursor(DeltaDecoder.after(encoded));
-    return () -> data.take((int) lengths.getAsLong());
+    return () -> {
+      int length = (int) lengths.getAsLong();
+      return data.take(length);
+    };
   }
 
   private JsonNode incremental(int prefixLength, MemorySegment suffix) {
