@@ -69,6 +69,10 @@ public final class Workspace implements AutoCloseable {
         budget.arena(MemoryUse.TASK_BUFFERS, purpose, cancellation));
   }
 
+  public MemoryBudget budget() {
+    return budget;
+  }
+
   public Cancellation cancellation() {
     return cancellation;
   }

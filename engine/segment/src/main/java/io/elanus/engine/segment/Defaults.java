@@ -5,6 +5,9 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FieldSchema.DefaultValue;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 
 /// What rows hold in a field that was added after they were written: the field's default, or null.
 ///
@@ -12,7 +15,25 @@ import java.nio.charset.StandardCharsets;
 public final class Defaults {
   private static final byte[] EMPTY_JSON = "{}".getBytes(StandardCharsets.UTF_8);
 
+  private static final int CHUNK_BYTES = 1 << 16;
+
   private Defaults() {}
+
+  /// Returns columns with `rows` such values in all. They share one small buffer, however long the
+  /// default is.
+  static List<Column> chunks(FieldSchema field, int rows) {
+    if (rows == 0) {
+      return List.of();
+    }
+    long rowBytes = column(field, 1).sizeBytes() + 4L * field.dim();
+    int chunkRows = Math.clamp(CHUNK_BYTES / rowBytes, 1, rows);
+    List<Column> chunks =
+        new ArrayList<>(Collections.nCopies(rows / chunkRows, column(field, chunkRows)));
+    if (rows % chunkRows > 0) {
+      chunks.add(column(field, rows % chunkRows));
+    }
+    return chunks;
+  }
 
   /// A column of `rows` such values, on the heap.
   public static Column column(FieldSchema field, int rows) {

@@ -77,7 +77,7 @@ public final class GrowingSegment implements Segment {
     this.arena = new SegmentArena(budget);
     this.keys = new KeyTable(arena);
     this.deletes = new DeleteTicks(arena);
-    this.late = new LateOutputs(_ -> batches(), arena);
+    this.late = new LateOutputs(_ -> batches(), arena, Cancellation.NONE);
     this.schema = schema;
     List<FieldSchema> sorted = new ArrayList<>(schema.fields());
     sorted.sort(Comparator.comparing(FieldSchema::id));

@@ -1,73 +1,13 @@
 package io.elanus.engine.segment;
 
-import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
-import java.io.IOException;
 import java.util.Arrays;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 
-/// The rows of a segment in the order of their primary keys; equal keys in row order.
+/// Sorts primary keys on the heap. Whole segments are sorted by [RowSorter].
 ///
-/// Confined to the caller.
+/// Thread-safe: stateless.
 public final class KeyOrder {
-  private final long @Nullable [] sortedKeys;
-  private final int[] rows;
-
-  private KeyOrder(long @Nullable [] sortedKeys, int[] rows) {
-    this.sortedKeys = sortedKeys;
-    this.rows = rows;
-  }
-
-  /// Sorts the concatenation of key columns.
-  static KeyOrder of(List<Column> columns, int rows) {
-    int[] order = new int[rows];
-    for (int i = 0; i < rows; i++) {
-      order[i] = i;
-    }
-    if (columns.isEmpty() || columns.get(0).offsets() == null) {
-      long[] keys = new long[rows];
-      int at = 0;
-      for (Column column : columns) {
-        for (int i = 0; i < column.rows(); i++) {
-          keys[at++] = column.longAt(i);
-        }
-      }
-      if (!isSorted(keys)) {
-        radixSort(keys, order);
-      }
-      return new KeyOrder(keys, order);
-    }
-    byte[][] keys = new byte[rows][];
-    int at = 0;
-    for (Column column : columns) {
-      for (int i = 0; i < column.rows(); i++) {
-        keys[at++] = column.bytesAt(i);
-      }
-    }
-    mergeSort(keys, order);
-    return new KeyOrder(null, order);
-  }
-
-  void write(SectionSink out) throws IOException {
-    if (sortedKeys != null) {
-      out.begin(SegmentManifest.DATA);
-      for (long key : sortedKeys) {
-        out.sink().i64(key);
-      }
-      out.end(SegmentManifest.DATA);
-    }
-    out.begin(SegmentManifest.OFFSETS);
-    for (int row : rows) {
-      out.sink().i32(row);
-    }
-    out.end(SegmentManifest.OFFSETS);
-  }
-
-  /// The keys' rows, in key order.
-  int[] rows() {
-    return rows;
-  }
+  private KeyOrder() {}
 
   static boolean isSorted(long[] keys) {
     for (int i = 1; i < keys.length; i++) {

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
@@ -30,10 +31,15 @@ final class LateOutputs {
   private final Map<FieldId, TextFunction> functions = new ConcurrentHashMap<>();
   private final Map<FieldId, GrowingColumn> columns = new ConcurrentHashMap<>();
   private final SegmentAllocator arena;
+  private final Cancellation cancellation;
 
   /// `rows` answers all rows with those inputs of a function that are stored. Once a function was
   /// added there are no more rows.
-  LateOutputs(Function<TextFunction, List<ColumnBatch>> rows, SegmentAllocator arena) {
+  LateOutputs(
+      Function<TextFunction, List<ColumnBatch>> rows,
+      SegmentAllocator arena,
+      Cancellation cancellation) {
+    this.cancellation = cancellation;
     this.arena = arena;
     this.rows = rows;
   }
@@ -109,6 +115,7 @@ final class LateOutputs {
     for (ColumnBatch batch : batches) {
 
       for (int from = 0; from < batch.rows(); from += STEP_ROWS) {
+        cancellation.check();
         int to = Math.min(batch.rows(), from + STEP_ROWS);
         column.append(
             function.apply(inputs(function, batch.slice(from, to)), 0, to - from),

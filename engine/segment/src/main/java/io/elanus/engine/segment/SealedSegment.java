@@ -6,6 +6,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.column.RowPlaces;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -106,7 +107,7 @@ public final class SealedSegment implements Segment {
     this.keysFile = keys;
     this.arena = new SegmentArena(memory.budget());
     this.deletes = new DeleteTicks(arena);
-    this.late = new LateOutputs(this::inputsOf, arena);
+    this.late = new LateOutputs(this::inputsOf, arena, memory.cancellation());
     this.pins =
         new Pins(() -> {
           arena.close();
@@ -117,7 +118,7 @@ public final class SealedSegment implements Segment {
 
   /// Maps a segment's files. Blocks. The opener holds it once: [#release] when done.
   public static SealedSegment open(ObjectStore store, String path) {
-    return open(store, path, SegmentMemory.mapped(store));
+    return open(store, path, SegmentMemory.mapped(store, Workspace.UNTRACKED));
   }
 
   /// The same with the files where `memory` opens them. It is closed with the segment, also when

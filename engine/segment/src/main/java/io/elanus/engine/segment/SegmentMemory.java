@@ -1,6 +1,8 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -17,16 +19,32 @@ public interface SegmentMemory extends AutoCloseable {
     return MemoryBudget.unlimited();
   }
 
+  /// Returns the cancellation that stops the computation of function outputs.
+  default Cancellation cancellation() {
+    return Cancellation.NONE;
+  }
+
   @Override
   void close();
 
-  /// Maps every file.
+  /// Maps every file, for `task` to read.
   @SuppressWarnings("MustBeClosedChecker") // Closed with the memory.
-  static SegmentMemory mapped(ObjectStore store) {
+  static SegmentMemory mapped(ObjectStore store, Workspace task) {
     Arena arena = Arena.ofShared();
     return new SegmentMemory() {
       @Override
+      public MemoryBudget budget() {
+        return task.budget();
+      }
+
+      @Override
+      public Cancellation cancellation() {
+        return task.cancellation();
+      }
+
+      @Override
       public MemorySegment open(StoredFile file) {
+        task.check();
         return store.map(file.key(), arena);
       }
 

@@ -7,6 +7,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
@@ -14,8 +15,6 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SegmentManifest.FileEntry;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.terms.PackedTerms;
-import java.lang.foreign.Arena;
-import java.lang.foreign.SegmentAllocator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -35,6 +34,7 @@ public final class SegmentWriter {
   private final List<ColumnBatch> batches = new ArrayList<>();
   private final List<long[]> timestamps = new ArrayList<>();
   private final List<FileEntry> files = new ArrayList<>();
+  private Workspace workspace = Workspace.UNTRACKED;
   private int rows;
   private long pendingBytes;
 
@@ -77,17 +77,22 @@ public final class SegmentWriter {
 
   /// Writes all files, the manifest last.
   public SegmentStats finish() {
-    try (Arena scratch = Arena.ofShared()) {
-      return finish(scratch);
+    return finish(Workspace.UNTRACKED);
+  }
+
+  /// Like [#finish()], cancellable and with temporary buffers in `task`.
+  public SegmentStats finish(Workspace task) {
+    try (Workspace scratch = task.phase()) {
+      workspace = scratch;
+      return writeFiles();
     }
   }
 
-  /// Like [#finish()], with the zeroed memory of `scratch` for the term indexes being written.
-  public SegmentStats finish(SegmentAllocator scratch) {
+  private SegmentStats writeFiles() {
     for (FieldSchema field : schema.fields()) {
       files.add(writeField(field));
       if (TermFile.isKept(field)) {
-        files.add(writeTerms(field, scratch));
+        files.add(writeTerms(field));
       }
     }
     files.add(writeTimestamps());
@@ -153,18 +158,23 @@ public final class SegmentWriter {
 
   private List<Column> columnsOf(FieldSchema field) {
     List<Column> columns = new ArrayList<>();
+    int missing = 0;
     for (ColumnBatch batch : batches) {
       Column column = batch.column(field.id());
       if (column == null) {
-        column = Defaults.column(field, batch.rows());
+        missing += batch.rows();
+        continue;
       }
       if (column.type() != field.type() || column.dim() != field.dim()) {
         throw DbException.described(
             ErrorCode.SERVICE_INTERNAL,
             "field " + field.name() + " holds " + column.type() + " of dimension " + column.dim());
       }
+      columns.addAll(Defaults.chunks(field, missing));
+      missing = 0;
       columns.add(column);
     }
+    columns.addAll(Defaults.chunks(field, missing));
     return columns;
   }
 
@@ -178,13 +188,13 @@ public final class SegmentWriter {
         sections -> new ColumnSections(field.type(), columns, rows).write(sections));
   }
 
-  private FileEntry writeTerms(FieldSchema field, SegmentAllocator scratch) {
+  private FileEntry writeTerms(FieldSchema field) {
     return write(
         SegmentFormat.termsName(field.id()),
         field.id(),
         0,
         PackedTerms.VERSION,
-        sections -> TermFile.write(field, columnsOf(field), sections, scratch));
+        sections -> TermFile.write(field, columnsOf(field), sections, workspace));
   }
 
   private FileEntry writeTimestamps() {
@@ -206,8 +216,13 @@ public final class SegmentWriter {
   }
 
   private FileEntry writeKeys(FieldSchema key) {
-    KeyOrder order = KeyOrder.of(columnsOf(key), rows);
-    return write(SegmentFormat.KEYS, key.id(), 0, 0, order::write);
+    RowSorter order = new RowSorter(workspace, rows);
+    for (Column column : columnsOf(key)) {
+      for (int row = 0; row < column.rows(); row++) {
+        order.add(column, row);
+      }
+    }
+    return write(SegmentFormat.KEYS, key.id(), 0, 0, order::writeKeyFile);
   }
 
   /// Writes sections to a file.
@@ -220,7 +235,7 @@ public final class SegmentWriter {
     store.put(
         SegmentFormat.key(path, name),
         channel -> {
-          BlockSink sink = new BlockSink(channel);
+          BlockSink sink = new BlockSink(workspace.cancellable(channel));
           sink.i32(SegmentFormat.MAGIC);
           sink.i32(SegmentFormat.VERSION);
           sink.i64(field.value());

@@ -1,6 +1,7 @@
 package io.elanus.engine.segment;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
@@ -8,7 +9,6 @@ import io.elanus.engine.text.terms.PackedTerms;
 import io.elanus.engine.text.terms.TermIndexWriter;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.SegmentAllocator;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.List;
@@ -40,12 +40,13 @@ final class TermFile {
         && FieldAnalyzer.isMatched(field);
   }
 
-  static void write(
-      FieldSchema field, List<Column> columns, SectionSink out, SegmentAllocator scratch)
+  static void write(FieldSchema field, List<Column> columns, SectionSink out, Workspace scratch)
       throws IOException {
-    TermIndexWriter writer = new TermIndexWriter(FieldAnalyzer.of(field).byDefault(), scratch);
+    TermIndexWriter writer =
+        new TermIndexWriter(FieldAnalyzer.of(field).byDefault(), scratch.arena());
     for (Column column : columns) {
       for (int row = 0; row < column.rows(); row++) {
+        scratch.check();
         writer.add(column.isNull(row) ? null : column.textAt(row));
       }
     }

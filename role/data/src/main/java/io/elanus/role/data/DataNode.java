@@ -91,7 +91,10 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<Compacted> compact(CallContext context, Compact request) {
-    return run(compactions, context, _ -> new Compacted(new Compactor(store).run(request)));
+    return run(
+        compactions,
+        context,
+        workspace -> new Compacted(new Compactor(store, workspace).run(request)));
   }
 
   @Override
@@ -122,7 +125,10 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   @Override
   public CompletableFuture<FileImported> restoreSegment(
       CallContext context, RestoreSegment request) {
-    return run(importing, context, _ -> new FileImported(new SnapshotCopy(store).run(request)));
+    return run(
+        importing,
+        context,
+        workspace -> new FileImported(new SnapshotCopy(store, workspace).run(request)));
   }
 
   private <T> CompletableFuture<T> run(

@@ -3,7 +3,11 @@ package io.elanus.engine.index.vector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -146,5 +150,25 @@ class ParallelRowsTest {
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
+  }
+
+  @Test
+  void cancellationStopsAfterTheCurrentRow() {
+    Cancellation cancellation = new Cancellation();
+    List<Integer> seen = new ArrayList<>();
+    try (Workspace workspace = Workspace.open(MemoryBudget.unlimited(), "the test", cancellation)) {
+      assertThatExceptionOfType(DbException.class)
+          .isThrownBy(() ->
+              ParallelRows.run(
+                  0,
+                  1000,
+                  new BuildContext(0, Runnable::run, 1, workspace),
+                  () ->
+                      row -> {
+                        seen.add(row);
+                        cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+                      }));
+    }
+    assertThat(seen).containsExactly(0);
   }
 }

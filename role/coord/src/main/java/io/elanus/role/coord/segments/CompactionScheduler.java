@@ -99,6 +99,7 @@ final class CompactionScheduler {
   private final AttemptTracker attempts;
   private final ReadPins pins;
   private final NodeSlots slots;
+  private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
   private final Set<Task> tasks = new LinkedHashSet<>();
 
   private final TreeSet<CollectionId> toReview = new TreeSet<>();
@@ -176,6 +177,7 @@ final class CompactionScheduler {
       CompactionPlanner planner =
           new CompactionPlanner(
               config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
+      logAbandoned(id);
       boolean awaitsRetry = awaitsRetry(id);
       for (CompactionPlan plan : planner.plan(busy(id))) {
         if (tasks.size() < MAX_TASKS) {
@@ -188,6 +190,20 @@ final class CompactionScheduler {
     }
     if (!toReview.isEmpty()) {
       scheduleReview(config.checkDelay().multipliedBy(2));
+    }
+  }
+
+  /// An attempt that killed its process could not log its own failure.
+  private void logAbandoned(CollectionId id) {
+    for (SegmentRecord record : segments.of(id).live()) {
+      String failure = record.attemptsOf(TaskAttempts.COMPACTION).settled().failure();
+      if (failure != null && !taken().contains(record.id()) && loggedAsFailed.add(record.id())) {
+        LOG.atWarn()
+            .addKeyValue("collection", id)
+            .addKeyValue("segment", record.id())
+            .addKeyValue("reason", failure)
+            .log("automatic compaction is suspended");
+      }
     }
   }
 

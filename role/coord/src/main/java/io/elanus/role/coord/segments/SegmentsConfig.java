@@ -22,13 +22,15 @@ public record SegmentsConfig(Indexing indexing, Compaction compaction, Garbage g
       @Key(
               value = "dataCoord.index.tasksPerNode",
               defaultValue = "2",
-              doc = "Index builds that one DataNode is given at a time.")
+              doc =
+                  "Index builds that one DataNode is given at a time. While all of them are long, up to six"
+                      + " other collections get one more each.")
           int tasksPerNode,
       @Key(
               value = "dataCoord.index.taskTimeout",
               unit = "s",
               defaultValue = "3h",
-              doc = "After this time without an answer an index build is given to a node again.")
+              doc = "An index build that takes longer is cancelled and counts as a failed attempt.")
           Duration timeout,
       @Key(
               value = "dataCoord.index.retryPause",

@@ -112,7 +112,7 @@ final class ImportedSegments implements AutoCloseable {
       } while (staged.hasRows(group)
           && writer.pendingBytes() < maxBytes
           && heapBytes < limits.heapBytes());
-      written.add(SegmentMeta.written(id, place, place.folder(id), writer.finish(segment.arena())));
+      written.add(SegmentMeta.written(id, place, place.folder(id), writer.finish(segment)));
     }
   }
 

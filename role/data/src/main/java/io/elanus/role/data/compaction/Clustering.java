@@ -4,15 +4,17 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.segment.KeyOrder;
+import io.elanus.engine.segment.RowSorter;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
-import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,13 +33,18 @@ import java.util.stream.LongStream;
 final class Clustering {
   private static final int SAMPLES_AN_OUTPUT = 4096;
 
+  /// Long strings are sampled more sparsely, to about this size in all.
+  private static final long SAMPLE_BYTES = 8 << 20;
+
   private final ObjectStore store;
   private final Compact request;
   private final CollectionSchema schema;
   private final FieldSchema field;
   private final Gone gone;
+  private final Workspace workspace;
 
-  Clustering(ObjectStore store, Compact request, FieldId sortedBy) {
+  Clustering(ObjectStore store, Compact request, FieldId sortedBy, Workspace workspace) {
+    this.workspace = workspace;
     this.store = store;
     this.request = request;
     this.schema = request.collection().schema();
@@ -46,24 +53,23 @@ final class Clustering {
       throw DbException.invalid("compaction sorted by an unknown field", "a field", sortedBy);
     }
     this.field = known;
-    this.gone = Gone.of(store, request);
+    this.gone = Gone.of(request);
   }
 
   List<SegmentMeta> run() {
     List<SegmentMeta> written = new ArrayList<>();
     if (request.outputs().size() == 1) {
-      List<LiveRows> inputs = new ArrayList<>();
-      try {
-        for (SegmentMeta input : request.inputs()) {
-          inputs.add(LiveRows.open(store, input, gone));
-        }
-        write(request.outputs().getFirst(), inputs, written);
-      } finally {
-        inputs.forEach(LiveRows::close);
+      try (Inputs inputs = new Inputs(store, workspace)) {
+        List<LiveRows> live = inputs.live(request.inputs(), gone);
+        inputs.verify();
+        write(request.outputs().getFirst(), live, written);
       }
       return written;
     }
-    Bounds bounds = sample();
+    Bounds bounds;
+    try (Workspace sampling = workspace.phase()) {
+      bounds = sample(sampling);
+    }
     List<List<String>> runs = new ArrayList<>();
     request.outputs().forEach(_ -> runs.add(new ArrayList<>()));
     long position = 0;
@@ -96,13 +102,20 @@ final class Clustering {
     }
   }
 
-  private Bounds sample() {
+  private Bounds sample(Workspace sampling) {
     long total = 0;
+    long totalBytes = 0;
     for (SegmentMeta input : request.inputs()) {
       total += input.stats().rows();
+      totalBytes += input.stats().sizeBytes();
     }
     int most = request.outputs().size();
     long step = Math.max(1, total / ((long) SAMPLES_AN_OUTPUT * most));
+    if (field.type().isVariableWidth()) {
+      long maxLength =
+          Long.parseLong(field.typeParams().getOrDefault("max_length", "65535").strip());
+      step = Math.max(step, Math.min(totalBytes, total * maxLength) / SAMPLE_BYTES);
+    }
     long storedBytes = 0;
     long leftBytes = 0;
     List<PrimaryKeys> parts = new ArrayList<>();
@@ -110,7 +123,8 @@ final class Clustering {
     List<long[]> weights = new ArrayList<>();
     long first = 0;
     for (SegmentMeta input : request.inputs()) {
-      try (LiveRows rows = LiveRows.open(store, input, gone)) {
+      try (Inputs inputs = new Inputs(store, workspace)) {
+        LiveRows rows = inputs.live(input, gone);
         int count = (int) ((rows.rows().length + step - 1) / step);
         int[] some = new int[count];
         long[] positions = new long[count];
@@ -121,7 +135,9 @@ final class Clustering {
         long[] bytes = rowBytes(rows.only(some));
         storedBytes += storedBytes(rows);
         leftBytes += LongStream.of(bytes).sum() * rows.rows().length / Math.max(1, count);
-        parts.add(SortKeys.of(field, List.of(rows.only(some))));
+        Column keys = RowGather.columnOf(field, rows);
+        sampling.reserveHeap(SortKeys.heapBytes(keys, some));
+        parts.add(SortKeys.of(keys, some));
         places.add(positions);
         weights.add(bytes);
       }
@@ -142,7 +158,7 @@ final class Clustering {
     for (FieldSchema one : schema.fields()) {
       Column column = RowGather.columnOf(one, rows);
       for (int i = 0; i < bytes.length; i++) {
-        int row = rows.rows()[i];
+        int row = RowGather.rowIn(column, rows.rows()[i]);
         bytes[i] +=
             column.offsets() != null
                 ? column.lengthBytesAt(row)
@@ -156,7 +172,9 @@ final class Clustering {
   /// The same for all rows of the segment, deleted ones too.
   private long storedBytes(LiveRows rows) {
     return schema.fields().stream()
-        .mapToLong(one -> RowGather.columnOf(one, rows).data().byteSize())
+        .map(one -> RowGather.columnOf(one, rows))
+        .mapToLong(
+            column -> column.data().byteSize() * rows.segment().rows() / Math.max(1, column.rows()))
         .sum();
   }
 
@@ -193,13 +211,16 @@ final class Clustering {
 
   /// Stores the rows of an input as a run for each output.
   private void cut(SegmentMeta input, Bounds bounds, long first, List<List<String>> runs) {
-    try (LiveRows rows = LiveRows.open(store, input, gone)) {
-      rows.segment().verifyAll();
-      PrimaryKeys keys = SortKeys.of(field, List.of(rows));
+    try (Inputs inputs = new Inputs(store, workspace)) {
+      LiveRows rows = inputs.live(input, gone);
+      inputs.verify();
       int[] outputs = new int[rows.rows().length];
       int[] counts = new int[runs.size()];
+      Column column = RowGather.columnOf(field, rows);
       for (int i = 0; i < outputs.length; i++) {
-        outputs[i] = bounds.outputOf(keys, i, first + rows.rows()[i]);
+        workspace.check();
+        PrimaryKeys key = SortKeys.of(column, rows.rows()[i]);
+        outputs[i] = bounds.outputOf(key, 0, first + rows.rows()[i]);
         counts[outputs[i]]++;
       }
       for (int output = 0; output < counts.length; output++) {
@@ -220,10 +241,10 @@ final class Clustering {
   }
 
   private void writeRun(String path, LiveRows rows) {
-    try (Arena arena = Arena.ofShared()) {
+    try (Workspace phase = workspace.phase()) {
       SegmentWriter writer = new SegmentWriter(store, path, withoutTerms(schema));
-      writer.add(new RowGather(arena).take(schema, rows), rows.timestamps());
-      writer.finish();
+      writer.add(new RowGather(phase).take(schema, rows), rows.timestamps());
+      writer.finish(phase);
     }
   }
 
@@ -240,39 +261,50 @@ final class Clustering {
   }
 
   private void join(Compact.Output output, List<String> paths, List<SegmentMeta> written) {
-    List<LiveRows> runs = new ArrayList<>();
-    try {
-      for (String path : paths) {
-        runs.add(LiveRows.open(store, path));
-      }
+    try (Inputs inputs = new Inputs(store, workspace)) {
+      List<LiveRows> runs = paths.stream().map(inputs::all).toList();
+      inputs.verify();
       write(output, runs, written);
-    } finally {
-      runs.forEach(LiveRows::close);
     }
     paths.forEach(path -> store.deleteAll(path + "/"));
   }
 
   private void write(Compact.Output output, List<LiveRows> from, List<SegmentMeta> written) {
-    int[] order = KeyOrder.orderOf(SortKeys.of(field, from));
-    if (order.length == 0) {
+    int[] places = sortedPlaces(from);
+    if (places.length == 0) {
       return;
     }
-    long[] stamps = new long[order.length];
-    int[] places = new int[order.length];
-    for (int place = 0; place < order.length; place++) {
-      places[order[place]] = place;
-    }
+    long[] stamps = new long[places.length];
     int at = 0;
     for (LiveRows rows : from) {
-      rows.segment().verifyAll();
+
       for (long stamp : rows.timestamps()) {
         stamps[places[at++]] = stamp;
       }
     }
-    try (Arena arena = Arena.ofShared()) {
+    try (Workspace phase = workspace.phase()) {
       SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
-      writer.add(new RowGather(arena).take(schema, from, places), stamps);
-      written.add(Compactor.finish(request, output, writer));
+      writer.add(new RowGather(phase).take(schema, from, places), stamps);
+      written.add(Compactor.finish(request, output, writer, phase));
     }
+  }
+
+  /// Returns the position in the output of each row of `from`.
+  private int[] sortedPlaces(List<LiveRows> from) {
+    int[] places = new int[from.stream().mapToInt(rows -> rows.rows().length).sum()];
+    try (Workspace sorting = workspace.phase()) {
+      RowSorter sorter = new RowSorter(sorting, places.length);
+      for (LiveRows rows : from) {
+        Column column = RowGather.columnOf(field, rows);
+        for (int row : rows.rows()) {
+          sorter.add(column, RowGather.rowIn(column, row));
+        }
+      }
+      IntArray order = sorter.sort();
+      for (int place = 0; place < places.length; place++) {
+        places[order.get(place)] = place;
+      }
+    }
+    return places;
   }
 }

@@ -1,13 +1,12 @@
 package io.elanus.role.data.compaction;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
-import java.lang.foreign.Arena;
-import java.util.ArrayList;
 import java.util.List;
 
 /// Writes the rows of some segments that no delete up to `readTs` covers anew. Rows keep their
@@ -17,8 +16,10 @@ import java.util.List;
 /// Confined to the caller, which it blocks.
 public final class Compactor {
   private final ObjectStore store;
+  private final Workspace workspace;
 
-  public Compactor(ObjectStore store) {
+  public Compactor(ObjectStore store, Workspace workspace) {
+    this.workspace = workspace;
     this.store = store;
   }
 
@@ -29,7 +30,7 @@ public final class Compactor {
     try {
       return request.sortedBy() == null
           ? merge(request)
-          : new Clustering(store, request, request.sortedBy()).run();
+          : new Clustering(store, request, request.sortedBy(), workspace).run();
     } catch (RuntimeException e) {
       request.outputs().forEach(output -> removeLeftovers(output.path(), e));
       throw e;
@@ -61,29 +62,25 @@ public final class Compactor {
     Compact.Output output = request.outputs().getFirst();
     CollectionSchema schema = request.collection().schema();
     SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
-    List<LiveRows> inputs = new ArrayList<>();
-    try (Arena arena = Arena.ofShared()) {
-      Gone gone = Gone.of(store, request);
-      for (SegmentMeta meta : request.inputs()) {
-        LiveRows input = LiveRows.open(store, meta, gone);
-        inputs.add(input);
-        input.segment().verifyAll();
+    try (Inputs inputs = new Inputs(store, workspace)) {
+      List<LiveRows> live = inputs.live(request.inputs(), Gone.of(request));
+      inputs.verify();
+      for (LiveRows input : live) {
         input.segment().follow(schema);
         boolean isWhole = input.rows().length == input.segment().rows();
         writer.add(
-            isWhole ? input.segment().columns() : new RowGather(arena).take(schema, input),
+            isWhole ? input.segment().columns() : new RowGather(workspace).take(schema, input),
             input.timestamps());
       }
-      return writer.rows() == 0 ? List.of() : List.of(finish(request, output, writer));
-    } finally {
-      inputs.forEach(LiveRows::close);
+      return writer.rows() == 0 ? List.of() : List.of(finish(request, output, writer, workspace));
     }
   }
 
   /// Writes the files of one output.
-  static SegmentMeta finish(Compact request, Compact.Output output, SegmentWriter writer) {
+  static SegmentMeta finish(
+      Compact request, Compact.Output output, SegmentWriter writer, Workspace workspace) {
     SegmentMeta.Place place = request.inputs().getFirst().place();
-    return SegmentMeta.written(output.id(), place, output.path(), writer.finish())
+    return SegmentMeta.written(output.id(), place, output.path(), writer.finish(workspace))
         .withDeletesApplied(output.readTs());
   }
 }

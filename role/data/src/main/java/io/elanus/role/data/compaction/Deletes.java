@@ -4,33 +4,31 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.DeltaLog;
 import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /// Deletes of one delta log up to some timestamp.
 ///
 /// Immutable; arrays may not be written.
 record Deletes(PrimaryKeys keys, long[] ticks, long[] partitions) {
 
-  /// Those of all logs with ticks up to `readTs`. Error 1009 for a log that isn't what it should.
-  static List<Deletes> read(ObjectStore store, List<DeltaLogMeta> logs, HybridTs readTs) {
-    List<Deletes> all = new ArrayList<>();
-    for (DeltaLogMeta meta : logs) {
-      DeltaLog log = DeltaLog.read(store, meta.path());
-      if (log.ticks().length != meta.entries()) {
-        throw DbException.described(
-            ErrorCode.DATA_INTEGRITY,
-            "object " + meta.path() + " has not " + meta.entries() + " deletes");
-      }
-      all.add(upTo(log, readTs));
+  /// Reads the deletes of a log with ticks up to `readTs`, and reserves their heap in `workspace`.
+  /// Fails with error 1009 if the log is corrupt.
+  static Deletes read(ObjectStore store, DeltaLogMeta meta, HybridTs readTs, Workspace workspace) {
+    // The file, its decoded form and the selections from that.
+    workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
+    DeltaLog log = DeltaLog.read(store, meta.path());
+    if (log.ticks().length != meta.entries()) {
+      throw DbException.described(
+          ErrorCode.DATA_INTEGRITY,
+          "object " + meta.path() + " has not " + meta.entries() + " deletes");
     }
-    return all;
+    return upTo(log, readTs);
   }
 
   private static Deletes upTo(DeltaLog log, HybridTs readTs) {

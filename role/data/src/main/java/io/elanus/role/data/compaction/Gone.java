@@ -1,13 +1,14 @@
 package io.elanus.role.data.compaction;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
-import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -16,24 +17,34 @@ import org.jspecify.annotations.Nullable;
 /// expired, by the collection's time to live or by their own field.
 ///
 /// Immutable.
-record Gone(List<Deletes> deletes, HybridTs readTs, long ttlMs, @Nullable FieldSchema expiryField) {
+record Gone(
+    List<DeltaLogMeta> deltas, HybridTs readTs, long ttlMs, @Nullable FieldSchema expiryField) {
 
-  static Gone of(ObjectStore store, Compact request) {
-    return of(store, request.collection(), request.deltas(), request.outputs().getFirst().readTs());
+  static Gone of(Compact request) {
+    return of(request.collection(), request.deltas(), request.outputs().getFirst().readTs());
   }
 
-  static Gone of(
-      ObjectStore store, CollectionMeta collection, List<DeltaLogMeta> deltas, HybridTs readTs) {
+  static Gone of(CollectionMeta collection, List<DeltaLogMeta> deltas, HybridTs readTs) {
     String expiry = collection.expiryField();
     return new Gone(
-        Deletes.read(store, deltas, readTs),
+        deltas,
         readTs,
         collection.ttlMs(),
         expiry == null ? null : collection.schema().field(expiry));
   }
 
-  void applyTo(SealedSegment segment, SegmentMeta meta) {
-    deletes.forEach(log -> log.applyTo(segment, meta.place().partitionId()));
+  /// Applies the deletes to segments of one partition, with one delta log in memory at a time.
+  void applyTo(
+      List<SealedSegment> segments, PartitionId partition, ObjectStore store, Workspace workspace) {
+    for (DeltaLogMeta meta : deltas) {
+      try (Workspace phase = workspace.phase()) {
+        Deletes log = Deletes.read(store, meta, readTs, phase);
+        for (SealedSegment segment : segments) {
+          phase.check();
+          log.applyTo(segment, partition);
+        }
+      }
+    }
   }
 
   boolean hasExpired(SealedSegment segment, int row) {

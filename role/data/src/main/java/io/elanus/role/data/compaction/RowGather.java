@@ -5,10 +5,10 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.segment.Defaults;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -26,11 +26,11 @@ final class RowGather {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  private final Arena arena;
+  private final Workspace workspace;
 
-  /// Columns live as long as `arena`.
-  RowGather(Arena arena) {
-    this.arena = arena;
+  /// Columns live as long as `workspace`.
+  RowGather(Workspace workspace) {
+    this.workspace = workspace;
   }
 
   /// The rows of `from` one after another.
@@ -56,9 +56,16 @@ final class RowGather {
     return new ColumnBatch(places.length, taken);
   }
 
+  /// Returns where a row of the segment is in a column from [#columnOf].
+  static int rowIn(Column column, int row) {
+    return Math.min(row, column.rows() - 1);
+  }
+
+  /// Returns the field's column, or a single row with its default if the segment predates the
+  /// field.
   static Column columnOf(FieldSchema field, LiveRows rows) {
     Column column = rows.segment().column(field.id());
-    return column == null ? Defaults.column(field, rows.segment().rows()) : column;
+    return column == null ? Defaults.column(field, 1) : column;
   }
 
   private Column gather(List<Column> columns, List<LiveRows> from, int[] places) {
@@ -70,12 +77,14 @@ final class RowGather {
     long unit = isVariable ? 1 : first.type().widthBytes(first.dim());
     int[] starts = isVariable || hasGaps ? starts(columns, from, places) : null;
     int units = starts == null ? places.length : starts[places.length];
-    MemorySegment data = arena.allocate(Math.max(1, unit * units), 64);
+    MemorySegment data = workspace.allocate(Math.max(1, unit * units));
     byte[] bits = new byte[(places.length + 7) / 8];
     int i = 0;
     for (int s = 0; s < columns.size(); s++) {
       Column column = columns.get(s);
-      for (int row : from.get(s).rows()) {
+      for (int stored : from.get(s).rows()) {
+        int row = rowIn(column, stored);
+        workspace.check();
         int place = places[i++];
         boolean isPresent = !column.isNull(row);
         if (isPresent) {
@@ -103,7 +112,8 @@ final class RowGather {
     for (int s = 0; s < columns.size(); s++) {
       Column column = columns.get(s);
       boolean isVariable = column.offsets() != null;
-      for (int row : from.get(s).rows()) {
+      for (int stored : from.get(s).rows()) {
+        int row = rowIn(column, stored);
         starts[places[i++] + 1] =
             isVariable ? column.lengthBytesAt(row) : column.isNull(row) ? 0 : 1;
       }
@@ -122,13 +132,13 @@ final class RowGather {
 
   private MemorySegment offsets(int @Nullable [] starts) {
     int[] known = java.util.Objects.requireNonNull(starts);
-    MemorySegment offsets = arena.allocate(4L * known.length, 64);
+    MemorySegment offsets = workspace.allocate(4L * known.length);
     MemorySegment.copy(known, 0, offsets, INT, 0, known.length);
     return offsets;
   }
 
   private MemorySegment copy(byte[] bytes) {
-    MemorySegment copy = arena.allocate(Math.max(1, bytes.length), 8);
+    MemorySegment copy = workspace.allocate(Math.max(1, bytes.length));
     MemorySegment.copy(bytes, 0, copy, ValueLayout.JAVA_BYTE, 0, bytes.length);
     return copy.asSlice(0, bytes.length);
   }

@@ -1,11 +1,11 @@
 package io.elanus.role.data.compaction;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
-import java.lang.foreign.Arena;
 import java.util.List;
 
 /// Writes the rows that a segment had at the moment of a snapshot into another collection. They get
@@ -15,8 +15,10 @@ import java.util.List;
 /// Confined to the caller, which it blocks.
 public final class SnapshotCopy {
   private final ObjectStore store;
+  private final Workspace workspace;
 
-  public SnapshotCopy(ObjectStore store) {
+  public SnapshotCopy(ObjectStore store, Workspace workspace) {
+    this.workspace = workspace;
     this.store = store;
   }
 
@@ -39,16 +41,17 @@ public final class SnapshotCopy {
 
   private List<SegmentMeta> copy(RestoreSegment request, String path) {
     RestoreSegment.Origin from = request.from();
-    Gone gone = Gone.of(store, from.collection(), from.deltas(), from.readTs());
-    try (Arena arena = Arena.ofShared();
-        LiveRows rows = LiveRows.asOf(store, from.segment(), gone)) {
+    Gone gone = Gone.of(from.collection(), from.deltas(), from.readTs());
+    try (Inputs inputs = new Inputs(store, workspace)) {
+      LiveRows rows = inputs.live(from.segment(), gone).asOf(from.readTs());
       if (rows.rows().length == 0) {
         return List.of();
       }
-      rows.segment().verifyAll(); // Damage must not get a new checksum.
+      inputs.verify();
       SegmentWriter writer = new SegmentWriter(store, path, request.collection().schema());
-      writer.add(new RowGather(arena).take(request.collection().schema(), rows), request.ts());
-      return List.of(SegmentMeta.written(request.id(), request.place(), path, writer.finish()));
+      writer.add(new RowGather(workspace).take(request.collection().schema(), rows), request.ts());
+      return List.of(
+          SegmentMeta.written(request.id(), request.place(), path, writer.finish(workspace)));
     }
   }
 }

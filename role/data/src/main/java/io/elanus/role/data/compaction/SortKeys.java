@@ -2,8 +2,8 @@ package io.elanus.role.data.compaction;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.base.schema.FieldSchema;
-import java.util.List;
+import io.elanus.engine.segment.RowSorter;
+import java.util.stream.IntStream;
 
 /// Values of a scalar field in a form that sorts: whole numbers and texts as they are, others as
 /// numbers in the same order. Rows without a value come first.
@@ -12,38 +12,22 @@ import java.util.List;
 final class SortKeys {
   private SortKeys() {}
 
-  /// The values of all rows of `from`, one after another.
-  static PrimaryKeys of(FieldSchema field, List<LiveRows> from) {
-    int count = 0;
-    for (LiveRows rows : from) {
-      count += rows.rows().length;
-    }
-    long[] numbers = new long[field.type().isVariableWidth() ? 0 : count];
-    String[] texts = new String[field.type().isVariableWidth() ? count : 0];
-    int at = 0;
-    for (LiveRows rows : from) {
-      Column column = RowGather.columnOf(field, rows);
-      for (int row : rows.rows()) {
-        if (column.offsets() != null) {
-          texts[at++] = column.isNull(row) ? "" : column.textAt(row);
-        } else {
-          numbers[at++] = column.isNull(row) ? Long.MIN_VALUE : number(column, row);
-        }
-      }
-    }
-    return field.type().isVariableWidth() ? PrimaryKeys.of(texts) : PrimaryKeys.of(numbers);
+  /// Returns the values of some rows of a column from [RowGather#columnOf].
+  static PrimaryKeys of(Column column, int... rows) {
+    IntStream own = IntStream.of(rows).map(row -> RowGather.rowIn(column, row));
+    return column.offsets() == null
+        ? PrimaryKeys.of(own.mapToLong(row -> RowSorter.numericKey(column, row)).toArray())
+        : PrimaryKeys.of(
+            own.mapToObj(row -> column.isNull(row) ? "" : column.textAt(row))
+                .toArray(String[]::new));
   }
 
-  private static long number(Column column, int row) {
-    return switch (column.type()) {
-      case FLOAT -> ordered(column.floatAt(row));
-      case DOUBLE -> ordered(column.doubleAt(row));
-      default -> column.integerAt(row);
-    };
-  }
-
-  private static long ordered(double value) {
-    long bits = Double.doubleToLongBits(value + 0.0); // Both zeros are one value.
-    return bits ^ (bits >> 63 & Long.MAX_VALUE);
+  /// Estimates the heap for holding and sorting those values.
+  static long heapBytes(Column column, int[] rows) {
+    return column.offsets() == null
+        ? 72L * rows.length
+        : IntStream.of(rows)
+            .mapToLong(row -> 112 + 3L * column.lengthBytesAt(RowGather.rowIn(column, row)))
+            .sum();
   }
 }

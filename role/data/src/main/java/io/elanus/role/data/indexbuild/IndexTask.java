@@ -18,6 +18,7 @@ import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
 import io.elanus.engine.index.vector.VectorIndexFormat;
 import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.SegmentMemory;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
@@ -57,7 +58,8 @@ public final class IndexTask {
   /// no file.
   private SegmentIndexMeta values(BuildIndex request, FieldSchema field) {
     IndexMeta index = request.index();
-    SealedSegment segment = SealedSegment.open(store, request.segment().path());
+    SealedSegment segment =
+        SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
     try {
       Column column = segment.column(field.id());
       if (column == null) {
@@ -81,7 +83,8 @@ public final class IndexTask {
     MetricType metric = MetricType.ofName(params.getOrDefault("metric_type", "")).ofVectors();
     DataType listed =
         field != null && field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : null;
-    SealedSegment segment = SealedSegment.open(store, request.segment().path());
+    SealedSegment segment =
+        SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
     try {
       Column column = segment.column(index.fieldId());
       Column vectors =

@@ -14,6 +14,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.Workspace;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
@@ -29,7 +30,6 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
-import java.lang.foreign.Arena;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -177,7 +177,8 @@ class ClusteringTest {
           new Compact.Output(
               new SegmentId(90 + i), "segments/1/7/" + (90 + i), new HybridTs(1000)));
     }
-    return new Compactor(store).run(new Compact(collection(), inputs, deltas, into, SORT));
+    return new Compactor(store, Workspace.UNTRACKED)
+        .run(new Compact(collection(), inputs, deltas, into, SORT));
   }
 
   @Test
@@ -189,7 +190,7 @@ class ClusteringTest {
     Compact.Output into =
         new Compact.Output(new SegmentId(90), "segments/1/7/90", new HybridTs(1000));
 
-    new Compactor(store)
+    new Compactor(store, Workspace.UNTRACKED)
         .run(
             new Compact(
                 collection().withSchema(after), List.of(input), List.of(), List.of(into), null));
@@ -297,10 +298,11 @@ class ClusteringTest {
     blanks = 1 << 20;
     SegmentMeta input = write(10, List.of(new Row(1, 1.0, 1)), false);
 
-    try (LiveRows row = LiveRows.open(store, input.path());
-        Arena arena = Arena.ofConfined()) {
-      assertThatThrownBy(
-              () -> new RowGather(arena).take(collection().schema(), row.only(new int[2048])))
+    try (Inputs inputs = new Inputs(store, Workspace.UNTRACKED)) {
+      LiveRows row = inputs.all(input.path());
+      assertThatThrownBy(() ->
+              new RowGather(Workspace.UNTRACKED)
+                  .take(collection().schema(), row.only(new int[2048])))
           .isInstanceOf(DbException.class)
           .hasMessageContaining("2 GiB");
     }

@@ -29,6 +29,10 @@ final class GrowingIndexer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GrowingIndexer.class);
   private static final int MAX_WAITING = 1024;
 
+  // All collections share one builder, so no graph may take arbitrarily long.
+  private static final int MAX_M = 64;
+  private static final int MAX_EF_CONSTRUCTION = 512;
+
   private final WorkPool builder;
 
   GrowingIndexer(Threads threads) {
@@ -58,7 +62,7 @@ final class GrowingIndexer implements AutoCloseable {
         Workspace workspace = segment.openIndexWorkspace();
         try {
           build(part, type, index.buildParams(), workspace);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
           workspace.close();
           (workspace.cancellation().isCancelled() ? log.atDebug() : log.atWarn())
               .addKeyValue("index", index.id())
@@ -80,7 +84,15 @@ final class GrowingIndexer implements AutoCloseable {
     if (metric == null) {
       return;
     }
-    BuildParams build = IndexParams.parseBuild(type, params);
+    BuildParams asked = IndexParams.parseBuild(type, params);
+    BuildParams build =
+        new BuildParams(
+            asked.type(),
+            Math.min(asked.m(), MAX_M),
+            Math.min(asked.efConstruction(), MAX_EF_CONSTRUCTION),
+            asked.nlist(),
+            asked.coding(),
+            asked.bands());
     part.use(
         VectorIndexBuilder.build(
             build,

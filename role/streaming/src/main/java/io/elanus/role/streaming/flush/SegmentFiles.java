@@ -1,14 +1,14 @@
 package io.elanus.role.streaming.flush;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Workspace;
 import io.elanus.engine.segment.DeltaLog;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import java.lang.foreign.Arena;
 
 /// Writes segments and delta logs to the object store. Calls block.
 ///
@@ -36,7 +36,7 @@ final class SegmentFiles {
         buffer.id(),
         buffer.rows(),
         writer.rows());
-    try (Arena scratch = budget.arena(MemoryUse.TASK_BUFFERS, "a flush")) {
+    try (Workspace scratch = Workspace.open(budget, "a flush", Cancellation.NONE)) {
       return SegmentMeta.written(buffer.id(), place, path, writer.finish(scratch));
     }
   }

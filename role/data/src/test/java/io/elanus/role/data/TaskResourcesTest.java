@@ -1,0 +1,205 @@
+package io.elanus.role.data;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.trace.Span;
+import io.elanus.engine.index.vector.IndexParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.VectorIndexFormat;
+import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataNodeService.BuildIndex;
+import io.elanus.wire.service.DataNodeService.Compact;
+import java.lang.foreign.MemorySegment;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// The memory and the cancellation of index builds and compactions.
+class TaskResourcesTest {
+  private static final String OUTPUT = "out/1";
+  private static final List<String> TASKS =
+      List.of(
+          "HNSW",
+          "AUTOINDEX",
+          "IVF_FLAT",
+          "IVF_SQ8",
+          "IVF_PQ",
+          "IVF_RABITQ",
+          "SCANN",
+          "HNSW_PRQ",
+          "DISKANN",
+          "INVERTED",
+          "NGRAM",
+          "merge",
+          "clustering");
+
+  private final MemoryObjectStore store = new MemoryObjectStore();
+  private final TestThreads threads = new TestThreads();
+  private final TestSegments segments = new TestSegments(store, new Rng(42));
+  private final SegmentMeta segment =
+      segments.write(11, IntStream.range(0, 300).mapToObj(i -> segments.row(i, 100)).toList());
+  private final DeltaLogMeta deletes = segments.deletes(1, new long[] {7}, new long[] {200});
+  private Cancellation cancellation = new Cancellation();
+  private Runnable beforePut = () -> {};
+
+  private ObjectStore observedStore() {
+    return (ObjectStore)
+        Proxy.newProxyInstance(
+            ObjectStore.class.getClassLoader(),
+            new Class<?>[] {ObjectStore.class},
+            (_, method, arguments) -> {
+              if (method.getName().equals("put")) {
+                beforePut.run();
+              }
+              try {
+                return method.invoke(store, arguments);
+              } catch (InvocationTargetException e) {
+                throw e.getTargetException();
+              }
+            });
+  }
+
+  /// Runs a task and returns the objects that it wrote.
+  private List<ByteBuffer> run(String task, MemoryBudget budget) {
+    store.deleteAll(OUTPUT);
+    CallContext context =
+        new CallContext(
+            Deadline.NONE, task, "", Span.NONE, cancellation, Reservation.UNTRACKED, Caller.NONE);
+    try (DataNode node =
+        new DataNode(
+            threads,
+            observedStore(),
+            new DataConfig(1, 1, 16, 16, ""),
+            (_, rows, _) -> CompletableFuture.completedFuture(rows),
+            budget)) {
+      if (task.equals("merge") || task.equals("clustering")) {
+        var output = new Compact.Output(new SegmentId(99), OUTPUT, new HybridTs(300));
+        threads.await(
+            node.compact(
+                context,
+                new Compact(
+                    TestSegments.collection(),
+                    List.of(segment),
+                    List.of(deletes),
+                    List.of(output),
+                    task.equals("merge") ? null : TestSegments.NOTE)));
+      } else {
+        Map<String, String> params = Map.of("index_type", task, "metric_type", "COSINE", "m", "2");
+        FieldId field =
+            task.equals("INVERTED") || task.equals("NGRAM")
+                ? TestSegments.NOTE
+                : TestSegments.VECTOR;
+        IndexMeta index =
+            new IndexMeta(
+                new IndexId(5), TestSegments.COLLECTION, field, "i", params, params, HybridTs.ZERO);
+        threads.await(
+            node.buildIndex(
+                context, new BuildIndex(segment, TestSegments.collection(), index, OUTPUT)));
+      }
+    } finally {
+      assertThat(budget.reservedBytes()).as(task).isZero();
+    }
+    return store.list(OUTPUT).stream()
+        .map(object -> ByteBuffer.wrap(store.get(object.key())))
+        .toList();
+  }
+
+  @Test
+  void tasksSpillWhenThePoolIsFull(@TempDir Path directory) {
+    for (String task : TASKS) {
+      MemoryBudget budget = new MemoryBudget(8 << 20, 0);
+      budget.spillTo(directory.resolve(task));
+      List<ByteBuffer> written = run(task, budget);
+      if (IndexType.ofName(task) == null) {
+        assertThat(written).as(task).isNotEmpty().isEqualTo(run(task, MemoryBudget.unlimited()));
+      } else {
+        // The bytes may differ: SIMD sums round differently before and after JIT compilation.
+        assertThat(rowsFoundByTheirVector()).as(task).isGreaterThan(280);
+      }
+      assertThat(directory.resolve(task)).isEmptyDirectory();
+    }
+  }
+
+  @Test
+  void tasksThatCanNeverFitNameTheSetting() {
+    for (String task : List.of("HNSW", "IVF_PQ", "merge", "clustering")) {
+      assertThatThrownBy(() -> run(task, new MemoryBudget(10_000, 1 << 20)))
+          .hasMessageContainingAll("memory limit exceeded", MemoryBudget.SETTING);
+    }
+  }
+
+  @Test
+  void cancelledTasksLeaveNothing() {
+    beforePut = () -> cancellation.cancel(DbException.of(ErrorCode.CANCELED, "dropped"));
+    for (String task : TASKS) {
+      cancellation = new Cancellation();
+      assertThatThrownBy(() -> run(task, MemoryBudget.unlimited()), task)
+          .hasMessageContaining("dropped");
+      assertThat(store.list(OUTPUT)).isEmpty();
+    }
+  }
+
+  @Test
+  void anErrorFailsOnlyItsTask() {
+    beforePut =
+        () -> {
+          throw new OutOfMemoryError("no direct memory");
+        };
+    assertThatThrownBy(() -> run("HNSW", MemoryBudget.unlimited()))
+        .isInstanceOf(DbException.class)
+        .hasMessageContaining("no direct memory");
+  }
+
+  private int rowsFoundByTheirVector() {
+    SealedSegment opened = SealedSegment.open(store, segment.path());
+    try {
+      Column vectors = Objects.requireNonNull(opened.column(TestSegments.VECTOR));
+      VectorIndex index =
+          VectorIndexFormat.open(OUTPUT, MemorySegment.ofArray(store.get(OUTPUT)), vectors);
+      SearchParams params =
+          IndexParams.parseSearch(index.type(), MetricType.COSINE, 20, 8, Map.of());
+      TopK top = new TopK();
+      int found = 0;
+      for (int row = 0; row < vectors.rows(); row++) {
+        index.search(vectors, row, 20, params, null, top);
+        found += top.rowAt(0) == row ? 1 : 0;
+      }
+      return found;
+    } finally {
+      opened.release();
+    }
+  }
+}
