@@ -56,8 +56,9 @@ public final class MemoryBudget {
   SpillArena arena(MemoryUse use, String purpose, Cancellation cancellation) {
     Invariant.check(!use.isOnHeap(), "%s is not an off-heap pool", use);
     MemoryPool pool = pool(use);
-    // A task can run for hours, so it must not borrow all that connections and segments could use.
-    long limitBytes = use == MemoryUse.TASK_BUFFERS ? pool.limitBytes() / 2 : pool.limitBytes();
+    // Tasks and growing segments can last for hours, so they must leave something to connections.
+    long limitBytes =
+        use == MemoryUse.TASK_BUFFERS ? pool.limitBytes() / 2 : pool.limitBytes() / 3 * 2;
     return new SpillArena(pool.open(purpose), limitBytes, spillDirectory, cancellation);
   }
 }

@@ -37,6 +37,9 @@ public final class MemoryPool {
   /// Ordered by the age of the reservations; guarded by `region`.
   private final List<Waiter> queue = new ArrayList<>();
 
+  /// The total of the small reservations; guarded by `region`.
+  private long smallBytes;
+
   private volatile int waiters;
 
   MemoryPool(MemoryUse use, MemoryRegion region, long guaranteedBytes) {
@@ -100,13 +103,19 @@ public final class MemoryPool {
 
   // The methods below are called under the region's monitor.
 
-  void add(long bytes) {
-    reservedBytes.addAndGet(bytes);
+  void resized(long fromBytes, long toBytes) {
+    reservedBytes.addAndGet(toBytes - fromBytes);
+    smallBytes += (isSmall(toBytes) ? toBytes : 0) - (isSmall(fromBytes) ? fromBytes : 0);
   }
 
   boolean fits(Reservation reservation, long bytes) {
+    if (bytes > limitBytes() || !isSmall(reservation.bytes() + bytes)) {
+      return bytes <= availableBytes();
+    }
+    // Another pool's overdraft must not take the headroom away.
     return bytes <= freeBytes()
-        && (isSmall(reservation.bytes() + bytes) || bytes <= availableBytes());
+        || (smallBytes + bytes <= headroomBytes
+            && reservedBytes() + bytes <= limitBytes() + headroomBytes);
   }
 
   /// Returns false if the queue is full.

@@ -154,7 +154,7 @@ public final class Reservation implements AutoCloseable {
   void add(long bytes) {
     if (!equals(UNTRACKED)) {
       heldBytes += bytes;
-      pool.add(bytes);
+      pool.resized(heldBytes - bytes, heldBytes);
     }
   }
 

@@ -119,4 +119,15 @@ class MemoryPoolTest {
     assertThat(running.tryGrow(1)).isFalse();
     assertThat(budget.reservedBytes()).isZero();
   }
+
+  @Test
+  void smallRequestsKeepTheirHeadroomWhenAnotherPoolOverdraws() {
+    holding(70);
+    budget.pool(MemoryUse.WAL).open("an append").force(40 * MB);
+
+    for (int i = 0; i < 20; i++) {
+      assertThat(holding(0).tryGrow(MB / 4)).isTrue();
+    }
+    assertThat(holding(0).tryGrow(MB / 4)).isFalse();
+  }
 }

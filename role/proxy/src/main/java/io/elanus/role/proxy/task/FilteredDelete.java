@@ -25,6 +25,7 @@ import java.util.stream.IntStream;
 ///
 /// Thread-safe.
 final class FilteredDelete {
+  private final Parts parts;
   private final ShardReads reads;
   private final CallContext context;
   private final ReadModifyWrite update;
@@ -33,6 +34,7 @@ final class FilteredDelete {
   private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
 
   FilteredDelete(Parts parts, ShardReads reads, WalWriter.Write write) {
+    this.parts = parts;
     this.reads = reads;
     this.context = write.context();
     this.update = new ReadModifyWrite(parts.retry(), reads, write);
@@ -49,7 +51,13 @@ final class FilteredDelete {
         (shards, at) ->
             reads
                 .rows(context, collection, shards, partitions, at, filter, List.of())
-                .thenApply(rows -> messages(collection, partition, shards, rows.keys())));
+                .thenCompose(rows ->
+                    parts.withMemory(
+                        context,
+                        WriteFootprint.ofDelete(rows.keys()),
+                        () ->
+                            CompletableFuture.completedFuture(
+                                messages(collection, partition, shards, rows.keys())))));
   }
 
   /// Returns the number of deleted keys, once [#run] has succeeded.

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 ///
 /// Thread-safe.
 public final class WalMemory {
-  /// Heap needed per row to sort and write a segment.
-  public static final int WRITE_BYTES_PER_ROW = 48;
+  /// Heap needed per row to write a segment: its tick, and a value for the statistics.
+  public static final int WRITE_BYTES_PER_ROW = 16;
 
   /// A log read learns its size only as it goes, so each concurrent one needs a margin of this
   /// size.
