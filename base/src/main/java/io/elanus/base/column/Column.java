@@ -207,6 +207,14 @@ public final class Column {
     return offsetAt(row + 1) - offsetAt(row);
   }
 
+  /// Returns the bytes that a row of any type occupies in [#data].
+  public int dataBytesAt(int row) {
+    if (offsets != null) {
+      return lengthBytesAt(row);
+    }
+    return places != null && isNull(row) ? 0 : type.widthBytes(dim);
+  }
+
   /// A copy of a variable-width value.
   public byte[] bytesAt(int row) {
     int from = offsetAt(row);

@@ -1,6 +1,7 @@
 package io.elanus.base.column;
 
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandles;
@@ -10,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Builds a heap-backed [Column] row by row.
+/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current [WorkScope].
 ///
 /// Confined to the caller.
 public final class ColumnBuilder {
@@ -47,6 +48,7 @@ public final class ColumnBuilder {
     this.dim = dim;
     this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
     int hint = Math.max(1, expectedRows);
+    WorkScope.reserve(dataBytes + (width == 0 ? 4L * hint : 0));
     this.data = new byte[Math.toIntExact(dataBytes)];
     this.offsets = width == 0 ? new byte[4 * (hint + 1)] : new byte[0];
     this.validity = new byte[(hint + 7) / 8];
@@ -82,7 +84,11 @@ public final class ColumnBuilder {
           data.length < expectedBytes
               ? Math.min(expectedBytes, (long) VECTOR_GROWTH * data.length)
               : 2L * data.length;
-      data = Arrays.copyOf(data, (int) Math.max(need, Math.min(Integer.MAX_VALUE - 8L, grown)));
+      int before = data.length;
+      int capacity = (int) Math.max(need, Math.min(Integer.MAX_VALUE - 8L, grown));
+      WorkScope.reserve(capacity);
+      data = Arrays.copyOf(data, capacity);
+      WorkScope.release(before);
     }
   }
 

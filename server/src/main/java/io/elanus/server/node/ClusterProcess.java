@@ -8,6 +8,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.FairPool;
 import io.elanus.engine.text.file.TextFiles;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.part.CoordinatorDeps;
@@ -22,7 +23,6 @@ import io.elanus.role.query.delegator.Delegators;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
-import io.elanus.role.query.search.ReadPool;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.server.cluster.AliveOnly;
@@ -200,9 +200,9 @@ public final class ClusterProcess implements AutoCloseable {
   /// What searches: sealed segments on a QueryNode, shards on a StreamingNode.
   private void readers() {
     Threads threads = host.threads();
-    ReadPool pool =
-        new ReadPool(
-            threads.pool("query/search", Runtime.getRuntime().availableProcessors(), SEARCH_QUEUE));
+    FairPool pool =
+        new FairPool(
+            threads, "query/search", Runtime.getRuntime().availableProcessors(), SEARCH_QUEUE);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {

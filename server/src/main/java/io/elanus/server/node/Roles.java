@@ -6,6 +6,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.FairPool;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.TextFiles;
 import io.elanus.role.coord.Coordinator;
@@ -20,7 +21,6 @@ import io.elanus.role.query.delegator.Delegators;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
-import io.elanus.role.query.search.ReadPool;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
 import io.elanus.wire.service.DataNodeService;
@@ -92,7 +92,7 @@ public final class Roles implements AutoCloseable {
     wal.forwardTo(streaming);
     streamingLinks.add(NODE, damage);
 
-    ReadPool readPool = readPool(threads);
+    FairPool readPool = readPool(threads);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
     SegmentLoader loader =
@@ -155,9 +155,9 @@ public final class Roles implements AutoCloseable {
         threads, objects, settings.workers().data(), models.embeddings()::completeImported, memory);
   }
 
-  private static ReadPool readPool(Threads threads) {
+  private static FairPool readPool(Threads threads) {
     int cores = Runtime.getRuntime().availableProcessors();
-    return new ReadPool(threads.pool("query/search", cores, SEARCH_QUEUE));
+    return new FairPool(threads, "query/search", cores, SEARCH_QUEUE);
   }
 
   private void add(QueryNode node, LocalLinks<QueryNodeService> links) {

@@ -3,6 +3,7 @@ package io.elanus.engine.segment;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import java.util.List;
 import java.util.Objects;
@@ -58,7 +59,10 @@ public record Boosting(List<Boost> boosts, boolean sumWithScore, boolean sumWith
     float[] factors = new float[rows.length];
     boolean[] boosted = new boolean[rows.length];
     for (Boost boost : boosts) {
-      join(segment, boost, rows, factors, boosted);
+      try (var _ = WorkScope.temporary()) {
+        WorkScope.checkCancelled();
+        join(segment, boost, rows, factors, boosted);
+      }
     }
     out.reset(rows.length, metric);
     for (int i = 0; i < rows.length; i++) {

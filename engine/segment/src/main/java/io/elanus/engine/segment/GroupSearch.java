@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.TopK;
 import java.util.ArrayList;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class GroupSearch {
   private static final int MIN_DEPTH = 64;
+
+  /// A hit that was taken, with its entries in the sets of keys and groups.
+  private static final long HIT_BYTES = 160;
 
   private final GroupKey key;
   private final int size;
@@ -68,16 +72,21 @@ public final class GroupSearch {
       int depth = depth(spec.k());
       segment.search(spec.deepened(depth), selection, fromQuery, toQuery, outs);
       for (int q = fromQuery; q < toQuery; q++) {
-        new Query(segment, spec, outs, q, spec.k()).run(selection, depth);
+        try (var _ = WorkScope.temporary()) {
+          new Query(segment, spec, outs, q, spec.k()).run(selection, depth);
+        }
       }
       return;
     }
     for (int q = fromQuery; q < toQuery; q++) {
       Set<Object> groups = wanted.get(q);
-      Selection members = RowGroups.of(segment, key).narrow(selection, groups, false);
-      int depth = depth(groups.size());
-      segment.search(spec.deepened(depth), members, q, q + 1, outs);
-      new Query(segment, spec, outs, q, groups.size()).run(members, depth);
+      try (var _ = WorkScope.temporary()) {
+        Selection members = RowGroups.of(segment, key).narrow(selection, groups, false);
+        int depth = depth(groups.size());
+        segment.search(spec.deepened(depth), members, q, q + 1, outs);
+        new Query(segment, spec, outs, q, groups.size()).run(members, depth);
+      }
+      WorkScope.reserve(outs[q].sizeBytes());
     }
   }
 
@@ -97,7 +106,7 @@ public final class GroupSearch {
     private final Map<Object, Integer> counts = new HashMap<>();
     private final Set<Object> full = new HashSet<>();
     private final List<Hit> taken = new ArrayList<>();
-    private final Set<Integer> seen = new HashSet<>();
+    private final Set<Object> seen = new HashSet<>();
     private final HitPlaces places;
 
     Query(Segment segment, SearchSpec spec, TopK[] outs, int query, int groups) {
@@ -134,6 +143,7 @@ public final class GroupSearch {
       }
       out.finish();
       KeyTies.order(segment, places, out);
+      out.trim();
     }
 
     private void take(TopK hits) {
@@ -141,11 +151,14 @@ public final class GroupSearch {
       for (int i = 0; i < rows.length; i++) {
         rows[i] = hits.rowAt(i);
       }
+      WorkScope.reserve(24L * rows.length);
+      Object[] identities = DistinctSearch.identities(segment, places, rows);
       Object[] values = RowGroups.valuesOf(segment, key, places.rowsOf(rows));
       for (int i = 0; i < rows.length && full.size() < groups; i++) {
-        if (full.contains(values[i]) || !seen.add(rows[i])) {
+        if (full.contains(values[i]) || !seen.add(identities[i])) {
           continue;
         }
+        WorkScope.reserve(HIT_BYTES);
         taken.add(new Hit(rows[i], hits.scoreAt(i)));
         if (counts.merge(values[i], 1, Integer::sum) == size) {
           full.add(values[i]);

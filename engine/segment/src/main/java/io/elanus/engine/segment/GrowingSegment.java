@@ -3,6 +3,7 @@ package io.elanus.engine.segment;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -445,7 +446,8 @@ public final class GrowingSegment implements Segment {
       if (count <= 0) {
         break;
       }
-      GrowingPart part = count == chunk.capacity ? chunk.part(field.id()) : null;
+      GrowingPart part =
+          count == chunk.capacity && !spec.isExhaustive() ? chunk.part(field.id()) : null;
       VectorIndex index = part == null ? null : part.index();
       if (part != null && index != null && index.metric() == spec.metric()) {
         searchIndex(index, chunk.firstRow, part.own(set), spec, fromQuery, toQuery, outs);
@@ -575,6 +577,7 @@ public final class GrowingSegment implements Segment {
   public PrimaryKeys keysAt(int[] wanted) {
     ChunkCursor cursor = new ChunkCursor(keyField.id());
     if (textKeys) {
+      KeyedRows.reserveStrings(cursor, wanted);
       String[] values = new String[wanted.length];
       for (int i = 0; i < wanted.length; i++) {
         values[i] = cursor.columnAt(wanted[i]).textAt(cursor.index());
@@ -592,18 +595,16 @@ public final class GrowingSegment implements Segment {
   public FieldReader reader(FieldSchema field) {
     GrowingColumn computed = late.column(field.id());
     if (computed != null) {
-      Column column = computed.view(rows);
-      return (row, to) -> to.addFrom(column, row);
+      return FieldReader.of(computed.view(rows));
     }
     if (schema.field(field.id()) == null) {
-      return (row, to) -> Defaults.append(field, to);
+      return Defaults.reader(field);
     }
-    ChunkCursor cursor = new ChunkCursor(field.id());
-    return (row, to) -> to.addFrom(cursor.columnAt(row), cursor.index());
+    return new ChunkCursor(field.id());
   }
 
   /// Finds a field's column for a row, quickly for rows near the last one.
-  private final class ChunkCursor {
+  private final class ChunkCursor implements FieldReader {
     private final FieldId field;
     private @Nullable GrowingChunk chunk;
     private @Nullable Column column;
@@ -624,6 +625,16 @@ public final class GrowingSegment implements Segment {
       }
       index = row - at.firstRow;
       return known;
+    }
+
+    @Override
+    public void copy(int row, ColumnBuilder to) {
+      to.addFrom(columnAt(row), index);
+    }
+
+    @Override
+    public int dataBytes(int row) {
+      return columnAt(row).dataBytesAt(index);
     }
 
     int index() {

@@ -36,9 +36,18 @@ final class KeyTies {
     if (places.areElements()) {
       Arrays.sort(rows);
     }
-    int[] order = KeyOrder.orderOf(segment.keysAt(places.rowsOf(rows)));
+    int[] first =
+        KeyedRows.selectInBlocks(
+            rows,
+            to - from,
+            block -> {
+              int[] order = KeyOrder.orderOf(segment.keysAt(places.rowsOf(block)));
+              int[] kept = new int[to - from];
+              Arrays.setAll(kept, i -> block[order[i]]);
+              return kept;
+            });
     for (int i = from; i < to; i++) {
-      hits.replaceRow(i, rows[order[i - from]]);
+      hits.replaceRow(i, first[i - from]);
     }
   }
 }

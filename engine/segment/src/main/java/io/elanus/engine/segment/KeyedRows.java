@@ -1,19 +1,58 @@
 package io.elanus.engine.segment;
 
-import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.engine.expr.eval.ColumnSource;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.Predicate;
 import java.util.Arrays;
+import java.util.function.UnaryOperator;
 
 /// What both kinds of segment do with lists of rows.
 ///
 /// Thread-safe: stateless.
 final class KeyedRows {
+  private static final int BLOCK_ROWS = 4096;
+
+  /// Sorting needs two copies of the keys and of their order besides the input.
+  private static final long SORT_BYTES_PER_ROW = 40;
+
   private KeyedRows() {}
+
+  /// Reserves the memory of the string keys of `rows`.
+  static void reserveStrings(Segment.FieldReader keys, int[] rows) {
+    long bytes = 0;
+    for (int row : rows) {
+      bytes += 48 + 2L * keys.dataBytes(row);
+    }
+    WorkScope.reserve(bytes);
+  }
+
+  /// Applies `select`, which sorts rows and keeps the first `limit`, to one block of `rows` after
+  /// another together with the rows kept so far. The memory needed then depends on `limit` only.
+  static int[] selectInBlocks(int[] rows, long limit, UnaryOperator<int[]> select) {
+    int[] kept = {};
+    int from = 0;
+    while (from < rows.length) {
+      int count =
+          (int)
+              Math.min(rows.length - from, Math.max(BLOCK_ROWS, 4 * Math.min(limit, rows.length)));
+      try (var _ = WorkScope.temporary()) {
+        WorkScope.reserve(SORT_BYTES_PER_ROW * (kept.length + count));
+        int[] block = Arrays.copyOf(kept, kept.length + count);
+        System.arraycopy(rows, from, block, kept.length, count);
+        kept = select.apply(block);
+      }
+      from += count;
+    }
+    return kept;
+  }
 
   /// The rows in key order, of equal keys the newest, at most `limit` (-1 = all).
   static int[] firstByKey(Segment segment, int[] rows, long limit) {
+    return selectInBlocks(
+        rows, limit < 0 ? rows.length : limit, block -> firstOfBlock(segment, block, limit));
+  }
+
+  private static int[] firstOfBlock(Segment segment, int[] rows, long limit) {
     PrimaryKeys keys = segment.keysAt(rows);
     int[] order = KeyOrder.orderOf(keys);
     int[] first = new int[order.length];
@@ -57,8 +96,7 @@ final class KeyedRows {
     if (remainder == null || n == 0) {
       return Selection.ofList(bound, rows);
     }
-    ColumnBatch batch = segment.fetch(rows, filter.remainderFields());
-    long[] bits = remainder.evaluate(ColumnSource.of(batch));
+    long[] bits = RowBatches.test(segment, rows, filter.remainderFields(), remainder);
     remainder.sample(bits);
     int passed = 0;
     for (int i = 0; i < n; i++) {

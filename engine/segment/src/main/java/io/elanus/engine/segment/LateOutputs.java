@@ -6,6 +6,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.function.TextFunctions;
 import java.lang.foreign.SegmentAllocator;
@@ -104,7 +105,12 @@ final class LateOutputs {
   /// The field of all rows, computed now if need be; null when no function fills it.
   @Nullable GrowingColumn column(FieldId id) {
     TextFunction function = functions.get(id);
-    return function == null ? null : columns.computeIfAbsent(id, _ -> compute(function));
+    if (function == null) {
+      return null;
+    }
+    try (var _ = WorkScope.detached()) {
+      return columns.computeIfAbsent(id, _ -> compute(function));
+    }
   }
 
   private GrowingColumn compute(TextFunction function) {

@@ -1,6 +1,7 @@
 package io.elanus.engine.segment;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.work.WorkScope;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,7 @@ public final class LazyIndex<T> {
     if (!tried) {
       synchronized (lock) {
         if (!tried) {
-          try {
+          try (var _ = WorkScope.detached()) {
             index = opener.get();
           } catch (DbException e) {
             damaged.accept(e);

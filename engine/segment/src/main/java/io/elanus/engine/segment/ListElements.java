@@ -76,14 +76,15 @@ final class ListElements implements HitPlaces {
         continue;
       }
       VectorIndex index = indexOf.apply(parts.get(i));
-      index.searchAll(
-          spec.queries(),
-          fromQuery,
-          toQuery,
-          spec.k(),
-          spec.paramsFor(index.type()),
-          elements.isFull() ? null : elements,
-          found);
+      spec.searcher(index)
+          .searchAll(
+              spec.queries(),
+              fromQuery,
+              toQuery,
+              spec.k(),
+              spec.paramsFor(index.type()),
+              elements.isFull() ? null : elements,
+              found);
       for (int q = fromQuery; q < toQuery; q++) {
         offer(found[q], firstElements[i], outs[q]);
       }

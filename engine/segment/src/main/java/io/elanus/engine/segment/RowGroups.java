@@ -1,6 +1,8 @@
 package io.elanus.engine.segment;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.RowSet;
 import java.util.Arrays;
@@ -10,13 +12,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
 
 /// Which group each row of a segment is in, as a number a row. Rows never change, so each is looked
 /// at once.
 ///
+/// The dictionary of groups is bounded. A row whose group did not fit has a negative hash instead
+/// of a number, and its value is read again when that hash is asked for.
+///
 /// Thread-safe: by its own lock; numbers that were given out are not written again.
 final class RowGroups {
   private static final int BATCH_ROWS = 4096;
+  private static final long DICTIONARY_BYTES = 128 << 10;
+  private static final int ENTRY_BYTES = 56;
 
   private final Segment segment;
   private final GroupKey key;
@@ -29,6 +38,9 @@ final class RowGroups {
 
   @GuardedBy("this")
   private int known;
+
+  @GuardedBy("this")
+  private long dictionaryBytes;
 
   private RowGroups(Segment segment, GroupKey key) {
     this.segment = segment;
@@ -47,6 +59,7 @@ final class RowGroups {
   Selection narrow(Selection selection, Set<Object> wanted, boolean isWithout) {
     int[] groupOf;
     BitSet marked = new BitSet();
+    IntStream.Builder unnumbered = IntStream.builder();
     synchronized (this) {
       learn(selection.bound());
       groupOf = groups;
@@ -54,22 +67,68 @@ final class RowGroups {
         Integer number = numbers.get(group);
         if (number != null) {
           marked.set(number);
+        } else {
+          unnumbered.add(hashOf(group));
         }
       }
     }
     RowSet set = selection.asSet();
     long[] words = set == null ? RowSet.all(selection.bound()).words() : set.words().clone();
+    int[] hashes = unnumbered.build().sorted().toArray();
+    BitSet lowBits = new BitSet();
+    Arrays.stream(hashes).forEach(hash -> lowBits.set(hash & 0xFFFF));
+    IntStream.Builder candidates = IntStream.builder();
     for (int w = 0; w < words.length; w++) {
-      long left = words[w];
-      while (left != 0) {
-        long bit = Long.lowestOneBit(left);
-        left ^= bit;
-        if (marked.get(groupOf[(w << 6) + Long.numberOfTrailingZeros(bit)]) == isWithout) {
-          words[w] ^= bit;
+      for (long left = words[w]; left != 0; left &= left - 1) {
+        int row = (w << 6) + Long.numberOfTrailingZeros(left);
+        int group = groupOf[row];
+        if (group < 0 && lowBits.get(group & 0xFFFF) && Arrays.binarySearch(hashes, group) >= 0) {
+          candidates.add(row);
+        } else if ((group >= 0 && marked.get(group)) == isWithout) {
+          words[w] ^= 1L << row;
         }
       }
     }
+    int[] rows = candidates.build().toArray();
+    forEachValue(
+        rows,
+        (value, i) -> {
+          if (wanted.contains(value) == isWithout) {
+            words[rows[i] >> 6] ^= 1L << rows[i];
+          }
+        });
     return Selection.of(RowSet.of(words, selection.bound()));
+  }
+
+  private static int hashOf(Object group) {
+    return group.hashCode() | Integer.MIN_VALUE;
+  }
+
+  private static long sizeBytes(Object group) {
+    return group instanceof String text ? 48 + 2L * text.length() : 24;
+  }
+
+  private synchronized void append(Object value) {
+    Integer number = numbers.get(value);
+    if (number == null && dictionaryBytes < DICTIONARY_BYTES) {
+      number = numbers.size();
+      numbers.put(value, number);
+      dictionaryBytes += ENTRY_BYTES + sizeBytes(value);
+    }
+    groups[known++] = number == null ? hashOf(value) : number;
+  }
+
+  private void forEachValue(int[] rows, ObjIntConsumer<Object> action) {
+    RowBatches.forEach(
+        segment,
+        rows,
+        key.fields(),
+        (batch, from) -> {
+          Column column = key.valuesOf(field -> Objects.requireNonNull(batch.column(field.id())));
+          for (int i = 0; i < batch.rows(); i++) {
+            action.accept(GroupKey.valueAt(column, i), from + i);
+          }
+        });
   }
 
   @GuardedBy("this")
@@ -82,11 +141,7 @@ final class RowGroups {
       for (int i = 0; i < rows.length; i++) {
         rows[i] = known + i;
       }
-      Object[] values = valuesOf(segment, key, rows);
-      for (Object value : values) {
-        Integer number = numbers.putIfAbsent(value, numbers.size());
-        groups[known++] = number == null ? numbers.size() - 1 : number;
-      }
+      forEachValue(rows, (value, _) -> append(value));
     }
   }
 
@@ -94,6 +149,7 @@ final class RowGroups {
   static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
     var fetched = segment.fetch(rows, key.fields());
     var column = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));
+    WorkScope.reserve(GroupKey.boxedBytes(column));
     Object[] values = new Object[rows.length];
     for (int i = 0; i < values.length; i++) {
       values[i] = GroupKey.valueAt(column, i);

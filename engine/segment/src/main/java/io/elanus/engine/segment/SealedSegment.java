@@ -606,7 +606,7 @@ public final class SealedSegment implements Segment {
     if (places != null && set != null) {
       set = RowSet.of(places.placesOf(set.words(), 0), places.count());
     }
-    index.searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
+    spec.searcher(index).searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
     for (int q = fromQuery; q < toQuery; q++) {
       if (places != null) {
         outs[q].renumber(places::rowAt);
@@ -698,6 +698,7 @@ public final class SealedSegment implements Segment {
       }
       return PrimaryKeys.of(values);
     }
+    KeyedRows.reserveStrings(FieldReader.of(keys), rows);
     String[] values = new String[rows.length];
     for (int i = 0; i < rows.length; i++) {
       values[i] = keys.textAt(rows[i]);
@@ -708,9 +709,7 @@ public final class SealedSegment implements Segment {
   @Override
   public FieldReader reader(FieldSchema field) {
     Column column = column(field.id());
-    return column == null
-        ? (row, to) -> Defaults.append(field, to)
-        : (row, to) -> to.addFrom(column, row);
+    return column == null ? Defaults.reader(field) : FieldReader.of(column);
   }
 
   private final class Source implements ColumnSource {

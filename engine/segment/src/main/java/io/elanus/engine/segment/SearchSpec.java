@@ -11,6 +11,7 @@ import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.VectorIndex;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -31,15 +32,15 @@ public final class SearchSpec {
   private volatile @Nullable Parsed parsed;
 
   /// How many hits are looked for, how many the user asked for, and the least `ef` that is no
-  /// mistake.
-  private record Depth(int k, int askedK, int minWidth) {}
+  /// mistake; `exhaustive` if no row may be missed.
+  private record Depth(int k, int askedK, int minWidth, boolean exhaustive) {}
 
   /// Parameters as one type reads them, and those of other types.
   private record Parsed(IndexType type, SearchParams params, @Nullable Parsed others) {}
 
   public SearchSpec(
       FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
-    this(field, metric, queries, new Depth(k, k, k), params, DataType.FLOAT_VECTOR, null);
+    this(field, metric, queries, new Depth(k, k, k, false), params, DataType.FLOAT_VECTOR, null);
   }
 
   private SearchSpec(
@@ -65,7 +66,7 @@ public final class SearchSpec {
         field,
         metric,
         queries,
-        new Depth(newK, depth.askedK, depth.minWidth),
+        new Depth(newK, depth.askedK, depth.minWidth, depth.exhaustive),
         params,
         listed,
         elementFilter);
@@ -75,7 +76,28 @@ public final class SearchSpec {
   /// so an `ef` below `k` is no mistake.
   public SearchSpec ofGroups() {
     return new SearchSpec(
-        field, metric, queries, new Depth(depth.k, depth.askedK, 1), params, listed, elementFilter);
+        field,
+        metric,
+        queries,
+        new Depth(depth.k, depth.askedK, 1, depth.exhaustive),
+        params,
+        listed,
+        elementFilter);
+  }
+
+  /// Returns this search with exact results, whatever index a segment has.
+  public SearchSpec exhaustive() {
+    Depth exact = new Depth(depth.k, depth.askedK, depth.minWidth, true);
+    return new SearchSpec(field, metric, queries, exact, params, listed, elementFilter);
+  }
+
+  boolean isExhaustive() {
+    return depth.exhaustive;
+  }
+
+  /// Returns the index to search in place of a segment's own.
+  VectorIndex searcher(VectorIndex index) {
+    return depth.exhaustive ? index.exhaustive() : index;
   }
 
   /// The same among the elements that pass the filter's test of them, if it has one.

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
@@ -12,6 +13,7 @@ import io.elanus.engine.index.vector.TopK;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /// What reads ask of a segment. Rows are numbered from 0 and never change, so row numbers that one
@@ -88,11 +90,34 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
   /// Copies a field of one row.
   interface FieldReader {
     void copy(int row, ColumnBuilder to);
+
+    /// Returns the bytes that [#copy] adds to a column's data.
+    int dataBytes(int row);
+
+    /// Returns a reader of the rows of `column`.
+    static FieldReader of(Column column) {
+      return of(column, row -> row);
+    }
+
+    /// Returns a reader whose row `i` is row `index(i)` of `column`.
+    static FieldReader of(Column column, IntUnaryOperator index) {
+      return new FieldReader() {
+        @Override
+        public void copy(int row, ColumnBuilder to) {
+          to.addFrom(column, index.applyAsInt(row));
+        }
+
+        @Override
+        public int dataBytes(int row) {
+          return column.dataBytesAt(index.applyAsInt(row));
+        }
+      };
+    }
   }
 
   /// Rows as columns on the heap, in the order asked for.
   default ColumnBatch fetch(int[] rows, List<FieldSchema> fields) {
-    Map<FieldId, io.elanus.base.column.Column> columns = new TreeMap<>();
+    Map<FieldId, Column> columns = new TreeMap<>();
     for (FieldSchema field : fields) {
       ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows.length);
       FieldReader reader = reader(field);

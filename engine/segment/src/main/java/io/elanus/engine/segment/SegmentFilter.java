@@ -3,7 +3,6 @@ package io.elanus.engine.segment;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.eval.ColumnSource;
 import io.elanus.engine.expr.eval.Compiler;
 import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.expr.eval.Predicate;
@@ -64,7 +63,7 @@ public final class SegmentFilter {
 
   /// Which of `rows` pass, a bit each.
   long[] test(Segment segment, int[] rows) {
-    return predicate.evaluate(ColumnSource.of(segment.fetch(rows, fields)));
+    return RowBatches.test(segment, rows, fields, predicate);
   }
 
   Predicate predicate() {

@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.RowSet;
 import org.jspecify.annotations.Nullable;
 
@@ -74,6 +75,7 @@ public final class Selection {
     if (list != null) {
       return list;
     }
+    WorkScope.reserve(4L * cardinality());
     int[] rows = new int[cardinality()];
     if (set == null) {
       for (int i = 0; i < rows.length; i++) {

@@ -4,6 +4,8 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.FairPool;
+import io.elanus.base.work.Operation;
 import io.elanus.wire.access.Caller;
 import java.util.concurrent.CompletableFuture;
 
@@ -64,6 +66,16 @@ public record CallContext(
   /// Returns the same context with another caller.
   public CallContext withCaller(Caller other) {
     return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, memory, other);
+  }
+
+  /// Returns this context with another cancellation.
+  public CallContext cancelledBy(Cancellation other) {
+    return new CallContext(deadline, requestId, idempotencyKey, span, other, memory, caller);
+  }
+
+  /// Starts an operation of this request that shares `pool` fairly with those of other keys.
+  public Operation operation(FairPool pool, Object key) {
+    return new Operation(pool, key, cancellation, memory);
   }
 
   /// Reserves `bytes` for the request, waiting for them while the request lives.

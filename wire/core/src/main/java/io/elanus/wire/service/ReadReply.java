@@ -13,6 +13,19 @@ import java.util.Comparator;
 public sealed interface ReadReply {
   Cost cost();
 
+  /// Returns the approximate size on the heap.
+  default long heapBytes() {
+    return switch (this) {
+      case Hits hits ->
+          4L * (hits.counts.length + hits.scores.length)
+              + hits.keys.heapBytes()
+              + hits.fields.sizeBytes();
+      case Rows rows -> rows.keys.heapBytes() + rows.fields.sizeBytes();
+      case Counted _ -> 0;
+      case TermCounts counts -> 8L * counts.rowsWithTerm.length;
+    };
+  }
+
   /// `readTs` at which the shard was read, microseconds of work, the wait for the guarantee, reads
   /// in the shard's queue.
   record Cost(HybridTs readTs, long serviceUs, Wait waited, int queued) {}

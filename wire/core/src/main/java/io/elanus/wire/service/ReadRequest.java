@@ -69,7 +69,10 @@ public sealed interface ReadRequest {
     }
 
     public record Target(
-        FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {}
+        FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
+      /// The parameter whose presence asks for exact results whatever the index.
+      public static final String EXHAUSTIVE = "elanus.exhaustive";
+    }
 
     public Search {
       outputs = List.copyOf(outputs);

@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.eval;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.ScalarIndex;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,6 +58,7 @@ abstract sealed class Access {
 
     @Override
     void addTo(long[] bits) {
+      WorkScope.checkCancelled();
       for (int i = 0; i < runs.length; i += 2) {
         index.values().addRows(runs[i], runs[i + 1], bits);
       }

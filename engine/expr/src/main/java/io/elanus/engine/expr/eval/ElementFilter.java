@@ -1,6 +1,7 @@
 package io.elanus.engine.expr.eval;
 
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import java.util.List;
 
 /// A test of the elements of a struct. Elements are numbered as they lie in a source: those of the
@@ -32,15 +33,17 @@ public final class ElementFilter {
   record Found(ElementRows elements, long[] passing) {}
 
   Found find(Frame frame, long[] wanted) {
-    ElementRows elements = new ElementRows(frame, slots, test.fields());
-    long[] passing = new long[Predicate.words(elements.rows())];
-    for (int row = 0; row < frame.rows(); row++) {
-      if ((wanted[row >> 6] >>> row & 1) != 0) {
-        RowBits.set(passing, elements.start(row), elements.start(row + 1));
+    try (var _ = WorkScope.temporary()) {
+      ElementRows elements = new ElementRows(frame, slots, test.fields());
+      long[] passing = new long[Predicate.words(elements.rows())];
+      for (int row = 0; row < frame.rows(); row++) {
+        if ((wanted[row >> 6] >>> row & 1) != 0) {
+          RowBits.set(passing, elements.start(row), elements.start(row + 1));
+        }
       }
+      test.narrow(elements, passing);
+      return new Found(elements, passing);
     }
-    test.narrow(elements, passing);
-    return new Found(elements, passing);
   }
 
   /// Clears the bits of the elements that don't pass, or belong to rows that aren't in `rows`.

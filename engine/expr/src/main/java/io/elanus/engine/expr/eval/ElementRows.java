@@ -5,6 +5,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -58,6 +59,7 @@ final class ElementRows implements ColumnSource {
 
   private Column texts(int slot) {
     TextReader arrays = frame.texts(slot);
+    WorkScope.reserve(4L * rows());
     MemorySegment ends = MemorySegment.ofArray(new int[rows() + 1]);
     byte[] text = new byte[1024];
     int size = 0;
@@ -70,6 +72,7 @@ final class ElementRows implements ColumnSource {
       int first = ArrayRows.textStart(arrays.window(), at, 0);
       int length = ArrayRows.textStart(arrays.window(), at, count) - first;
       if (size + length > text.length) {
+        WorkScope.reserve(Math.max(size + length, 2L * text.length));
         text = Arrays.copyOf(text, Math.max(size + length, 2 * text.length));
       }
       System.arraycopy(arrays.window(), first, text, size, length);

@@ -1,10 +1,12 @@
 package io.elanus.engine.expr.eval;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.terms.TermIndex;
 import io.elanus.engine.text.terms.TermQuery;
@@ -38,6 +40,7 @@ final class Frame {
       ValueLayout.JAVA_DOUBLE_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final ColumnSource source;
+  private final Cancellation cancellation = WorkScope.cancellation();
   private final List<FieldSchema> fields;
   private final Column[] columns;
   private final boolean[] synthetic;
@@ -109,6 +112,7 @@ final class Frame {
   }
 
   void moveTo(int newFrom, int newRows) {
+    checkCancelled();
     from = newFrom;
     rows = newRows;
     for (TextReader reader : readers) {
@@ -116,6 +120,10 @@ final class Frame {
         reader.invalidate();
       }
     }
+  }
+
+  void checkCancelled() {
+    cancellation.check();
   }
 
   int rows() {

@@ -2,7 +2,9 @@ package io.elanus.engine.expr.eval;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.token.Token;
@@ -35,6 +37,7 @@ final class FuzzyNode extends TextNodes.RowTest {
   boolean test(byte[] bytes, int from, int to) {
     for (Token token : analyzer.tokens(new String(bytes, from, to - from, UTF_8))) {
       int[] term = characters(token);
+      WorkScope.checkCancelled();
       for (int[] wanted : terms) {
         if (Math.abs(term.length - wanted.length) <= maxEdits && edits(term, wanted) <= maxEdits) {
           return true;
@@ -52,7 +55,9 @@ final class FuzzyNode extends TextNodes.RowTest {
     for (int j = 0; j <= b.length; j++) {
       row[j] = j;
     }
+    Cancellation cancellation = WorkScope.cancellation();
     for (int i = 1; i <= a.length; i++) {
+      cancellation.check();
       int[] free = before;
       before = above;
       above = row;

@@ -125,4 +125,11 @@ public record GroupKey(
     }
     return values.type() == DataType.BOOL ? (Object) values.boolAt(row) : values.integerAt(row);
   }
+
+  /// Returns the heap size of what [#valueAt] returns for all rows of `values`.
+  public static long boxedBytes(Column values) {
+    return values.offsets() == null
+        ? 24L * values.rows()
+        : 48L * values.rows() + 2 * values.sizeBytes();
+  }
 }

@@ -2,6 +2,7 @@ package io.elanus.engine.expr.eval;
 
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,10 @@ final class JsonScalar implements Json.Test {
 
   /// The UTF-8 bytes of the text at `path`; null when there is none.
   static byte @Nullable [] textAt(byte[] json, List<String> path) {
-    ColumnBuilder to = new ColumnBuilder(DataType.VARCHAR, 0, 1);
-    return new JsonScalar(DataType.VARCHAR, to).take(json, path) ? to.build().bytesAt(0) : null;
+    try (var _ = WorkScope.temporary()) {
+      ColumnBuilder to = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+      return new JsonScalar(DataType.VARCHAR, to).take(json, path) ? to.build().bytesAt(0) : null;
+    }
   }
 
   /// Adds the value at `path`; false when there is none of the type, and then nothing was added.

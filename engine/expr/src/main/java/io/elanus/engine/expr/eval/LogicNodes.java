@@ -115,6 +115,7 @@ final class LogicNodes {
         if (open == 0) {
           break;
         }
+        frame.checkCancelled();
         operands.get(i).eval(frame, nextMask, t, p);
         for (int w = 0; w < words; w++) {
           truths[w] &= t[w];
@@ -160,6 +161,7 @@ final class LogicNodes {
         if (open == 0) {
           break;
         }
+        frame.checkCancelled();
         operands.get(i).eval(frame, nextMask, t, p);
         for (int w = 0; w < words; w++) {
           // Rows outside the narrowed mask hold anything; they are true already, so this is

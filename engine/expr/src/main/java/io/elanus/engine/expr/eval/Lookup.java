@@ -2,6 +2,7 @@ package io.elanus.engine.expr.eval;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.KeyRange;
 import io.elanus.engine.expr.index.Keys;
 import io.elanus.engine.expr.index.ScalarIndex;
@@ -87,6 +88,7 @@ final class Lookup {
     int n = 0;
     byte[] text = new byte[Keys.MAX_BYTES];
     for (int key = from; key < to; key++) {
+      WorkScope.checkCancelled();
       if (pattern.matches(text, 0, values.copyKey(key, text))) {
         if (n > 0 && runs[n - 1] == key) {
           runs[n - 1]++;

@@ -2,6 +2,7 @@ package io.elanus.engine.expr.eval;
 
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -67,7 +68,12 @@ public final class Predicate {
     if (fromRow == toRow) {
       return;
     }
-    Frame frame = new Frame(source, fields);
+    try (var _ = WorkScope.temporary()) {
+      run(new Frame(source, fields), fromRow, toRow, among, outBits);
+    }
+  }
+
+  private void run(Frame frame, int fromRow, int toRow, long @Nullable [] among, long[] outBits) {
     long[] mask = frame.borrow();
     long[] truths = frame.borrow();
     long[] possible = frame.borrow();

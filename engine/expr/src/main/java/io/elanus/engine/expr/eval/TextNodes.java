@@ -35,6 +35,7 @@ final class TextNodes {
           int row = (w << 6) + bit;
           int length = reader.length(row);
           if (mayPass(length)) {
+            frame.checkCancelled();
             int at = reader.locate(row);
             if (test(reader.window(), at, at + length)) {
               bits |= 1L << bit;

@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.tree;
 
+import io.elanus.base.work.WorkScope;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public final class LikePattern implements TextPattern {
   private static final int ANY_CODE_POINT = -1;
+
+  /// With a longer piece, matching a single value can take long enough to need cancellation.
+  private static final int SHORT_PIECE = 256;
 
   private final String text;
   private final int[][] pieces;
@@ -188,6 +192,9 @@ public final class LikePattern implements TextPattern {
     for (int i = from; i + piece.length <= to; i++) {
       if (first == ANY_CODE_POINT ? isContinuation(value[i]) : (value[i] & 0xff) != first) {
         continue;
+      }
+      if (piece.length > SHORT_PIECE) {
+        WorkScope.checkCancelled();
       }
       int end = matchAt(piece, value, i, to);
       if (end >= 0) {

@@ -1,6 +1,8 @@
 package io.elanus.engine.expr.tree;
 
 import com.google.re2j.Pattern;
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -9,6 +11,9 @@ import java.util.Arrays;
 ///
 /// Immutable.
 public record RegexPattern(Pattern regex) implements TextPattern {
+  /// Matching a longer value can take long enough to need cancellation.
+  private static final int SHORT_VALUE_BYTES = 256;
+
   /// Throws [com.google.re2j.PatternSyntaxException] for what is no regular expression.
   public static RegexPattern of(String text) {
     return new RegexPattern(Pattern.compile(text, Pattern.DOTALL));
@@ -23,11 +28,39 @@ public record RegexPattern(Pattern regex) implements TextPattern {
   /// only texts of ASCII are matched as bytes.
   @Override
   public boolean matches(byte[] value, int from, int to) {
+    if (to - from > SHORT_VALUE_BYTES) {
+      String text = new String(value, from, to - from, StandardCharsets.UTF_8);
+      return regex.matcher(new CancellableText(text, WorkScope.cancellation())).find();
+    }
     for (int i = from; i < to; i++) {
       if (value[i] < 0) {
         return regex.matcher(new String(value, from, to - from, StandardCharsets.UTF_8)).find();
       }
     }
     return regex.matcher(Arrays.copyOfRange(value, from, to)).find();
+  }
+
+  /// Polls for cancellation as the matcher reads it; the library has no other hook.
+  private record CancellableText(String text, Cancellation cancellation) implements CharSequence {
+    @Override
+    public int length() {
+      return text.length();
+    }
+
+    @Override
+    public char charAt(int index) {
+      cancellation.check();
+      return text.charAt(index);
+    }
+
+    @Override
+    public CharSequence subSequence(int start, int end) {
+      return text.substring(start, end);
+    }
+
+    @Override
+    public String toString() {
+      return text;
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 
 /// The `k` smallest of many keys that differ. Keys are gathered, and cut back to `k` when there are
@@ -38,6 +39,7 @@ final class BestKeys {
     if (size >= 2L * k) {
       cut();
     } else if (size == keys.length) {
+      WorkScope.reserve(sizeBytes());
       keys = Arrays.copyOf(keys, 2 * size);
     }
     keys[size++] = key;
@@ -83,5 +85,9 @@ final class BestKeys {
     }
     size = k;
     worst = keys[last];
+  }
+
+  long sizeBytes() {
+    return 8L * keys.length;
   }
 }

@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.kernel.CodeKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 
@@ -26,6 +28,7 @@ final class CodedWalk {
   private final NeighbourCodes codes;
   private final VectorRows rows;
   private final Scratch scratch;
+  private final Cancellation cancellation = WorkScope.cancellation();
 
   CodedWalk(NeighbourCodes codes, VectorRows rows, Scratch scratch) {
     this.codes = codes;
@@ -143,6 +146,7 @@ final class CodedWalk {
         continue;
       }
       long block = codes.block(HnswWalk.nodeOf(key));
+      cancellation.check();
       touch(block);
       for (int group = 0; group < codes.groups; group++) {
         long at = codes.codes(block, group);
@@ -193,6 +197,7 @@ final class CodedWalk {
       }
       pool.keys[cursor++] = key | HnswWalk.EXPANDED;
       long block = codes.block(HnswWalk.nodeOf(key));
+      cancellation.check();
       touch(block);
       for (int group = 0; group < codes.groups; group++) {
         long at = codes.codes(block, group);

@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
 import org.jspecify.annotations.Nullable;
 
 /// Scores rows one after another, in tiles that stay in the second-level cache while several
@@ -22,6 +24,7 @@ final class ExactScan {
   private final int tileRows;
   private final float[] similarities;
   private final int[] ids;
+  private final Cancellation cancellation = WorkScope.cancellation();
 
   private ExactScan(VectorRows rows, int firstRow, SearchParams params, Scratch scratch) {
     this.rows = rows;
@@ -62,6 +65,7 @@ final class ExactScan {
   private void scanAll() {
     int count = rows.count();
     for (int from = 0; from < count; from += tileRows) {
+      cancellation.check();
       int tile = Math.min(tileRows, count - from);
       for (int q = 0; q < queries.count(); q++) {
         rows.block(queries.address(q), queries.factor(q), from, tile, similarities);
@@ -90,6 +94,7 @@ final class ExactScan {
   }
 
   private void scoreIds(int n) {
+    cancellation.check();
     for (int q = 0; q < queries.count(); q++) {
       rows.gather(queries.address(q), queries.factor(q), ids, n, similarities);
       offerGathered(rows, firstRow, params, ids, similarities, n, queries.out(q));
@@ -137,6 +142,7 @@ final class ExactScan {
     QueryBatch queries = scratch.queries;
     int next = 0;
     while (next < count) {
+      WorkScope.checkCancelled();
       int n = 0;
       for (; next < count && n < RESCORED_AT_ONCE; next++) {
         int row = HnswWalk.nodeOf(scratch.pool.keys[next]);

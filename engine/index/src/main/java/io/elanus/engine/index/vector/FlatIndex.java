@@ -15,7 +15,6 @@ public final class FlatIndex implements VectorIndex {
   private static final int QUERIES_AT_ONCE = 64;
 
   private final VectorRows rows;
-  private final ScratchPool<Scratch> scratches = new ScratchPool<>(Scratch::new);
 
   FlatIndex(VectorRows rows) {
     this.rows = rows;
@@ -65,11 +64,11 @@ public final class FlatIndex implements VectorIndex {
   public void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
     rows.checkFilter(filter);
-    Scratch scratch = scratches.take();
+    Scratch scratch = Scratch.POOL.take();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
     scan(scratch, params, filter);
-    scratches.give(scratch);
+    Scratch.POOL.give(scratch);
     out.finish();
   }
 
@@ -83,7 +82,7 @@ public final class FlatIndex implements VectorIndex {
       @Nullable RowSet filter,
       TopK[] outs) {
     rows.checkFilter(filter);
-    Scratch scratch = scratches.take();
+    Scratch scratch = Scratch.POOL.take();
     for (int q = from; q < to; q++) {
       outs[q].reset(k, rows.metric());
     }
@@ -91,7 +90,7 @@ public final class FlatIndex implements VectorIndex {
       scratch.queries.set(rows, queries, q, Math.min(QUERIES_AT_ONCE, to - q), outs);
       scan(scratch, params, filter);
     }
-    scratches.give(scratch);
+    Scratch.POOL.give(scratch);
     for (int q = from; q < to; q++) {
       outs[q].finish();
     }

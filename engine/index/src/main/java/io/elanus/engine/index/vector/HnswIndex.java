@@ -29,8 +29,6 @@ public final class HnswIndex implements VectorIndex {
   /// Where the vectors of a walk by [CodedRows] are read.
   private final VectorRows near;
 
-  private final ScratchPool<Scratch> scratches = new ScratchPool<>(Scratch::new);
-
   HnswIndex(VectorRows rows, HnswGraph graph) {
     this(rows, graph, null, null, rows);
   }
@@ -121,7 +119,7 @@ public final class HnswIndex implements VectorIndex {
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
     RowSet set = filter == null || filter.isFull() ? null : filter;
     rows.checkFilter(filter);
-    Scratch scratch = scratches.take();
+    Scratch scratch = Scratch.POOL.take();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
     int reranked = coded == null ? k : coded.reranked(k, k, params);
@@ -140,11 +138,11 @@ public final class HnswIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
-    scratches.give(scratch);
+    Scratch.POOL.give(scratch);
   }
 
-  private static boolean isShort(int k, SearchParams params, @Nullable RowSet set, TopK out) {
-    return set != null && !params.isRange() && out.size() < Math.min(k, set.cardinality());
+  private boolean isShort(int k, SearchParams params, @Nullable RowSet set, TopK out) {
+    return !params.isRange() && out.size() < Math.min(k, set == null ? rows() : set.cardinality());
   }
 
   private void find(Scratch scratch, SearchParams params, @Nullable RowSet set, int ef, TopK out) {

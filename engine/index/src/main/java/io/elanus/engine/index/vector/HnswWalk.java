@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,7 @@ final class HnswWalk {
   private final HnswGraph graph;
   private final VectorRows rows;
   private final Scratch scratch;
+  private final Cancellation cancellation = WorkScope.cancellation();
   private long query;
   private float factor;
   private @Nullable CodedRows codes;
@@ -159,6 +162,7 @@ final class HnswWalk {
   }
 
   private int unvisitedNeighbours(int row) {
+    cancellation.check();
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
     long list = graph.list0(row);
@@ -278,6 +282,7 @@ final class HnswWalk {
   }
 
   private int passingWithinTwoHops(int row, RowSet filter) {
+    cancellation.check();
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
     int limit = 2 * graph.width0;

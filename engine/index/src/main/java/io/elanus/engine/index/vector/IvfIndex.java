@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +36,6 @@ public final class IvfIndex implements VectorIndex {
   private final VectorRows rows;
   private final IvfLists lists;
   private final @Nullable CodedRows codes;
-  private final ScratchPool<Scratch> scratches = new ScratchPool<>(Scratch::new);
 
   IvfIndex(VectorRows rows, IvfLists lists, @Nullable CodedRows codes) {
     this.rows = rows;
@@ -92,7 +92,7 @@ public final class IvfIndex implements VectorIndex {
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
     RowSet set = filter == null || filter.isFull() ? null : filter;
     rows.checkFilter(filter);
-    Scratch scratch = scratches.take();
+    Scratch scratch = Scratch.POOL.take();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
     int nprobe = nprobe(params);
@@ -111,7 +111,7 @@ public final class IvfIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
-    scratches.give(scratch);
+    Scratch.POOL.give(scratch);
   }
 
   private int nprobe(SearchParams params) {
@@ -140,7 +140,7 @@ public final class IvfIndex implements VectorIndex {
       return;
     }
     rows.checkFilter(filter);
-    Scratch scratch = scratches.take();
+    Scratch scratch = Scratch.POOL.take();
     int together = Math.clamp(VISITS_AT_ONCE / nprobe, 1, QUERIES_AT_ONCE);
     for (int q = from; q < to; q += together) {
       int end = Math.min(q + together, to);
@@ -156,7 +156,7 @@ public final class IvfIndex implements VectorIndex {
       }
       scratch.queries.clear();
     }
-    scratches.give(scratch);
+    Scratch.POOL.give(scratch);
     for (int q = from; q < to; q++) {
       if (outs[q].isFull()) {
         outs[q].finish();
@@ -262,6 +262,7 @@ public final class IvfIndex implements VectorIndex {
 
   /// The rows of the set at the positions `from .. to`, and where those are.
   private int positions(Scratch scratch, @Nullable RowSet set, int from, int to) {
+    WorkScope.checkCancelled();
     int n = 0;
     for (int at = from; at < to; at++) {
       int row = lists.rowIdAt(at);
@@ -273,12 +274,14 @@ public final class IvfIndex implements VectorIndex {
   }
 
   private void scoreVectors(Scratch scratch, int n) {
+    WorkScope.checkCancelled();
     QueryBatch queries = scratch.queries;
     rows.gather(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
   }
 
   /// The lists, those nearest to a query first.
   private LongHeap order(Scratch scratch, int query) {
+    WorkScope.checkCancelled();
     scratch.ensureBatch(Math.max(BATCH, lists.nlist));
     lists.rank(scratch.queries.address(query), scratch.similarities);
     LongHeap order = scratch.candidates;

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 
 /// A growing binary heap of longs, the smallest on top.
@@ -23,6 +24,7 @@ final class LongHeap {
 
   void push(long value) {
     if (size == values.length) {
+      WorkScope.reserve(sizeBytes());
       values = Arrays.copyOf(values, 2 * size);
     }
     int at = size++;
@@ -57,5 +59,9 @@ final class LongHeap {
     }
     values[at] = value;
     return top;
+  }
+
+  long sizeBytes() {
+    return 8L * values.length;
   }
 }

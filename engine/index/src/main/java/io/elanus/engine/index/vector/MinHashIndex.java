@@ -1,9 +1,11 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -124,7 +126,9 @@ public final class MinHashIndex implements VectorIndex {
     MemorySegment query = MemorySegment.ofArray(signature);
     long key = key(signature, band, rows.bandBytes);
     long end = (band + 1L) * rows.count();
+    Cancellation cancellation = WorkScope.cancellation();
     for (long at = lowerBound(entries, end - rows.count(), end, key); at < end; at++) {
+      cancellation.check();
       long entry = entries.getAtIndex(ENTRY, at);
       if (entry >>> 32 != key >>> 32) {
         break;

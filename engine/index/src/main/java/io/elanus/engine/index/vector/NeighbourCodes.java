@@ -137,6 +137,7 @@ final class NeighbourCodes {
   void fillTable(long query, boolean isL2, Scratch scratch) {
     float[] padded = scratch.codeQuery;
     NativeMemory.copyOut(query, padded, dim);
+    Arrays.fill(padded, dim, padded.length, 0);
     float[] terms = scratch.codeTerms;
     float widest = CodeKernels.BEST.terms(padded, centroids, subDim, isL2, terms);
     byte[] table = scratch.codeTable;

@@ -13,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 /// Confined to the caller; the columns' memory must stay open until [#scan] has returned.
 public final class PartialScan {
   private static final int QUERIES_AT_ONCE = 64;
-  private static final ScratchPool<Scratch> SCRATCHES = new ScratchPool<>(Scratch::new);
 
   private final Column queries;
   private final MetricType metric;
@@ -51,7 +50,7 @@ public final class PartialScan {
     }
     MemorySegment norms = metric == MetricType.COSINE ? rows.norms : null;
     VectorRows vectors = VectorRows.of(rows.vectors, metric, norms);
-    Scratch scratch = SCRATCHES.take();
+    Scratch scratch = Scratch.POOL.take();
     try {
       for (int q = from; q < to; q += QUERIES_AT_ONCE) {
         scratch.queries.set(vectors, queries, q, Math.min(QUERIES_AT_ONCE, to - q), outs);
@@ -61,7 +60,7 @@ public final class PartialScan {
     } finally {
       vectors.keepAlive();
     }
-    SCRATCHES.give(scratch);
+    Scratch.POOL.give(scratch);
   }
 
   /// Scans the vectors alone, then gives the hits the numbers of their rows.

@@ -7,6 +7,8 @@ import java.util.Arrays;
 ///
 /// Confined to the caller, from a [ScratchPool].
 final class Scratch {
+  static final ScratchPool<Scratch> POOL = new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
+
   final QueryBatch queries = new QueryBatch();
   int[] ids = new int[64];
   int[] moreIds = new int[64];
@@ -38,7 +40,9 @@ final class Scratch {
 
   /// Room for a table and a block's scores.
   void ensureCodes(NeighbourCodes codes) {
-    if (codeTable.length < 16 * codes.subspaces) {
+    // The kernels take the shape from the arrays, and the previous search may have had another.
+    if (codeTable.length != 16 * codes.subspaces
+        || codeQuery.length != codes.subspaces * codes.subDim) {
       codeTable = new byte[16 * codes.subspaces];
       codeTerms = new float[16 * codes.subspaces];
       codeQuery = new float[codes.subspaces * codes.subDim];
@@ -56,5 +60,15 @@ final class Scratch {
     } else {
       Arrays.fill(visited, 0, words, 0);
     }
+  }
+
+  /// Returns the heap size of the buffers that grow with the segment or the search parameters.
+  long sizeBytes() {
+    return 12L * ids.length
+        + 8L * (visited.length + pool.keys.length)
+        + aimed.sizeBytes()
+        + candidates.sizeBytes()
+        + found.sizeBytes()
+        + best.sizeBytes();
   }
 }

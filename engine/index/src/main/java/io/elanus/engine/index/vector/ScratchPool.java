@@ -1,20 +1,25 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.work.WorkScope;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// A small pool of reusable scratch objects, at most [#SLOTS] kept. A thread that finds none makes
-/// one; a thread that finds no free slot drops its own.
+/// Reusable scratch objects, shared by all indexes. The pool retains about one per core and none
+/// that an unusually large search has grown, so its size does not depend on the requests.
 ///
 /// Thread-safe: slots are taken and returned atomically.
 final class ScratchPool<T> {
-  private static final int SLOTS = 64;
+  private static final int SLOTS = Runtime.getRuntime().availableProcessors() + 2;
+  static final long MAX_RETAINED_BYTES = 2 << 20;
 
   private final AtomicReferenceArray<@Nullable T> slots = new AtomicReferenceArray<>(SLOTS);
   private final Supplier<T> maker;
+  private final ToLongFunction<T> sizeBytes;
 
-  ScratchPool(Supplier<T> maker) {
+  ScratchPool(Supplier<T> maker, ToLongFunction<T> sizeBytes) {
+    this.sizeBytes = sizeBytes;
     this.maker = maker;
   }
 
@@ -31,6 +36,11 @@ final class ScratchPool<T> {
   }
 
   void give(T scratch) {
+    long bytes = sizeBytes.applyAsLong(scratch);
+    if (bytes > MAX_RETAINED_BYTES) {
+      WorkScope.release(bytes); // It was reserved as it grew.
+      return;
+    }
     for (int i = 0; i < SLOTS; i++) {
       if (slots.getPlain(i) == null && slots.compareAndSet(i, null, scratch)) {
         return;

@@ -1,8 +1,10 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import org.jspecify.annotations.Nullable;
@@ -89,7 +91,9 @@ final class Signatures {
   /// first one.
   void scan(
       MemorySegment query, int firstRow, boolean byJaccard, @Nullable RowSet filter, TopK out) {
+    Cancellation cancellation = WorkScope.cancellation();
     for (int row = 0; row < count(); row++) {
+      cancellation.check();
       if (filter == null || filter.contains(firstRow + row)) {
         float score = byJaccard ? jaccard(query, row) : commonBand(query, row) < 0 ? 0 : 1;
         if (score > 0) {

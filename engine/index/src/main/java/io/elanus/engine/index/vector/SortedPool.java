@@ -1,5 +1,7 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.work.WorkScope;
+
 /// The best keys of a walk, smallest (best) first, at most `limit` of them.
 ///
 /// Confined to the caller.
@@ -12,6 +14,7 @@ final class SortedPool {
   void start(long key, int newLimit) {
     limit = newLimit;
     if (keys.length <= newLimit) {
+      WorkScope.reserve(8L * newLimit);
       keys = new long[newLimit + 1];
     }
     keys[0] = key;

@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -14,6 +15,10 @@ final class SparseQuery {
   private static final int EMPTY = -1;
 
   private static final int GOLDEN = 0x9E3779B9;
+
+  /// A term, its weight and up to four slots of the table.
+  private static final long TERM_BYTES = 40;
+
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   private static final ValueLayout.OfFloat FLOAT =
@@ -33,6 +38,7 @@ final class SparseQuery {
     int from = queries.offsetAt(row);
     int entries = queries.lengthBytesAt(row) / SparseRows.ENTRY_BYTES;
     if (terms.length < entries) {
+      WorkScope.reserve(TERM_BYTES * (entries - terms.length));
       terms = new int[entries];
       weights = new float[entries];
     }
@@ -89,5 +95,9 @@ final class SparseQuery {
       slot = (slot + 1) & (keys.length - 1);
     }
     return 0;
+  }
+
+  long sizeBytes() {
+    return TERM_BYTES * terms.length;
   }
 }

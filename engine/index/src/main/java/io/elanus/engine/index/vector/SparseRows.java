@@ -1,8 +1,10 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
@@ -78,7 +80,9 @@ final class SparseRows {
   void scan(
       SparseQuery query, int firstRow, SearchParams params, @Nullable RowSet filter, TopK out) {
     SparseParams scoring = params.sparse();
+    Cancellation cancellation = WorkScope.cancellation();
     for (int row = 0; row < count(); row++) {
+      cancellation.check();
       if (filter == null || filter.contains(firstRow + row)) {
         offer(firstRow + row, score(row, query, scoring), params, out);
       }

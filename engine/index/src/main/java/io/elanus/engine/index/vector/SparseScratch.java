@@ -7,7 +7,8 @@ final class SparseScratch {
   /// Rows that are looked at together.
   static final int WINDOW = 1 << 13;
 
-  static final ScratchPool<SparseScratch> POOL = new ScratchPool<>(SparseScratch::new);
+  static final ScratchPool<SparseScratch> POOL =
+      new ScratchPool<>(SparseScratch::new, scratch -> scratch.query.sizeBytes());
 
   final SparseQuery query = new SparseQuery();
   final double[] sums = new double[WINDOW];

@@ -1,6 +1,8 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import org.jspecify.annotations.Nullable;
 
 /// Finds the best rows for a sparse query without looking at most of them (Turtle and Flood's
@@ -29,6 +31,7 @@ final class SparseSearch {
   private final SparseRows rows;
   private final SearchParams params;
   private final SparseQuery query;
+  private final Cancellation cancellation = WorkScope.cancellation();
   private final double[] sums;
   private final int[] candidates;
   private final double[] candidateSums;
@@ -71,6 +74,7 @@ final class SparseSearch {
         addEssential(essential, base);
         collect(base, filter, floor - boundOf(essential));
         for (int i = essential - 1; i >= 0; i--) {
+          cancellation.check();
           addToCandidates(terms[i], floor - boundOf(i));
         }
         for (int i = 0; i < candidateCount; i++) {
@@ -106,6 +110,7 @@ final class SparseSearch {
       return 0;
     }
     for (int i = 0; i < wanted; i++) {
+      cancellation.check();
       int row = best.sampledRow(i, wanted);
       if (filter == null || filter.contains(row)) {
         double sum = 0;
@@ -131,6 +136,7 @@ final class SparseSearch {
   private int orderTerms(int base, double floor) {
     for (int t = 0; t < termCount; t++) {
       SparseTerm term = terms[t];
+      cancellation.check();
       term.enter(base, WINDOW);
       int place = t;
       while (place > 0 && terms[place - 1].bound > term.bound) {

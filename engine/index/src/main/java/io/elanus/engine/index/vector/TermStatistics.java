@@ -1,9 +1,11 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -102,9 +104,11 @@ public final class TermStatistics {
   }
 
   private void add(SparseRows added, int firstRow, @Nullable RowSet visible) {
+    Cancellation cancellation = WorkScope.cancellation();
     try {
       for (int row = 0; row < added.count(); row++) {
         if (visible == null || visible.contains(firstRow + row)) {
+          cancellation.check();
           count(added, row, 1);
         }
       }

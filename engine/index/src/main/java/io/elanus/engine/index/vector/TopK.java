@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
 
@@ -13,6 +14,8 @@ import java.util.function.IntUnaryOperator;
 ///
 /// Confined to the caller.
 public final class TopK {
+  private static final int[] NO_ROWS = {};
+
   /// Takes nothing.
   static final TopK NONE = new TopK();
 
@@ -20,7 +23,7 @@ public final class TopK {
   private int k;
   private int size;
   private boolean largerIsBetter;
-  private int[] tied = new int[0];
+  private int[] tied = NO_ROWS;
   private int tiedCount;
 
   public TopK() {
@@ -59,7 +62,7 @@ public final class TopK {
   private void offerKey(long key) {
     if (size < k) {
       if (size == keys.length) {
-        keys = Arrays.copyOf(keys, Math.min(2 * size, Math.max(k, 16)));
+        growKeys();
       }
       siftUp(key);
     } else if (k > 0) {
@@ -74,6 +77,12 @@ public final class TopK {
     }
   }
 
+  private void growKeys() {
+    int capacity = Math.min(2 * size, Math.max(k, 16));
+    WorkScope.reserve(8L * (capacity - size));
+    keys = Arrays.copyOf(keys, capacity);
+  }
+
   private static boolean isTie(long a, long b) {
     return (a ^ b) >>> 32 == 0;
   }
@@ -82,6 +91,7 @@ public final class TopK {
   private void keepTie(long key) {
     if (isTie(key, keys[0])) {
       if (tiedCount == tied.length) {
+        WorkScope.reserve(4L * tiedCount);
         tied = Arrays.copyOf(tied, Math.max(16, 2 * tiedCount));
       }
       tied[tiedCount++] = (int) key;
@@ -177,5 +187,24 @@ public final class TopK {
   public float scoreAt(int index) {
     int bits = (int) (keys[index] >> 32);
     return ofOrderedBits(largerIsBetter ? ~bits : bits);
+  }
+
+  /// Frees the tied rows and unused capacity; after [#finish].
+  public void trim() {
+    tied = NO_ROWS;
+    tiedCount = 0;
+    if (keys.length > size + 8) {
+      keys = Arrays.copyOf(keys, Math.max(1, size));
+    }
+  }
+
+  /// Returns the size on the heap.
+  public long sizeBytes() {
+    return sizeBytes(keys.length) + 4L * tied.length;
+  }
+
+  /// Returns the size on the heap of a trimmed result with this many hits.
+  public static long sizeBytes(long hits) {
+    return 56 + 8 * hits;
   }
 }

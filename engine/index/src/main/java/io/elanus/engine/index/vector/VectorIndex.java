@@ -37,6 +37,15 @@ public sealed interface VectorIndex
   void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out);
 
+  /// Returns an index over the same vectors, with the same scores, that misses no row.
+  default VectorIndex exhaustive() {
+    return switch (this) {
+      case HnswIndex hnsw -> new FlatIndex(hnsw.vectorRows());
+      case IvfIndex ivf -> new FlatIndex(ivf.vectorRows());
+      case FlatIndex _, SparseIndex _, MinHashIndex _ -> this;
+    };
+  }
+
   /// One search for each of the queries `from .. to`, query `q` into `outs[q]`.
   default void searchAll(
       Column queries,

@@ -1,7 +1,9 @@
 package io.elanus.engine.index.vector;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -98,6 +100,7 @@ public final class VectorLists {
     private final int firstRow;
     private final TopK out;
     private final QueryBatch batch = new QueryBatch();
+    private final Cancellation cancellation = WorkScope.cancellation();
     private float[] scores = new float[16];
 
     Query(Column wanted, int firstRow, TopK out) {
@@ -128,6 +131,7 @@ public final class VectorLists {
       }
       double sum = 0;
       for (int i = 0; i < batch.count(); i++) {
+        cancellation.check();
         vectors.block(batch.address(i), batch.factor(i), start, count, scores);
         float best = scores[0];
         for (int j = 1; j < count; j++) {
@@ -147,23 +151,26 @@ public final class VectorLists {
           isGiven
               ? (long) Math.max(1, params.refineK() * k)
               : Math.max(MIN_NEAREST, (long) NEAREST_PER_HIT * k);
-      TopK[] found = new TopK[wanted.rows()];
-      Arrays.setAll(found, i -> new TopK());
-      while (nearest * WALK_STEP * vectors.count() < matching * matching) {
-        SearchParams inner = params.withRefineK(1).withEf(Math.max(params.ef(), (int) nearest));
-        index.searchAll(wanted, 0, found.length, (int) nearest, inner, among, found);
-        int[][] rows = new int[found.length][];
-        Arrays.setAll(rows, i -> rowsOf(found[i]));
-        for (int row : distinct(rows)) {
-          offer(row);
+      try (var _ = WorkScope.temporary()) {
+        WorkScope.reserve(wanted.rows() * TopK.sizeBytes(MIN_NEAREST));
+        TopK[] found = new TopK[wanted.rows()];
+        Arrays.setAll(found, i -> new TopK());
+        while (nearest * WALK_STEP * vectors.count() < matching * matching) {
+          SearchParams inner = params.withRefineK(1).withEf(Math.max(params.ef(), (int) nearest));
+          index.searchAll(wanted, 0, found.length, (int) nearest, inner, among, found);
+          int[][] rows = new int[found.length][];
+          Arrays.setAll(rows, i -> rowsOf(found[i]));
+          for (int row : distinct(rows)) {
+            offer(row);
+          }
+          if (out.isFull() && (isGiven || mayMiss(rows) < MISSED || isBeyondOthers(found))) {
+            return true;
+          }
+          out.reset(k, vectors.metric());
+          nearest *= WIDENING;
         }
-        if (out.isFull() && (isGiven || mayMiss(rows) < MISSED || isBeyondOthers(found))) {
-          return true;
-        }
-        out.reset(k, vectors.metric());
-        nearest *= WIDENING;
+        return false;
       }
-      return false;
     }
 
     /// Whether no row without a vector in `found` can be better than the worst hit.

@@ -1,5 +1,6 @@
 package io.elanus.engine.text.highlight;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.token.Token;
 import java.util.ArrayList;
@@ -57,6 +58,7 @@ public record Highlighter(List<String> before, List<String> after, Cut cut) {
     found.sort(Comparator.comparingInt(Token::start).thenComparingInt(Token::end));
     List<Span> marks = new ArrayList<>();
     for (Token token : found) {
+      WorkScope.checkCancelled();
       int from = text.codePointCount(0, token.start());
       int to = text.codePointCount(0, token.end());
       if (!marks.isEmpty() && from <= marks.getLast().to) {
@@ -70,6 +72,11 @@ public record Highlighter(List<String> before, List<String> after, Cut cut) {
   }
 
   private String marked(int[] characters, Span fragment, List<Span> marks) {
+    long length = fragment.to - fragment.from;
+    for (int i = 0; i < marks.size(); i++) {
+      length += before.get(i % before.size()).length() + after.get(i % after.size()).length();
+    }
+    WorkScope.reserve(48 + 4 * length); // The builder and the string, in UTF-16.
     StringBuilder out = new StringBuilder();
     int at = fragment.from;
     for (int i = 0; i < marks.size(); i++) {

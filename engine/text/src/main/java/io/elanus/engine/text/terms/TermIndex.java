@@ -2,6 +2,7 @@ package io.elanus.engine.text.terms;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import java.lang.foreign.SegmentAllocator;
 import java.util.Arrays;
@@ -80,6 +81,7 @@ public final class TermIndex {
       synchronized (this) {
         boolean grows = rows < upTo;
         while (rows < upTo) {
+          WorkScope.checkCancelled();
           int row = firstRow + rows;
           if (!column.isNull(row)) {
             block.add(rows, column.textAt(row), analyzer);
@@ -130,6 +132,7 @@ public final class TermIndex {
     TermBlock block = new TermBlock(Columns.HEAP);
     for (int row = 0; row < rows; row++) {
       if ((wanted[row >> 6] >>> row & 1) != 0 && !column.isNull(from + row)) {
+        WorkScope.checkCancelled();
         block.add(row, column.textAt(from + row), analyzer);
       }
       if (block.openBytes() > MATCH_ONCE_BYTES) {

@@ -47,11 +47,11 @@ final class CountRead extends ShardRead {
   }
 
   @Override
-  void merge() {
+  CompletableFuture<ReadReply> merge() {
     long total = run().count();
     for (CompletableFuture<SegmentRows> call : calls) {
       total += call.join().count();
     }
-    end(new ReadReply.Counted(total, cost()), null);
+    return CompletableFuture.completedFuture(new ReadReply.Counted(total, cost()));
   }
 }

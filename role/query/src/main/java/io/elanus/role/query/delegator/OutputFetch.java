@@ -7,6 +7,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.Operation;
+import io.elanus.engine.segment.Segment;
 import io.elanus.role.query.search.Outputs;
 import io.elanus.role.query.search.Target;
 import io.elanus.wire.service.OutputLimit;
@@ -15,8 +17,8 @@ import io.elanus.wire.service.QueryNodeService.FetchedRows;
 import io.elanus.wire.service.QueryNodeService.RowRef;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
 /// Reads output fields of winners: those of this process in place, those of other nodes by one call
 /// a node (late materialisation).
@@ -45,35 +47,33 @@ final class OutputFetch {
     this.remote = remote;
   }
 
-  /// Gives the fields of rows to `then`; sources count the local targets first, then the nodes.
-  void fetch(int[] sources, int[] rows, Consumer<ColumnBatch> then) {
+  /// Returns the fields of rows; sources count the local targets first, then the nodes.
+  CompletableFuture<ColumnBatch> fetch(int[] sources, int[] rows) {
+    limit.check(rows.length * Outputs.rowBytes(fields));
+    if (fields.isEmpty()) {
+      return CompletableFuture.completedFuture(new ColumnBatch(rows.length, Map.of()));
+    }
+    Operation operation = read.operation();
     List<Outputs.Place> places = new ArrayList<>(local.size() + remote.size());
     for (Target target : local) {
       places.add(Outputs.Place.of(target.segment()));
     }
-    if (remote.isEmpty() || fields.isEmpty()) {
-      remote.forEach(r -> places.add(OutputFetch::nothing));
-      then.accept(Outputs.fetch(fields, sources, rows, places, limit));
-      return;
+    if (remote.isEmpty()) {
+      return operation
+          .run(0, () -> new Outputs(fields, sources, rows, places, limit))
+          .thenCompose(outputs -> outputs.fetchIn(operation));
     }
-    limit.check(rows.length * Outputs.rowBytes(fields));
     int[] moved = rows.clone();
     List<CompletableFuture<FetchedRows>> calls = new ArrayList<>();
     for (int i = 0; i < remote.size(); i++) {
-      calls.add(call(remote.get(i), local.size() + i, sources, moved));
+      CompletableFuture<FetchedRows> call = call(remote.get(i), local.size() + i, sources, moved);
+      calls.add(call);
+      places.add(field -> readerOf(call.join().fields(), field));
     }
-    CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
-        .whenComplete((done, thrown) -> {
-          if (thrown != null) {
-            read.end(null, thrown.getCause() == null ? thrown : thrown.getCause());
-          } else {
-            read.onPool(() -> assemble(sources, moved, places, calls, then));
-          }
-        });
-  }
-
-  private static io.elanus.engine.segment.Segment.FieldReader nothing(FieldSchema field) {
-    throw new IllegalStateException("no rows were asked for");
+    return CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
+        .thenCompose(
+            _ -> operation.submit(0, () -> new Outputs(fields, sources, moved, places, limit)))
+        .thenCompose(outputs -> outputs.fetchIn(operation));
   }
 
   private CompletableFuture<FetchedRows> call(Remote from, int source, int[] sources, int[] rows) {
@@ -94,30 +94,12 @@ final class OutputFetch {
         .fetch(read.context(), new FetchRows(refs.toArray(new RowRef[0]), fields, limit));
   }
 
-  private void assemble(
-      int[] sources,
-      int[] rows,
-      List<Outputs.Place> places,
-      List<CompletableFuture<FetchedRows>> calls,
-      Consumer<ColumnBatch> then) {
-    try {
-      for (CompletableFuture<FetchedRows> call : calls) {
-        ColumnBatch batch = call.join().fields();
-        places.add(field -> readerOf(batch, field));
-      }
-      then.accept(Outputs.fetch(fields, sources, rows, places, limit));
-    } catch (RuntimeException | Error e) {
-      read.end(null, e);
-    }
-  }
-
-  private static io.elanus.engine.segment.Segment.FieldReader readerOf(
-      ColumnBatch batch, FieldSchema field) {
+  private static Segment.FieldReader readerOf(ColumnBatch batch, FieldSchema field) {
     Column column = batch.column(field.id());
     if (column == null) {
       throw DbException.described(
           ErrorCode.SERVICE_INTERNAL, "a node did not answer field " + field.name());
     }
-    return (row, to) -> to.addFrom(column, row);
+    return Segment.FieldReader.of(column);
   }
 }

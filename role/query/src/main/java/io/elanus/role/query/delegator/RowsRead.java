@@ -61,8 +61,9 @@ final class RowsRead extends ShardRead {
   }
 
   @Override
-  void merge() {
-    List<RowMerge.Sorted> sources = run().rows();
+  CompletableFuture<ReadReply> merge() {
+    List<RowMerge.Sorted> sources = new ArrayList<>(calls.size());
+    long remoteRows = 0;
     List<OutputFetch.Remote> remote = new ArrayList<>(calls.size());
     for (Call call : calls) {
       SegmentRows rows = call.answer.join();
@@ -70,14 +71,26 @@ final class RowsRead extends ShardRead {
       for (int i = 0; i < indexes.length; i++) {
         indexes[i] = i;
       }
+      remoteRows += indexes.length;
       sources.add(new RowMerge.Sorted(rows.keys(), rows.rowTs(), indexes));
       remote.add(new OutputFetch.Remote(call.node, rows.rows()));
     }
-    RowMerge.Merged merged = RowMerge.merge(sources, limit, view().schema().hasTextKeys());
-    new OutputFetch(this, query.outputs(), targets, remote, query.outputLimit())
-        .fetch(
-            merged.sources(),
-            merged.rows(),
-            fields -> end(new ReadReply.Rows(merged.keys(), fields, cost()), null));
+    OutputFetch outputs =
+        new OutputFetch(this, query.outputs(), targets, remote, query.outputLimit());
+    return operation()
+        .run(
+            run().mergeBytes(remoteRows), () -> run().merge(sources, view().schema().hasTextKeys()))
+        .thenCompose(merged ->
+            outputs
+                .fetch(merged.sources(), merged.rows())
+                .thenApply(fields -> new ReadReply.Rows(merged.keys(), fields, cost())));
+  }
+
+  @Override
+  void dropIntermediates() {
+    if (run != null) {
+      run.clear();
+    }
+    calls.clear();
   }
 }

@@ -6,9 +6,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
-import io.elanus.role.query.reduce.HitMerge;
 import io.elanus.role.query.reduce.HitSource;
-import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.role.query.search.HitRules;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentWork;
@@ -76,7 +74,7 @@ final class SearchRead extends ShardRead {
   }
 
   @Override
-  void merge() {
+  CompletableFuture<ReadReply> merge() {
     shard().indexer().searched(targets, spec.field(), view().schema());
     List<HitSource> sources = run().hits();
     long searched = run().searched();
@@ -87,28 +85,29 @@ final class SearchRead extends ShardRead {
       remote.add(new OutputFetch.Remote(call.node, hits.rows()));
       searched += hits.searched();
     }
-    MergedHits merged =
-        HitMerge.mergeGroups(
-            sources,
-            spec.nq(),
-            spec.k(),
-            run().rules().groupSize(),
-            spec.metric().isLargerBetter(),
-            view().schema().hasTextKeys());
     long visible = searched;
-    new OutputFetch(this, search.outputs(), targets, remote, search.outputLimit())
-        .fetch(
-            merged.sources(),
-            merged.rows(),
-            fields ->
-                end(
+    OutputFetch outputs =
+        new OutputFetch(this, search.outputs(), targets, remote, search.outputLimit());
+    return operation()
+        .run(run().mergeBytes(sources), () -> run().merge(sources, view().schema().hasTextKeys()))
+        .thenCompose(merged ->
+            outputs
+                .fetch(merged.sources(), merged.rows())
+                .thenApply(fields ->
                     new ReadReply.Hits(
                         merged.counts(),
                         merged.keys(),
                         merged.scores(),
                         merged.withElements(fields),
                         visible,
-                        cost()),
-                    null));
+                        cost())));
+  }
+
+  @Override
+  void dropIntermediates() {
+    if (run != null) {
+      run.clear();
+    }
+    calls.clear();
   }
 }

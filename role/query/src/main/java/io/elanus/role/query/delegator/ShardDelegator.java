@@ -49,6 +49,7 @@ final class ShardDelegator implements WalTail.Listener {
   private final GrowingIndexer indexer;
   private final Loop loop;
   private final WaitQueue waiters;
+  private final ActiveReads activeReads = new ActiveReads();
   private final DeleteForwarder forwarder;
   private final Consumer<ShardDelegator> onEnded;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
@@ -107,6 +108,10 @@ final class ShardDelegator implements WalTail.Listener {
 
   DelegatorDeps deps() {
     return deps;
+  }
+
+  ActiveReads activeReads() {
+    return activeReads;
   }
 
   GrowingIndexer indexer() {
@@ -200,6 +205,7 @@ final class ShardDelegator implements WalTail.Listener {
       }
       case Message.DropPartition drop -> {
         growing.dropPartition(drop.partitionId());
+        activeReads.cancelOf(drop.partitionId()::equals);
         yield true;
       }
       case Message.TruncateCollection _ -> {
@@ -385,7 +391,9 @@ final class ShardDelegator implements WalTail.Listener {
     SealedSet old = sealed;
     sealed = set;
     queryView = update.request.view();
+    ShardSchema previous = schema;
     schema = schema.loaded(update.request.load(), update.request.indexes());
+    activeReads.cancelOf(partition -> previous.isLoaded(partition) && !schema.isLoaded(partition));
     deletes.trim(queryView.deltaTick());
     ShardView before = view;
     // Growing copies leave the set before the new view is made, and live on in older views.
@@ -413,6 +421,7 @@ final class ShardDelegator implements WalTail.Listener {
     HybridTs needed = read.needed();
     HybridTs now = serviceTime;
     if (now.isAtLeast(needed)) {
+      read.register();
       read.ready();
       return read.answer();
     }
@@ -430,6 +439,7 @@ final class ShardDelegator implements WalTail.Listener {
                   + deps.config().maxTimestampLag().toMillis()
                   + " ms are waited for"));
     }
+    read.register();
     read.waits(now);
     try {
       if (waiters.add(read)) {
@@ -522,6 +532,7 @@ final class ShardDelegator implements WalTail.Listener {
     waiters.close(reason);
     ShardView last = view;
     view = null;
+    activeReads.cancelAll(unavailable().causedBy(reason));
     if (last != null) {
       last.unpin();
     }

@@ -1,5 +1,6 @@
 package io.elanus.role.query.delegator;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
@@ -9,6 +10,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.Operation;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.search.SegmentWork;
@@ -42,12 +44,14 @@ import org.jspecify.annotations.Nullable;
 /// | merging | whoever ends last merges and fetches outputs | answered |
 ///
 /// Thread-safe: each state hands over to the next through the pool or an atomic count.
-abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
+abstract class ShardRead implements WaitQueue.Waiter {
   /// The bound of a read whose caller gave none.
   private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
 
   private final ShardDelegator shard;
   private final CallContext context;
+  private final Cancellation caller;
+  private final Operation operation;
   private final ReadRequest request;
   private final HybridTs needed;
   private final Deadline deadline;
@@ -60,13 +64,15 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
   private final AtomicInteger partsLeft = new AtomicInteger();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private @Nullable ShardView view;
-  private @Nullable SegmentWork work;
+  private Cancellation.Registration link = () -> {};
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
 
   ShardRead(ShardDelegator shard, CallContext context, ReadRequest request, HybridTs caughtUpAt) {
     this.shard = shard;
-    this.context = context;
+    this.caller = context.cancellation();
+    this.context = context.cancelledBy(new Cancellation());
+    this.operation = this.context.operation(shard.deps().pool(), request.scope().collectionId());
     this.request = request;
     this.clock = shard.deps().threads().clock();
     this.arrived = clock.nanoTime();
@@ -99,6 +105,26 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
     return context;
   }
 
+  final Operation operation() {
+    return operation;
+  }
+
+  /// Is cancelled by the caller, and by the shard when the data is released or dropped.
+  @Override
+  public final Cancellation cancellation() {
+    return context.cancellation();
+  }
+
+  final ReadRequest.Scope scope() {
+    return request.scope();
+  }
+
+  /// Makes the read cancellable until it ends; to be called before it waits or is queued.
+  final void register() {
+    shard.activeReads().add(this);
+    link = caller.onCancel(cancellation()::cancel);
+  }
+
   final ShardView view() {
     return java.util.Objects.requireNonNull(view);
   }
@@ -129,7 +155,7 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
     readyAt = clock.nanoTime();
     waiting.end();
     try {
-      shard.deps().pool().execute(this::begin);
+      operation.execute(this::begin);
     } catch (RejectedExecutionException e) {
       failed(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
@@ -144,6 +170,7 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
 
   private void begin() {
     try {
+      cancellation().check();
       if (deadline.hasPassed(clock)) {
         throw DbException.of(ErrorCode.DEADLINE_EXCEEDED, "read waited too long for a thread");
       }
@@ -158,9 +185,9 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
       SegmentFilter compiled =
           shard.deps().filters().get(schema.collection(), schema.schema(), filter);
       SegmentWork prepared = prepare(targets(compiled), compiled);
-      work = prepared;
+
       askOthers();
-      Spread.run(shard.deps().pool(), this, prepared.helpers());
+      Spread.run(operation, prepared, this::partEnded);
     } catch (RuntimeException | Error e) {
       partEnded(e);
     }
@@ -255,32 +282,12 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
     });
   }
 
-  @Override
-  public final int units() {
-    return java.util.Objects.requireNonNull(work).units();
-  }
-
-  @Override
-  public final void unit(int unit) {
-    java.util.Objects.requireNonNull(work).unit(unit);
-  }
-
-  /// All local units have ended.
-  @Override
-  public final void ended(@Nullable Throwable thrown) {
-    partEnded(thrown);
-  }
-
   private void partEnded(@Nullable Throwable thrown) {
     if (thrown != null) {
-      failure.compareAndSet(
-          null,
-          thrown instanceof CompletionException && thrown.getCause() != null
-              ? thrown.getCause()
-              : thrown);
+      failure.compareAndSet(null, unwrapped(thrown));
     }
     if (partsLeft.get() == 0 || partsLeft.decrementAndGet() == 0) {
-      if (view().remote().copies().isEmpty()) {
+      if (view().remote().copies().isEmpty() || failure.get() != null) {
         mergeAll();
       } else {
         // The last reply came on a thread of the link: merging belongs on the pool.
@@ -289,31 +296,46 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
     }
   }
 
-  final void onPool(Runnable task) {
+  private static Throwable unwrapped(Throwable thrown) {
+    return thrown instanceof CompletionException && thrown.getCause() != null
+        ? thrown.getCause()
+        : thrown;
+  }
+
+  private void onPool(Runnable task) {
     try {
-      shard.deps().pool().execute(task);
+      operation.execute(task);
     } catch (RejectedExecutionException e) {
-      end(null, DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
+      endWith(
+          CompletableFuture.failedFuture(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e)));
     }
   }
 
   private void mergeAll() {
     Throwable thrown = failure.get();
     if (thrown != null) {
-      end(null, thrown);
+      endWith(CompletableFuture.failedFuture(thrown));
       return;
     }
     merging = context.span().child("Delegator-Merge");
+    CompletableFuture<ReadReply> reply;
     try {
-      merge();
+      cancellation().check();
+      reply = merge();
     } catch (RuntimeException | Error e) {
       // Whatever it was, the caller is answered and the view let go.
-      end(null, e);
+      reply = CompletableFuture.failedFuture(e);
     }
+    endWith(reply);
+  }
+
+  private void endWith(CompletableFuture<ReadReply> reply) {
+    operation.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::end);
   }
 
   /// Answers and lets go of the view.
-  final void end(@Nullable ReadReply reply, @Nullable Throwable thrown) {
+  private void end(@Nullable ReadReply reply, @Nullable Throwable thrown) {
+    dropIntermediates();
     view().unpin();
     merging.end();
     finished(reply != null);
@@ -321,11 +343,15 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
       answer.complete(reply);
     } else {
       answer.completeExceptionally(
-          thrown == null ? new IllegalStateException("read ended without an answer") : thrown);
+          thrown == null
+              ? new IllegalStateException("read ended without an answer")
+              : unwrapped(thrown));
     }
   }
 
   private void finished(boolean succeeded) {
+    link.close();
+    shard.activeReads().remove(this);
     long now = clock.nanoTime();
     long waited = readyAt == 0 ? now - arrived : readyAt - arrived;
     shard
@@ -349,6 +375,10 @@ abstract class ShardRead implements WaitQueue.Waiter, Spread.Work {
   /// Asks another node for its segments.
   abstract CompletableFuture<?> ask(NodeId id, QueryNodeService node, List<SegmentId> segments);
 
-  /// Merges what came, fetches outputs and calls [#end].
-  abstract void merge();
+  /// Merges the results of all parts and fetches the output fields.
+  abstract CompletableFuture<ReadReply> merge();
+
+  /// Makes intermediate results unreachable. Their memory has been released, but the caller builds
+  /// its response while this read is still on the stack.
+  void dropIntermediates() {}
 }

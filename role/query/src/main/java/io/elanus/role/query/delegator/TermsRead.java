@@ -56,12 +56,13 @@ final class TermsRead extends ShardRead {
   }
 
   @Override
-  void merge() {
+  CompletableFuture<ReadReply> merge() {
     TermStatistics total = run().total();
     for (CompletableFuture<SegmentTerms> call : calls) {
       SegmentTerms counts = call.join();
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
-    end(new ReadReply.TermCounts(total.rows(), total.length(), total.rowsWithTerm(), cost()), null);
+    return CompletableFuture.completedFuture(
+        new ReadReply.TermCounts(total.rows(), total.length(), total.rowsWithTerm(), cost()));
   }
 }

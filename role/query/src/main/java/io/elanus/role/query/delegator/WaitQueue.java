@@ -1,6 +1,7 @@
 package io.elanus.role.query.delegator;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
@@ -13,7 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.PriorityQueue;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ final class WaitQueue {
     HybridTs needed();
 
     Deadline deadline();
+
+    /// Ends the wait early. It belongs to this waiter alone, so listeners need not be removed.
+    Cancellation cancellation();
 
     /// ServiceTime has reached what is needed.
     void ready();
@@ -48,7 +52,7 @@ final class WaitQueue {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final PriorityQueue<Entry> queue = new PriorityQueue<>(ORDER);
+  private final TreeSet<Entry> queue = new TreeSet<>(ORDER);
 
   @GuardedBy("lock")
   private long numbers;
@@ -83,6 +87,7 @@ final class WaitQueue {
   /// Queues a waiter. False when ServiceTime has reached what it needs meanwhile. Error 4 when the
   /// queue is full.
   boolean add(Waiter waiter) {
+    Entry entry;
     synchronized (lock) {
       if (closedBy != null) {
         throw ShardDelegator.unavailable(vchannel).causedBy(closedBy);
@@ -93,14 +98,35 @@ final class WaitQueue {
       if (queue.size() >= bound) {
         throw DbException.withFields(ErrorCode.TOO_MANY_REQUESTS, "limit", bound);
       }
-      queue.add(new Entry(waiter, numbers++));
+      entry = new Entry(waiter, numbers++);
+      queue.add(entry);
       metrics.waiting(1);
       Deadline deadline = waiter.deadline();
       if (!deadline.isNone() && (armed.isNone() || deadline.atNanos() - armed.atNanos() < 0)) {
         arm(deadline);
       }
-      return true;
     }
+    waiter.cancellation().onCancel(reason -> abandon(entry, reason));
+    return true;
+  }
+
+  private void abandon(Entry entry, DbException reason) {
+    HybridTs reached;
+    synchronized (lock) {
+      if (!queue.remove(entry)) {
+        return;
+      }
+      reached = serviceTime;
+    }
+    metrics.waiting(-1);
+    entry.waiter.failed(
+        reason.code() == ErrorCode.DEADLINE_EXCEEDED ? notReached(entry.waiter, reached) : reason);
+  }
+
+  private static DbException notReached(Waiter waiter, HybridTs reached) {
+    return DbException.of(
+        ErrorCode.DEADLINE_EXCEEDED,
+        "guarantee " + waiter.needed() + " not reached, service time is " + reached);
   }
 
   @GuardedBy("lock")
@@ -117,8 +143,8 @@ final class WaitQueue {
     List<Waiter> ready = new ArrayList<>();
     synchronized (lock) {
       serviceTime = newServiceTime;
-      while (!queue.isEmpty() && newServiceTime.isAtLeast(queue.peek().waiter.needed())) {
-        ready.add(queue.remove().waiter);
+      while (!queue.isEmpty() && newServiceTime.isAtLeast(queue.first().waiter.needed())) {
+        ready.add(queue.removeFirst().waiter);
       }
     }
     metrics.waiting(-ready.size());
@@ -154,10 +180,7 @@ final class WaitQueue {
     }
     metrics.waiting(-late.size());
     for (Waiter waiter : late) {
-      waiter.failed(
-          DbException.of(
-              ErrorCode.DEADLINE_EXCEEDED,
-              "guarantee " + waiter.needed() + " not reached, service time is " + reached));
+      waiter.failed(notReached(waiter, reached));
     }
   }
 

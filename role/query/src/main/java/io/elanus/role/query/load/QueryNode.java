@@ -1,5 +1,6 @@
 package io.elanus.role.query.load;
 
+import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -11,18 +12,19 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Clock;
+import io.elanus.base.work.FairPool;
+import io.elanus.base.work.Operation;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.QueryMetrics;
-import io.elanus.role.query.reduce.HitMerge;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.role.query.reduce.RowMerge;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.query.search.HitRules;
 import io.elanus.role.query.search.Outputs;
-import io.elanus.role.query.search.ReadPool;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentWork;
@@ -42,6 +44,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -61,8 +64,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private static final int LOADERS = 4;
   private static final int LOADER_MAILBOX = 16_384;
 
+  /// A row of a response without its key: its [RowRef], timestamp and score.
+  private static final long ROW_REF_BYTES = 40;
+
   private final SegmentLoader loader;
-  private final ReadPool pool;
+  private final FairPool pool;
   private final FilterCache filters;
   private final QueryMetrics metrics;
   private final Clock clock;
@@ -73,7 +79,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   public QueryNode(
       SegmentLoader loader,
       Threads threads,
-      ReadPool pool,
+      FairPool pool,
       FilterCache filters,
       QueryMetrics metrics) {
     this.loader = loader;
@@ -288,48 +294,37 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   }
 
   /// Runs work over held segments on the pool, with helpers, and lets go of them at the end.
-  private <T> CompletableFuture<T> read(List<LoadedSegment> held, Job<T> job) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
-    Spread.Work work =
-        new Spread.Work() {
-          @Override
-          public int units() {
-            return job.run().units();
-          }
-
-          @Override
-          public void unit(int unit) {
-            job.run().unit(unit);
-          }
-
-          @Override
-          public void ended(@Nullable Throwable failure) {
-            try {
-              if (failure != null) {
-                answer.completeExceptionally(failure);
-              } else {
-                answer.complete(job.result());
-              }
-            } catch (RuntimeException e) {
-              answer.completeExceptionally(e);
-            } finally {
-              releaseAll(held);
-            }
+  private <T> CompletableFuture<T> read(CallContext context, List<LoadedSegment> held, Job<T> job) {
+    Operation operation = operation(context, held);
+    CompletableFuture<Done> scanned = new CompletableFuture<>();
+    CompletableFuture<T> result =
+        scanned.thenCompose(_ -> operation.run(job.mergeBytes(), job::result));
+    Consumer<@Nullable Throwable> onEnded =
+        failure -> {
+          if (failure == null) {
+            scanned.complete(Done.INSTANCE);
+          } else {
+            scanned.completeExceptionally(failure);
           }
         };
-    try {
-      pool.execute(() -> Spread.run(pool, work, job.run().helpers()));
-    } catch (RejectedExecutionException e) {
-      releaseAll(held);
-      answer.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-    }
-    return answer;
+    operation.whenReserved(
+        0, false, () -> Spread.run(operation, job.run(), onEnded), onEnded::accept);
+    return operation.finishAfter(result, job::sizeBytes).whenComplete((_, _) -> releaseAll(held));
+  }
+
+  private Operation operation(CallContext context, List<LoadedSegment> held) {
+    return context.operation(pool, held.isEmpty() ? this : held.getFirst().collection());
   }
 
   private interface Job<T> {
     SegmentWork run();
 
+    /// Returns the memory to wait for before [#result].
+    long mergeBytes();
+
     T result();
+
+    long sizeBytes(T result);
   }
 
   @Override
@@ -353,7 +348,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
               pool.threads(),
               context.span());
       boolean hasTextKeys = hasTextKeys(request.moment());
-      return read(held, new SearchJob(run, held, targets, spec, rules, hasTextKeys));
+      return read(context, held, new SearchJob(run, held, targets, rules, hasTextKeys));
     } catch (RuntimeException e) {
       releaseAll(held);
       return CompletableFuture.failedFuture(e);
@@ -364,20 +359,25 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       SegmentSearch run,
       List<LoadedSegment> held,
       List<Target> targets,
-      SearchSpec spec,
       HitRules rules,
       boolean hasTextKeys)
       implements Job<SegmentHits> {
     @Override
+    public long mergeBytes() {
+      return 2 * run.mergeBytes(run.hits()); // The merged hits and their references.
+    }
+
+    @Override
+    public long sizeBytes(SegmentHits hits) {
+      return ROW_REF_BYTES * hits.rows().length
+          + hits.keys().heapBytes()
+          + hits.groups().sizeBytes();
+    }
+
+    @Override
     public SegmentHits result() {
-      MergedHits merged =
-          HitMerge.mergeGroups(
-              run.hits(),
-              spec.nq(),
-              spec.k(),
-              rules.groupSize(),
-              spec.metric().isLargerBetter(),
-              hasTextKeys);
+      MergedHits merged = run.merge(run.hits(), hasTextKeys);
+      run.clear();
       return new SegmentHits(
           merged.counts(),
           merged.keys(),
@@ -390,6 +390,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   }
 
   private static RowRef[] refs(List<LoadedSegment> held, int[] sources, int[] rows) {
+    WorkScope.reserve(ROW_REF_BYTES * rows.length);
     RowRef[] refs = new RowRef[rows.length];
     for (int i = 0; i < refs.length; i++) {
       refs[i] = new RowRef(held.get(sources[i]).id(), rows[i]);
@@ -412,7 +413,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
               request.limit(),
               request.countOnly(),
               context.span());
-      return read(held, new ScanJob(run, held, request));
+      return read(context, held, new ScanJob(run, held, request));
     } catch (RuntimeException e) {
       releaseAll(held);
       return CompletableFuture.failedFuture(e);
@@ -422,13 +423,24 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   private record ScanJob(SegmentScan run, List<LoadedSegment> held, QuerySegments request)
       implements Job<SegmentRows> {
     @Override
+    public long mergeBytes() {
+      return request.countOnly() ? 0 : run.mergeBytes(0);
+    }
+
+    @Override
+    public long sizeBytes(SegmentRows rows) {
+      return ROW_REF_BYTES * rows.rows().length + rows.keys().heapBytes();
+    }
+
+    @Override
     public SegmentRows result() {
       boolean textKeys = hasTextKeys(request.moment());
       if (request.countOnly()) {
         PrimaryKeys none = textKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
         return new SegmentRows(none, new long[0], new RowRef[0], run.count());
       }
-      RowMerge.Merged merged = RowMerge.merge(run.rows(), request.limit(), textKeys);
+      RowMerge.Merged merged = run.merge(List.of(), textKeys);
+      run.clear();
       return new SegmentRows(
           merged.keys(),
           merged.rowTs(),
@@ -444,7 +456,9 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     try {
       held = holdAll(request.segments(), request.request().scope().partitions());
       return read(
-          held, new TermsJob(new TermCount(request.request(), targets(held, request.moment()))));
+          context,
+          held,
+          new TermsJob(new TermCount(request.request(), targets(held, request.moment()))));
     } catch (RuntimeException e) {
       releaseAll(held);
       return CompletableFuture.failedFuture(e);
@@ -452,6 +466,16 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   }
 
   private record TermsJob(TermCount run) implements Job<SegmentTerms> {
+    @Override
+    public long mergeBytes() {
+      return 0;
+    }
+
+    @Override
+    public long sizeBytes(SegmentTerms terms) {
+      return 8L * terms.rowsWithTerm().length;
+    }
+
     @Override
     public SegmentTerms result() {
       TermStatistics total = run.total();
@@ -461,31 +485,42 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request) {
-    return on(pool::execute, () -> fetchNow(request));
-  }
 
-  private FetchedRows fetchNow(FetchRows request) {
     Map<SegmentId, Integer> places = new TreeMap<>();
     for (RowRef ref : request.rows()) {
       places.putIfAbsent(ref.segment(), places.size());
     }
     List<SegmentId> ids = new ArrayList<>(places.keySet());
     ids.sort(java.util.Comparator.comparing(places::get));
-    List<LoadedSegment> held = holdAll(ids, List.of());
+    List<LoadedSegment> held;
     try {
-      int[] sources = new int[request.rows().length];
-      int[] rows = new int[sources.length];
-      for (int i = 0; i < rows.length; i++) {
-        sources[i] = places.getOrDefault(request.rows()[i].segment(), -1);
-        rows[i] = request.rows()[i].offset();
-      }
-      List<Outputs.Place> from = new ArrayList<>();
-      held.forEach(segment -> from.add(Outputs.Place.of(segment.segment())));
-      List<FieldSchema> fields = held.isEmpty() ? List.of() : request.fields();
-      return new FetchedRows(Outputs.fetch(fields, sources, rows, from, request.limit()));
-    } finally {
-      releaseAll(held);
+      held = holdAll(ids, List.of());
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
     }
+    Operation operation = operation(context, held);
+    CompletableFuture<ColumnBatch> fields =
+        operation
+            .submit(0, () -> outputs(request, held, places))
+            .thenCompose(outputs -> outputs.fetchIn(operation));
+    return operation
+        .finishAfter(fields, ColumnBatch::sizeBytes)
+        .whenComplete((_, _) -> releaseAll(held))
+        .thenApply(FetchedRows::new);
+  }
+
+  private static Outputs outputs(
+      FetchRows request, List<LoadedSegment> held, Map<SegmentId, Integer> places) {
+    int[] sources = new int[request.rows().length];
+    int[] rows = new int[sources.length];
+    for (int i = 0; i < rows.length; i++) {
+      sources[i] = places.getOrDefault(request.rows()[i].segment(), -1);
+      rows[i] = request.rows()[i].offset();
+    }
+    List<Outputs.Place> from = new ArrayList<>();
+    held.forEach(segment -> from.add(Outputs.Place.of(segment.segment())));
+    List<FieldSchema> fields = held.isEmpty() ? List.of() : request.fields();
+    return new Outputs(fields, sources, rows, from, request.limit());
   }
 
   /// Releases every segment and ends the loops. Idempotent.

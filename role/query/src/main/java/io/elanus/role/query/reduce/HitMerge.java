@@ -1,6 +1,8 @@
 package io.elanus.role.query.reduce;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the caller.
 public final class HitMerge {
+  /// The size of a merged hit, without the characters of a string key.
+  public static final int HIT_BYTES = 32;
+
   private final HitSource[] sources;
   private final PrimaryKeys[] keys;
   private final int[] at;
@@ -24,17 +29,22 @@ public final class HitMerge {
   private final Object[][] groups;
   private @Nullable GroupQuota quota;
 
-  private float[] scores;
-  private int[] fromSource;
-  private int[] rows;
-  private int[] elements;
-  private long[] rowTs;
-  private long[] longKeys;
-  private String[] texts;
+  private final float[] scores;
+  private final int[] fromSource;
+  private final int[] rows;
+  private final int[] elements;
+  private final long[] rowTs;
+  private final long[] longKeys;
+  private final String[] texts;
   private int size;
 
   private HitMerge(
-      HitSource[] sources, int k, int groupSize, boolean largerIsBetter, boolean textKeys) {
+      HitSource[] sources,
+      int capacity,
+      int k,
+      int groupSize,
+      boolean largerIsBetter,
+      boolean textKeys) {
     this.groupSize = groupSize;
     this.groups = new Object[sources.length][];
     this.sources = sources;
@@ -44,13 +54,13 @@ public final class HitMerge {
     this.k = k;
     this.largerIsBetter = largerIsBetter;
     this.textKeys = textKeys;
-    this.scores = new float[0];
-    this.fromSource = new int[0];
-    this.rows = new int[0];
-    this.elements = new int[0];
-    this.rowTs = new long[0];
-    this.longKeys = new long[0];
-    this.texts = new String[0];
+    this.scores = new float[capacity];
+    this.fromSource = new int[capacity];
+    this.rows = new int[capacity];
+    this.elements = new int[capacity];
+    this.rowTs = new long[capacity];
+    this.longKeys = new long[textKeys ? 0 : capacity];
+    this.texts = new String[textKeys ? capacity : 0];
   }
 
   /// The best `k` hits of each of `nq` queries. `textKeys` says which kind the primary keys are.
@@ -68,22 +78,48 @@ public final class HitMerge {
       int groupSize,
       boolean largerIsBetter,
       boolean textKeys) {
+    long capacity = maxHits(sources, nq, (long) k * Math.max(1, groupSize));
+    WorkScope.reserve(HIT_BYTES * capacity);
     HitMerge merge =
-        new HitMerge(sources.toArray(new HitSource[0]), k, groupSize, largerIsBetter, textKeys);
+        new HitMerge(
+            sources.toArray(new HitSource[0]),
+            Math.toIntExact(capacity),
+            k,
+            groupSize,
+            largerIsBetter,
+            textKeys);
     int[] perQuery = new int[nq];
     for (int q = 0; q < nq; q++) {
-      perQuery[q] = merge.mergeQuery(q, nq - q);
+      try (var _ = WorkScope.temporary()) {
+        perQuery[q] = merge.mergeQuery(q);
+      }
+      merge.reserveLastKeys(perQuery[q]);
     }
     return merge.result(perQuery);
   }
 
-  private int mergeQuery(int query, int queriesLeft) {
+  /// Returns how many hits a merge yields at most if each query takes up to `depth`.
+  public static long maxHits(List<? extends HitSource> sources, int nq, long depth) {
+    long total = 0;
+    for (int q = 0; q < nq; q++) {
+      long available = 0;
+      for (HitSource source : sources) {
+        available += source.count(q);
+      }
+      total += Math.min(depth, available);
+    }
+    return total;
+  }
+
+  private int mergeQuery(int query) {
+    Cancellation cancellation = WorkScope.cancellation();
     int available = 0;
     for (int s = 0; s < sources.length; s++) {
       at[s] = 0;
       counts[s] = sources[s].count(query);
       available += counts[s];
       if (counts[s] > 0) {
+        WorkScope.reserve(8L * counts[s]);
         keys[s] = sources[s].keysOf(query);
         if (groupSize > 0) {
           groups[s] = sources[s].groupsOf(query);
@@ -92,10 +128,11 @@ public final class HitMerge {
     }
     quota = groupSize > 0 ? new GroupQuota(k, groupSize) : null;
     int wanted = (int) Math.min((long) k * Math.max(1, groupSize), available);
-    room(wanted, queriesLeft);
+
     int first = size;
     KeySet seen = new KeySet(first, wanted);
     while (size - first < wanted) {
+      cancellation.check();
       int best = bestHead(query);
       if (best < 0) {
         break;
@@ -105,20 +142,10 @@ public final class HitMerge {
     return size - first;
   }
 
-  private void room(int more, int queriesLeft) {
-    if (size + more > scores.length) {
-      int capacity = (int) Math.min(Integer.MAX_VALUE - 8L, size + (long) more * queriesLeft);
-      capacity = Math.max(capacity, size + more);
-      scores = Arrays.copyOf(scores, capacity);
-      fromSource = Arrays.copyOf(fromSource, capacity);
-      rows = Arrays.copyOf(rows, capacity);
-      elements = Arrays.copyOf(elements, capacity);
-      rowTs = Arrays.copyOf(rowTs, capacity);
-      if (textKeys) {
-        texts = Arrays.copyOf(texts, capacity);
-      } else {
-        longKeys = Arrays.copyOf(longKeys, capacity);
-      }
+  /// The strings of the hits that were taken outlive those of the other candidates.
+  private void reserveLastKeys(int count) {
+    if (textKeys) {
+      WorkScope.reserve(PrimaryKeys.of(Arrays.copyOfRange(texts, size - count, size)).heapBytes());
     }
   }
 
@@ -234,6 +261,9 @@ public final class HitMerge {
 
   private MergedHits result(int[] perQuery) {
     boolean exact = size == scores.length;
+    if (!exact) {
+      WorkScope.reserve((long) HIT_BYTES * size);
+    }
     PrimaryKeys merged =
         textKeys
             ? new PrimaryKeys.Texts(texts.length == size ? texts : Arrays.copyOf(texts, size))

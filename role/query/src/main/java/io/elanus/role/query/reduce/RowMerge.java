@@ -1,6 +1,8 @@
 package io.elanus.role.query.reduce;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.List;
 
@@ -8,6 +10,9 @@ import java.util.List;
 ///
 /// Thread-safe: stateless.
 public final class RowMerge {
+  /// The size of a row in [Sorted] or [Merged], without the characters of a string key.
+  public static final long ROW_BYTES = 24;
+
   private RowMerge() {}
 
   /// Rows of one source, ascending by key, each key once; `rows[i]` locates row `i`.
@@ -31,6 +36,8 @@ public final class RowMerge {
       total = Math.addExact(total, input.size());
     }
     int wanted = limit < 0 ? total : (int) Math.min(limit, total);
+    WorkScope.reserve(ROW_BYTES * wanted);
+    Cancellation cancellation = WorkScope.cancellation();
     Output out = new Output(wanted, textKeys);
     int[] heap = new int[inputs.size()];
     int[] at = new int[inputs.size()];
@@ -42,6 +49,7 @@ public final class RowMerge {
       }
     }
     while (size > 0) {
+      cancellation.check();
       int source = heap[0];
       if (!out.add(inputs.get(source), source, at[source])) {
         break;
@@ -137,6 +145,11 @@ public final class RowMerge {
     }
 
     Merged result() {
+      if (size == rows.length) {
+        return new Merged(
+            textKeys ? PrimaryKeys.of(texts) : PrimaryKeys.of(longs), sources, rows, rowTs);
+      }
+      WorkScope.reserve(ROW_BYTES * size);
       PrimaryKeys keys =
           textKeys
               ? new PrimaryKeys.Texts(Arrays.copyOf(texts, size))

@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.segment.Boosting;
+import io.elanus.engine.segment.DistinctSearch;
 import io.elanus.engine.segment.GroupSearch;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
@@ -54,6 +55,9 @@ public final class HitRules {
     SearchSpec spec =
         new SearchSpec(
             target.field(), target.metric(), target.queries(), target.k(), target.params());
+    if (target.params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE)) {
+      spec = spec.exhaustive();
+    }
     return search.grouping() == null ? spec : spec.ofGroups();
   }
 
@@ -143,7 +147,7 @@ public final class HitRules {
       int toQuery,
       TopK[] outs) {
     if (groups == null) {
-      segment.search(spec, selection, fromQuery, toQuery, outs);
+      DistinctSearch.search(segment, spec, selection, fromQuery, toQuery, outs);
     } else {
       groups.search(segment, spec, selection, fromQuery, toQuery, outs);
     }
@@ -170,7 +174,7 @@ public final class HitRules {
       places.add(Outputs.Place.of(target.segment()));
     }
     ColumnBatch fetched =
-        Outputs.fetch(key.fields(), hits.sources(), hits.rows(), places, OutputLimit.LARGEST);
+        new Outputs(key.fields(), hits.sources(), hits.rows(), places, OutputLimit.LARGEST).fetch();
     Column values = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));
     return new ColumnBatch(hits.size(), Map.of(key.field().id(), values));
   }

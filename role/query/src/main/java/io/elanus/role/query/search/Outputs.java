@@ -1,5 +1,6 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
@@ -9,6 +10,8 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.Operation;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.Segment.FieldReader;
 import io.elanus.wire.service.OutputLimit;
@@ -16,16 +19,56 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Output fields of rows that lie in several places, read once the winners are known.
 ///
-/// Thread-safe: stateless.
+/// They are measured first, so that the caller can wait for their memory and each column is
+/// allocated once. Used by one thread at a time.
 public final class Outputs {
   private static final FieldSchema TIMESTAMP =
       FieldSchema.of(CollectionSchema.TIMESTAMP.value(), "Timestamp", DataType.INT64);
 
-  private Outputs() {}
+  private final List<FieldSchema> fields;
+  private final int[] sources;
+  private final int[] rows;
+  private final List<Place> places;
+  private final long[] dataBytes;
+  private final long sizeBytes;
+
+  /// Measures the fields; row `i` is row `rows[i]` of `places.get(sources[i])`.
+  ///
+  /// @throws DbException error 1100 if they exceed `limit`
+  public Outputs(
+      List<FieldSchema> fields, int[] sources, int[] rows, List<Place> places, OutputLimit limit) {
+    limit.check(rows.length * rowBytes(fields));
+    this.fields = fields;
+    this.sources = sources;
+    this.rows = rows;
+    this.places = places;
+    this.dataBytes = new long[fields.size()];
+    long total = 0;
+    for (int f = 0; f < dataBytes.length; f++) {
+      FieldSchema field = fields.get(f);
+      dataBytes[f] = measure(field);
+      total += dataBytes[f] + (field.type().isVariableWidth() ? 4L * (rows.length + 1) : 0);
+      limit.check(total);
+    }
+    this.sizeBytes = total;
+  }
+
+  private record Timestamps(Segment segment) implements FieldReader {
+    @Override
+    public void copy(int row, ColumnBuilder to) {
+      to.addInteger(segment.rowTsAt(row));
+    }
+
+    @Override
+    public int dataBytes(int row) {
+      return Long.BYTES;
+    }
+  }
 
   /// Where rows can be read.
   public interface Place {
@@ -34,7 +77,7 @@ public final class Outputs {
     static Place of(Segment segment) {
       return field ->
           field.id().equals(CollectionSchema.TIMESTAMP)
-              ? (row, to) -> to.addInteger(segment.rowTsAt(row))
+              ? new Timestamps(segment)
               : segment.reader(field);
     }
   }
@@ -65,36 +108,54 @@ public final class Outputs {
     return Math.max(total, Long.BYTES);
   }
 
-  /// One column a field; row `i` is row `rows[i]` of place `places.get(sources[i])`. Error 1100
-  /// when they exceed the limit, before anything is copied if the widths tell.
-  public static ColumnBatch fetch(
-      List<FieldSchema> fields, int[] sources, int[] rows, List<Place> places, OutputLimit limit) {
-    limit.check(rows.length * rowBytes(fields));
-    Map<FieldId, Column> columns = new TreeMap<>();
+  private long measure(FieldSchema field) {
+    if (!field.type().isVariableWidth() && !(field.type().isVector() && field.isNullable())) {
+      return (long) rows.length * field.type().widthBytes(field.dim());
+    }
+    Cancellation cancellation = WorkScope.cancellation();
+    @Nullable FieldReader[] readers = new FieldReader[places.size()];
     long bytes = 0;
-    for (FieldSchema field : fields) {
+    for (int i = 0; i < rows.length; i++) {
+      cancellation.check();
+      bytes += reader(field, sources[i], readers).dataBytes(rows[i]);
+    }
+    return bytes;
+  }
+
+  private FieldReader reader(FieldSchema field, int source, @Nullable FieldReader[] opened) {
+    FieldReader reader = opened[source];
+    if (reader == null) {
+      reader = places.get(source).reader(field);
+      opened[source] = reader;
+    }
+    return reader;
+  }
+
+  /// Returns the memory that [#fetch] allocates.
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /// Copies the fields to the heap, one column each.
+  public ColumnBatch fetch() {
+    Cancellation cancellation = WorkScope.cancellation();
+    Map<FieldId, Column> columns = new TreeMap<>();
+    for (int f = 0; f < dataBytes.length; f++) {
+      FieldSchema field = fields.get(f);
       @Nullable FieldReader[] readers = new FieldReader[places.size()];
       ColumnBuilder builder =
-          new ColumnBuilder(field.type(), field.dim(), expected(field, rows.length, limit));
+          new ColumnBuilder(field.type(), field.dim(), rows.length, dataBytes[f]);
       for (int i = 0; i < rows.length; i++) {
-        FieldReader reader = readers[sources[i]];
-        if (reader == null) {
-          reader = places.get(sources[i]).reader(field);
-          readers[sources[i]] = reader;
-        }
-        reader.copy(rows[i], builder);
-        limit.check(bytes + builder.sizeBytes());
+        cancellation.check();
+        reader(field, sources[i], readers).copy(rows[i], builder);
       }
-      bytes += builder.sizeBytes();
       columns.put(field.id(), builder.build());
     }
     return new ColumnBatch(rows.length, columns);
   }
 
-  /// Rows to make room for: all, unless most have to be null to fit the limit.
-  private static int expected(FieldSchema field, int rows, OutputLimit limit) {
-    return field.type().isVariableWidth()
-        ? rows
-        : (int) Math.min(rows, limit.bytes() / field.type().widthBytes(field.dim()));
+  /// Runs [#fetch] as a step of `operation` once the memory is free.
+  public CompletableFuture<ColumnBatch> fetchIn(Operation operation) {
+    return operation.run(sizeBytes, this::fetch);
   }
 }

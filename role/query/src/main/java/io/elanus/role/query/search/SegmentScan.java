@@ -1,11 +1,13 @@
 package io.elanus.role.query.search;
 
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
 import io.elanus.role.query.reduce.RowMerge;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -15,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentScan implements SegmentWork {
   private static final long SPREAD_FROM = 20_000;
 
+  /// A unit that finds more rows leaves them to [#merge], which can wait for their memory.
+  private static final int MAX_ROWS_IN_UNIT = 16_384;
+
   private final @Nullable SegmentFilter filter;
   private final List<Target> targets;
   private final long limit;
@@ -22,6 +27,7 @@ public final class SegmentScan implements SegmentWork {
   private final Span span;
   private final RowMerge.Sorted[] found;
   private final long[] counts;
+  private final @Nullable Selection[] deferred;
 
   /// At most `limit` rows a segment (-1 = all); `countOnly` finds no rows. Every unit is a step
   /// within `span`.
@@ -38,6 +44,7 @@ public final class SegmentScan implements SegmentWork {
     this.countOnly = countOnly;
     this.found = new RowMerge.Sorted[targets.size()];
     this.counts = new long[targets.size()];
+    this.deferred = new Selection[targets.size()];
   }
 
   @Override
@@ -62,11 +69,20 @@ public final class SegmentScan implements SegmentWork {
     Segment segment = targets.get(unit).segment();
     Span step = targets.get(unit).step(span, "Segment-Query");
     try {
-      Selection selection = segment.select(targets.get(unit).at(), filter);
+      Selection selection;
+      try (var _ = WorkScope.temporary()) {
+        selection = segment.select(targets.get(unit).at(), filter);
+      }
       counts[unit] = selection.cardinality();
       step.with("rows.passed", counts[unit]);
       targets.get(unit).explain(step, filter);
-      if (!countOnly) {
+      if (countOnly) {
+        return;
+      }
+      if (limited(counts[unit]) > MAX_ROWS_IN_UNIT) {
+        WorkScope.reserve(selection.bound() / 8);
+        deferred[unit] = selection;
+      } else {
         found[unit] = rows(segment, selection);
       }
     } finally {
@@ -75,7 +91,11 @@ public final class SegmentScan implements SegmentWork {
   }
 
   private RowMerge.Sorted rows(Segment segment, Selection selection) {
-    int[] rows = segment.firstByKey(selection, limit);
+    WorkScope.reserve(RowMerge.ROW_BYTES * limited(selection.cardinality()));
+    int[] rows;
+    try (var _ = WorkScope.temporary()) {
+      rows = segment.firstByKey(selection, limit);
+    }
     long[] rowTs = new long[rows.length];
     for (int i = 0; i < rows.length; i++) {
       rowTs[i] = segment.rowTsAt(rows[i]);
@@ -83,9 +103,28 @@ public final class SegmentScan implements SegmentWork {
     return new RowMerge.Sorted(segment.keysAt(rows), rowTs, rows);
   }
 
-  /// The rows of each segment, in the order of the targets.
-  public List<RowMerge.Sorted> rows() {
-    return new ArrayList<>(List.of(found));
+  private long limited(long rows) {
+    return limit < 0 ? rows : Math.min(limit, rows);
+  }
+
+  /// Returns the memory that [#merge] needs with this many rows of other nodes.
+  public long mergeBytes(long remoteRows) {
+    long rows = limited(count() + remoteRows);
+    for (int unit = 0; unit < counts.length; unit++) {
+      rows += deferred[unit] == null ? 0 : limited(counts[unit]);
+    }
+    return RowMerge.ROW_BYTES * rows;
+  }
+
+  /// Merges the rows by key. The sources are numbered as the targets, followed by `remote`.
+  public RowMerge.Merged merge(List<RowMerge.Sorted> remote, boolean textKeys) {
+    List<RowMerge.Sorted> sources = new ArrayList<>();
+    for (int unit = 0; unit < found.length; unit++) {
+      Selection selection = deferred[unit];
+      sources.add(selection == null ? found[unit] : rows(targets.get(unit).segment(), selection));
+    }
+    sources.addAll(remote);
+    return RowMerge.merge(sources, limit, textKeys);
   }
 
   public long count() {
@@ -94,5 +133,10 @@ public final class SegmentScan implements SegmentWork {
       total += count;
     }
     return total;
+  }
+
+  /// Drops the rows of the segments.
+  public void clear() {
+    Arrays.fill(found, null);
   }
 }

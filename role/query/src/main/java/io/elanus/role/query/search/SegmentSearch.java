@@ -2,6 +2,7 @@ package io.elanus.role.query.search;
 
 import io.elanus.base.id.FieldId;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.segment.GrowingSegment;
@@ -10,8 +11,11 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.Selection;
+import io.elanus.role.query.reduce.HitMerge;
 import io.elanus.role.query.reduce.HitSource;
+import io.elanus.role.query.reduce.MergedHits;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -37,26 +41,36 @@ public final class SegmentSearch implements SegmentWork {
   private final int queriesInUnit;
   private final int unitsInPart;
 
-  private static final class Part {
+  private final class Part {
     final Target target;
-    final TopK[] outs;
+    TopK[] outs = {};
+    int selected;
     private @Nullable Selection selection;
+    private int endedUnits;
 
-    Part(Target target, int nq) {
+    Part(Target target) {
       this.target = target;
-      this.outs = new TopK[nq];
-      for (int i = 0; i < nq; i++) {
-        outs[i] = new TopK();
-      }
     }
 
-    synchronized Selection select(@Nullable SegmentFilter filter) {
+    synchronized Selection select() {
       Selection known = selection;
       if (known == null) {
-        known = target.segment().select(target.at(), filter);
+        WorkScope.reserve(4L * nq);
+        outs = new TopK[nq];
+        try (var _ = WorkScope.temporary()) {
+          known = target.segment().select(target.at(), filter);
+        }
+        selected = known.cardinality();
         selection = known;
       }
       return known;
+    }
+
+    /// Drops the selection after the last unit, so that a search holds only a few at a time.
+    synchronized void unitEnded() {
+      if (++endedUnits == unitsInPart) {
+        selection = null;
+      }
     }
   }
 
@@ -77,7 +91,7 @@ public final class SegmentSearch implements SegmentWork {
     this.nq = spec.nq();
     this.parts = new Part[targets.size()];
     for (int i = 0; i < parts.length; i++) {
-      parts[i] = new Part(targets.get(i), nq);
+      parts[i] = new Part(targets.get(i));
     }
     this.queriesInUnit =
         Math.clamp((nq + 2L * threads - 1) / (2L * threads), 1, MAX_QUERIES_IN_UNIT);
@@ -123,14 +137,57 @@ public final class SegmentSearch implements SegmentWork {
     Segment segment = part.target.segment();
     Span step = part.target.step(span, "Segment-Search");
     try {
-      Selection selection = part.select(filter);
+      Selection selection = part.select();
       step.with("rows.passed", selection.cardinality());
       noteIndex(step, segment);
       part.target.explain(step, filter);
-      rules.search(segment, spec, selection, from, to, part.outs);
+      search(part, selection, from, to);
+      part.unitEnded();
     } finally {
       step.end();
     }
+  }
+
+  private void search(Part part, Selection selection, int from, int to) {
+    for (int q = from; q < to; q++) {
+      part.outs[q] = new TopK();
+    }
+    try (var _ = WorkScope.temporary()) {
+      rules.search(part.target.segment(), spec, selection, from, to, part.outs);
+    }
+    long retained = 0;
+    for (int q = from; q < to; q++) {
+      part.outs[q].trim();
+      retained += part.outs[q].sizeBytes();
+    }
+    WorkScope.reserve(retained);
+  }
+
+  private long depth() {
+    return (long) spec.k() * Math.max(1, rules.groupSize());
+  }
+
+  @Override
+  public long maxBytes() {
+    long bytes = 0;
+    long rows = 0;
+    for (Part part : parts) {
+      int segmentRows = part.target.segment().rows();
+      bytes += TopK.sizeBytes(Math.min(depth(), segmentRows));
+      rows += segmentRows;
+    }
+    return nq * (bytes + HitMerge.HIT_BYTES * Math.min(depth(), rows));
+  }
+
+  /// Returns the memory that [#merge] needs for these sources.
+  public long mergeBytes(List<HitSource> sources) {
+    return HitMerge.HIT_BYTES * HitMerge.maxHits(sources, nq, depth());
+  }
+
+  /// Merges [#hits] and any hits of other nodes.
+  public MergedHits merge(List<HitSource> sources, boolean textKeys) {
+    return HitMerge.mergeGroups(
+        sources, nq, spec.k(), rules.groupSize(), spec.metric().isLargerBetter(), textKeys);
   }
 
   private void noteIndex(Span step, Segment segment) {
@@ -156,8 +213,15 @@ public final class SegmentSearch implements SegmentWork {
   public long searched() {
     long total = 0;
     for (Part part : parts) {
-      total += part.select(filter).cardinality();
+      total += part.selected;
     }
     return total;
+  }
+
+  /// Drops the hits of the segments.
+  public void clear() {
+    for (Part part : parts) {
+      Arrays.fill(part.outs, null);
+    }
   }
 }

@@ -8,5 +8,10 @@ public interface SegmentWork {
   /// Threads worth asking for besides the caller's.
   int helpers();
 
+  /// Returns an upper bound of the memory to wait for before the first unit runs.
+  default long maxBytes() {
+    return 0;
+  }
+
   void unit(int unit);
 }

@@ -1,65 +1,93 @@
 package io.elanus.role.query.search;
 
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.work.Operation;
+import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Runs the units of a piece of work on the calling thread and on threads of the pool that are
-/// idle. Whoever ends the last unit goes on with the work's end, so nobody waits.
+/// Runs the units of a [SegmentWork] on the calling thread and on idle threads of the pool. While
+/// other tasks are queued, a thread goes back into the queue after each time slice.
 ///
 /// Thread-safe: units are handed out by an atomic counter.
 public final class Spread implements Runnable {
-  /// Work in units that may run at the same time.
-  public interface Work {
-    int units();
+  static final Duration TIME_SLICE = Duration.ofMillis(20);
 
-    void unit(int unit);
-
-    /// All units have ended; `failure` is the first thing that one of them threw, or null.
-    void ended(@Nullable Throwable failure);
-  }
-
-  private final Work work;
+  private final Operation operation;
+  private final SegmentWork work;
   private final int units;
   private final AtomicInteger next = new AtomicInteger();
   private final AtomicInteger ended = new AtomicInteger();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final Consumer<@Nullable Throwable> onEnded;
 
-  private Spread(Work work, int units) {
+  private Spread(Operation operation, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+    this.operation = operation;
     this.work = work;
-    this.units = units;
+    this.units = work.units();
+    this.onEnded = onEnded;
   }
 
-  /// Runs `work`, with at most `helpers` more threads.
-  public static void run(ReadPool pool, Work work, int helpers) {
-    int units = work.units();
-    if (units == 0) {
-      work.ended(null);
+  /// Runs `work` once its memory is free. To be called on a thread of the operation's pool.
+  ///
+  /// @param onEnded is called once, when no unit runs any more, with the first failure or null
+  public static void run(
+      Operation operation, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+    if (work.units() == 0) {
+      onEnded.accept(null);
       return;
     }
-    Spread spread = new Spread(work, units);
-    int wanted = Math.min(helpers, units - 1);
-    for (int i = 0; i < wanted; i++) {
-      if (!pool.offer(spread)) {
-        break;
-      }
+    Spread spread = new Spread(operation, work, onEnded);
+    operation.whenReserved(
+        operation.estimateFromBound(work.maxBytes()), true, spread::start, onEnded::accept);
+  }
+
+  private void start() {
+    int helpers = Math.min(work.helpers(), units - 1);
+    while (helpers > 0 && operation.executeIfIdle(this)) {
+      helpers--;
     }
-    spread.run();
+    run();
   }
 
   @Override
   public void run() {
+    Clock clock = operation.pool().clock();
+    Deadline slice = Deadline.after(clock, TIME_SLICE);
     for (int unit = next.getAndIncrement(); unit < units; unit = next.getAndIncrement()) {
-      try {
-        if (failure.get() == null) {
-          work.unit(unit);
-        }
-      } catch (Throwable e) {
-        failure.compareAndSet(null, e);
+      if (failure.get() == null) {
+        runUnit(unit);
       }
       if (ended.incrementAndGet() == units) {
-        work.ended(failure.get());
+        onEnded.accept(failure.get());
+      } else if (operation.pool().queued() > 0 && slice.hasPassed(clock) && requeue()) {
+        return;
       }
+    }
+  }
+
+  private void runUnit(int unit) {
+    try (var _ = operation.enter()) {
+      operation.cancellation().check();
+      work.unit(unit);
+    } catch (Throwable e) {
+      failure.compareAndSet(null, e);
+    }
+  }
+
+  private boolean requeue() {
+    if (failure.get() != null || next.get() >= units) {
+      return false;
+    }
+    try {
+      operation.execute(this);
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false; // Work in progress is not dropped because the queue is full.
     }
   }
 }

@@ -1,6 +1,7 @@
 package io.elanus.role.query.search;
 
 import io.elanus.base.id.FieldId;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.segment.Segment;
 import io.elanus.wire.service.ReadRequest;
@@ -41,6 +42,7 @@ public final class TermCount implements SegmentWork {
   @Override
   public void unit(int unit) {
     Segment segment = targets.get(unit).segment();
+    WorkScope.reserve(12L * terms.length);
     TermStatistics count = new TermStatistics(terms);
     segment.countTerms(field, segment.select(targets.get(unit).at(), null), count);
     counts[unit] = count;

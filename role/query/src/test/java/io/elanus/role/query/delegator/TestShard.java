@@ -26,6 +26,7 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.FairPool;
 import io.elanus.engine.segment.DeltaLog;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.MemoryObjectStore;
@@ -36,7 +37,6 @@ import io.elanus.role.query.load.LoadDefaults;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
-import io.elanus.role.query.search.ReadPool;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -127,7 +127,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     this.tail = new ScriptedTail(VCHANNEL, HybridTs.of(threads.clock().wallMs() - 1000, 0));
     QueryConfig config = ConfigBinder.defaults(QueryConfig.class);
     QueryMetrics metrics = new QueryMetrics(meters);
-    ReadPool pool = new ReadPool(threads.pool("query/read", 2, 1000));
+    FairPool pool = new FairPool(threads, "query/read", 2, 1000);
     FilterCache filters = new FilterCache(100);
     SegmentLoader loader =
         new SegmentLoader(

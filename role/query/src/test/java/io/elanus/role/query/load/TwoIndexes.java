@@ -22,6 +22,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.FairPool;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -32,7 +33,6 @@ import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.search.FilterCache;
-import io.elanus.role.query.search.ReadPool;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -81,7 +81,7 @@ final class TwoIndexes {
                 LoadDefaults.bind(Settings.EMPTY),
                 new DataMemory(budgetWithRoomFor(memoryLimitBytes), metrics)),
             threads,
-            new ReadPool(threads.pool("query/read", 2, 100)),
+            new FairPool(threads, "query/read", 2, 100),
             new FilterCache(10),
             metrics);
   }

@@ -7,6 +7,7 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.segment.Segment;
 import io.elanus.wire.service.OutputLimit;
 import java.util.List;
 import java.util.Map;
@@ -25,15 +26,27 @@ class OutputsTest {
   private int copied;
 
   private ColumnBatch fetch(FieldSchema field, long limit, Consumer<ColumnBuilder> value) {
+    ColumnBuilder one = new ColumnBuilder(field.type(), field.dim(), 1);
+    value.accept(one);
+    int bytes = one.build().dataBytesAt(0);
     Outputs.Place place =
         any ->
-            (row, to) -> {
-              copied++;
-              value.accept(to);
+            new Segment.FieldReader() {
+              @Override
+              public void copy(int row, ColumnBuilder to) {
+                copied++;
+                value.accept(to);
+              }
+
+              @Override
+              public int dataBytes(int row) {
+                return bytes;
+              }
             };
     int[] rows = new int[ROWS];
-    return Outputs.fetch(
-        List.of(field), new int[ROWS], rows, List.of(place), new OutputLimit("query", limit));
+    return new Outputs(
+            List.of(field), new int[ROWS], rows, List.of(place), new OutputLimit("query", limit))
+        .fetch();
   }
 
   @Test
@@ -46,11 +59,11 @@ class OutputsTest {
   }
 
   @Test
-  void copyingEndsWithTheFirstValueThatIsTooMuch() {
+  void copiesNothingIfVariableWidthValuesExceedTheLimit() {
     assertThatThrownBy(() -> fetch(TEXT, 8 * ROWS, to -> to.addBytes(new byte[ROWS])))
         .hasMessageContaining("maxOutputSize");
 
-    assertThat(copied).isEqualTo(8);
+    assertThat(copied).isZero();
   }
 
   @Test

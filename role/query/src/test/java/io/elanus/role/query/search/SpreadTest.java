@@ -2,8 +2,16 @@ package io.elanus.role.query.search;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.work.FairPool;
+import io.elanus.base.work.Operation;
 import io.elanus.testkit.TestThreads;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -12,11 +20,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class SpreadTest {
-  private static final class Counting implements Spread.Work {
+  private static final class Counting implements SegmentWork {
     final AtomicIntegerArray ran;
     final CompletableFuture<@Nullable Throwable> end = new CompletableFuture<>();
     final AtomicInteger ends = new AtomicInteger();
     int failAt = -1;
+    int helpers;
+    Runnable inUnit = () -> {};
+    final Cancellation cancellation = new Cancellation();
 
     Counting(int units) {
       ran = new AtomicIntegerArray(units);
@@ -30,13 +41,23 @@ class SpreadTest {
     @Override
     public void unit(int unit) {
       ran.incrementAndGet(unit);
+      inUnit.run();
       if (unit == failAt) {
         throw new IllegalStateException("unit " + unit);
       }
     }
 
     @Override
-    public void ended(@Nullable Throwable failure) {
+    public int helpers() {
+      return helpers;
+    }
+
+    void runOn(FairPool pool, int wantedHelpers) {
+      helpers = wantedHelpers;
+      Spread.run(new Operation(pool, "c", cancellation, Reservation.UNTRACKED), this, this::ended);
+    }
+
+    void ended(@Nullable Throwable failure) {
       ends.incrementAndGet();
       end.complete(failure);
     }
@@ -45,10 +66,10 @@ class SpreadTest {
   @Test
   void everyUnitRunsOnceAndTheEndComesOnce() throws Exception {
     try (SystemThreads threads = new SystemThreads("t", (c, e) -> {})) {
-      ReadPool pool = new ReadPool(threads.pool("p", 3, 100));
+      FairPool pool = new FairPool(threads, "p", 3, 100);
       for (int i = 0; i < 500; i++) {
         Counting work = new Counting(1 + i % 7);
-        pool.execute(() -> Spread.run(pool, work, 5));
+        pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, 5));
         assertThat(work.end.get(10, TimeUnit.SECONDS)).isNull();
         for (int unit = 0; unit < work.units(); unit++) {
           assertThat(work.ran.get(unit)).isEqualTo(1);
@@ -61,11 +82,11 @@ class SpreadTest {
   @Test
   void firstFailureEndsTheWork() {
     TestThreads threads = new TestThreads();
-    ReadPool pool = new ReadPool(threads.pool("p", 2, 100));
+    FairPool pool = new FairPool(threads, "p", 2, 100);
     Counting work = new Counting(5);
     work.failAt = 1;
 
-    Spread.run(pool, work, 0);
+    work.runOn(pool, 0);
 
     assertThat(work.end.join()).hasMessage("unit 1");
     assertThat(work.ran.get(0)).isEqualTo(1);
@@ -75,13 +96,13 @@ class SpreadTest {
   @Test
   void helpersComeOnlyFromIdleThreads() {
     TestThreads threads = new TestThreads();
-    ReadPool pool = new ReadPool(threads.pool("p", 2, 100));
-    pool.execute(() -> {});
-    pool.execute(() -> {});
+    FairPool pool = new FairPool(threads, "p", 2, 100);
+    pool.execute("c", Cancellation.NONE, () -> {});
+    pool.execute("c", Cancellation.NONE, () -> {});
 
-    Spread.run(pool, new Counting(5), 4);
+    new Counting(5).runOn(pool, 4);
 
-    assertThat(pool.queued()).isEqualTo(2);
+    assertThat(pool.taken()).isEqualTo(2);
   }
 
   @Test
@@ -89,8 +110,40 @@ class SpreadTest {
     TestThreads threads = new TestThreads();
     Counting work = new Counting(0);
 
-    Spread.run(new ReadPool(threads.pool("p", 2, 100)), work, 4);
+    work.runOn(new FairPool(threads, "p", 2, 100), 4);
 
     assertThat(work.ends).hasValue(1);
+  }
+
+  @Test
+  void queuedTaskRunsAfterOneTimeSlice() {
+    TestThreads threads = new TestThreads();
+    FairPool pool = new FairPool(threads, "p", 1, 100);
+    List<String> order = new ArrayList<>();
+    Counting work = new Counting(3);
+    work.inUnit =
+        () -> {
+          order.add("unit");
+          threads.clock().advance(Spread.TIME_SLICE);
+        };
+    pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, 0));
+    pool.execute("c", Cancellation.NONE, () -> order.add("other"));
+
+    threads.pump();
+
+    assertThat(order).containsExactly("unit", "other", "unit", "unit");
+    assertThat(work.ends).hasValue(1);
+  }
+
+  @Test
+  void cancellationSkipsTheRemainingUnits() {
+    Counting work = new Counting(3);
+    DbException reason = DbException.of(ErrorCode.CANCELED);
+    work.inUnit = () -> work.cancellation.cancel(reason);
+
+    work.runOn(new FairPool(new TestThreads(), "p", 1, 100), 0);
+
+    assertThat(work.end.join()).isSameAs(reason);
+    assertThat(work.ran.get(1)).isZero();
   }
 }

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.quantize;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.kernel.CodeKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.Arena;
@@ -36,6 +37,7 @@ public final class CodeQuery {
 
   void ensure(int tableBytes, int dim) {
     if (table.length < 256 * tableBytes) {
+      WorkScope.reserve(4 * (256L * tableBytes - table.length));
       table = new float[256 * tableBytes];
     }
     if (vector.length < dim) {
@@ -71,8 +73,9 @@ public final class CodeQuery {
     }
     halvesUnit = widest / MAX_ENTRY;
     int tables = (2 * bytes + MAX_HALVES - 1) / MAX_HALVES;
-    if (halves.length < tables) {
-      halves = new byte[tables][16 * Math.min(MAX_HALVES, 2 * bytes)];
+    int tableBytes = 16 * Math.min(MAX_HALVES, 2 * bytes);
+    if (halves.length < tables || halves[0].length < tableBytes) {
+      halves = new byte[tables][tableBytes];
     }
     for (int half = 0; half < 2 * bytes; half++) {
       float low = low(half);
@@ -129,5 +132,10 @@ public final class CodeQuery {
     }
     NativeMemory.copyOut(address, numbers, count);
     return numbers;
+  }
+
+  /// Returns the approximate size on the heap.
+  public long sizeBytes() {
+    return 4L * (table.length + vector.length + copied.length + numbers.length);
   }
 }

@@ -1,0 +1,182 @@
+package io.elanus.base.work;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Reservation;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+
+/// One part of a request, such as the read of a shard: schedules its steps and accounts for the
+/// memory that they allocate in the request's [Reservation].
+///
+/// A step waits, without holding a thread, for the bytes that it expects to need. Inside the step,
+/// [WorkScope#reserve] draws on these bytes and takes any excess from the pool without waiting.
+///
+/// Thread-safe.
+public final class Operation {
+  /// Running operations may use this much unreserved, which keeps small reads off the pool's lock.
+  private static final long ALLOWANCE_BYTES = 64 << 10;
+
+  private static final CompletableFuture<Void> GRANTED = CompletableFuture.completedFuture(null);
+
+  private final FairPool pool;
+  private final Object key;
+  private final Cancellation cancellation;
+  private final Reservation memory;
+  private long usedBytes;
+  private long reservedBytes;
+
+  /// Creates an operation that shares `pool` fairly with those of other keys.
+  public Operation(FairPool pool, Object key, Cancellation cancellation, Reservation memory) {
+    this.pool = pool;
+    this.key = key;
+    this.cancellation = cancellation;
+    this.memory = memory;
+  }
+
+  public FairPool pool() {
+    return pool;
+  }
+
+  public Cancellation cancellation() {
+    return cancellation;
+  }
+
+  /// Binds this operation to the calling thread until the returned scope is closed.
+  public WorkScope enter() {
+    return WorkScope.of(this);
+  }
+
+  /// Queues `task` as [FairPool#execute] does, outside any scope.
+  public void execute(Runnable task) {
+    pool.execute(key, cancellation, task);
+  }
+
+  /// Runs `task` as [FairPool#executeIfIdle] does, outside any scope.
+  public boolean executeIfIdle(Runnable task) {
+    return pool.executeIfIdle(key, task);
+  }
+
+  /// Runs a step in this operation's scope: on the calling thread if `expectedBytes` are free,
+  /// otherwise on the pool once they are. The future completes outside the scope.
+  public <T> CompletableFuture<T> run(long expectedBytes, Supplier<T> step) {
+    return schedule(expectedBytes, step, true);
+  }
+
+  /// Like [#run], but always on the pool. Fails with `TOO_MANY_REQUESTS` if the queue is full.
+  public <T> CompletableFuture<T> submit(long expectedBytes, Supplier<T> step) {
+    return schedule(expectedBytes, step, false);
+  }
+
+  private <T> CompletableFuture<T> schedule(long expectedBytes, Supplier<T> step, boolean inline) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    whenReserved(
+        expectedBytes, inline, () -> complete(result, step), result::completeExceptionally);
+    return result;
+  }
+
+  /// Runs `task` outside any scope once `expectedBytes` are reserved, or else calls `onFailure`.
+  ///
+  /// @param inline whether the task runs on the calling thread if there is no wait
+  public void whenReserved(
+      long expectedBytes, boolean inline, Runnable task, Consumer<Throwable> onFailure) {
+    long missing = missing(expectedBytes);
+    CompletableFuture<Void> granted =
+        missing == 0 ? GRANTED : memory.growWhenFree(missing, cancellation);
+    if (inline && granted.isDone() && !granted.isCompletedExceptionally()) {
+      addReserved(missing);
+      task.run();
+      return;
+    }
+    granted.whenComplete((_, failure) -> {
+      if (failure != null) {
+        onFailure.accept(failure);
+        return;
+      }
+      addReserved(missing);
+      try {
+        execute(task);
+      } catch (RejectedExecutionException e) {
+        onFailure.accept(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
+      }
+    });
+  }
+
+  private <T> void complete(CompletableFuture<T> result, Supplier<T> step) {
+    T value;
+    try (var _ = enter()) {
+      cancellation.check();
+      value = step.get();
+    } catch (RuntimeException | Error e) {
+      result.completeExceptionally(e);
+      return;
+    }
+    result.complete(value);
+  }
+
+  /// Returns how much to wait for when only an upper bound of a step's memory is known. A loose
+  /// bound must not reject a request that would have fit.
+  public long estimateFromBound(long upperBoundBytes) {
+    return upperBoundBytes <= ALLOWANCE_BYTES
+        ? upperBoundBytes
+        : Math.clamp((memory.pool().limitBytes() - memory.bytes()) / 3, 0, upperBoundBytes);
+  }
+
+  private synchronized long missing(long moreBytes) {
+    long missing = usedBytes + moreBytes - reservedBytes;
+    return missing > ALLOWANCE_BYTES ? missing : 0;
+  }
+
+  private synchronized void addReserved(long bytes) {
+    reservedBytes += bytes;
+  }
+
+  /// Adds `bytes`, which are negative for a release, to the memory in use.
+  synchronized void charge(long bytes) {
+    long missing = missing(bytes);
+    if (missing > 0) {
+      memory.grow(missing);
+      reservedBytes += missing;
+    }
+    usedBytes += bytes;
+  }
+
+  /// Returns the bytes that the steps have reserved and not released.
+  public synchronized long usedBytes() {
+    return usedBytes;
+  }
+
+  private void finish(long resultBytes) {
+    long surplus;
+    synchronized (this) {
+      surplus = reservedBytes - resultBytes;
+      if (surplus < 0) {
+        memory.grow(-surplus);
+      }
+      reservedBytes = 0;
+      usedBytes = 0;
+    }
+    if (surplus > 0) {
+      memory.shrink(surplus);
+    }
+  }
+
+  /// Releases the operation's memory when `result` completes. The size of a successful result stays
+  /// reserved until the request ends.
+  public <T> CompletableFuture<T> finishAfter(
+      CompletableFuture<T> result, ToLongFunction<T> sizeBytes) {
+    return result.whenComplete((value, failure) -> {
+      try {
+        if (failure == null) {
+          finish(sizeBytes.applyAsLong(value));
+        }
+      } finally {
+        finish(0);
+      }
+    });
+  }
+}

@@ -1,0 +1,6 @@
+/// Scheduling, cancellation and memory accounting of the CPU work of a request. An [Operation] runs
+/// its steps on a [FairPool]; the code inside a step reaches the operation through [WorkScope].
+@NullMarked
+package io.elanus.base.work;
+
+import org.jspecify.annotations.NullMarked;

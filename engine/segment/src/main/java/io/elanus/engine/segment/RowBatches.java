@@ -1,0 +1,56 @@
+package io.elanus.engine.segment;
+
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.eval.ColumnSource;
+import io.elanus.engine.expr.eval.Predicate;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.ObjIntConsumer;
+
+/// Copies fields of scattered rows to the heap in batches of bounded size, for code that needs them
+/// as columns only briefly.
+///
+/// Thread-safe: stateless.
+final class RowBatches {
+  private static final int BATCH_BYTES = 1 << 20;
+  private static final int BATCH_ROWS = 4096;
+
+  private RowBatches() {}
+
+  /// Passes each batch to `action` with the index in `rows` at which it starts, a multiple of 64.
+  /// Memory that `action` reserves is released when it returns.
+  static void forEach(
+      Segment segment, int[] rows, List<FieldSchema> fields, ObjIntConsumer<ColumnBatch> action) {
+    List<Segment.FieldReader> readers = fields.stream().map(segment::reader).toList();
+    int to = 0;
+    while (to < rows.length) {
+      int from = to;
+      long bytes = 0;
+      while (to < rows.length && to - from < BATCH_ROWS && (bytes < BATCH_BYTES || to % 64 != 0)) {
+        for (Segment.FieldReader reader : readers) {
+          bytes += reader.dataBytes(rows[to]);
+        }
+        to++;
+      }
+      try (var _ = WorkScope.temporary()) {
+        action.accept(segment.fetch(Arrays.copyOfRange(rows, from, to), fields), from);
+      }
+    }
+  }
+
+  /// Returns a bit for each of `rows` that is set if the row passes `predicate`.
+  static long[] test(Segment segment, int[] rows, List<FieldSchema> fields, Predicate predicate) {
+    long[] passed = new long[Predicate.words(rows.length)];
+    forEach(
+        segment,
+        rows,
+        fields,
+        (batch, from) -> {
+          long[] bits = predicate.evaluate(ColumnSource.of(batch));
+          System.arraycopy(bits, 0, passed, from >> 6, bits.length);
+        });
+    return passed;
+  }
+}
