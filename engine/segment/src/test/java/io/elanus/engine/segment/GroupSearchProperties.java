@@ -32,7 +32,7 @@ class GroupSearchProperties {
   private record Hit(int row, double distance) {}
 
   /// Rows whose groups are of very different sizes, the largest around the origin.
-  private static List<Samples.Row> rows(Rng rng, int count, int groups) {
+  private static List<Samples.Row> rows(Rng rng, int firstKey, int count, int groups) {
     List<Samples.Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       Samples.Row row = Samples.row(rng, i);
@@ -42,7 +42,7 @@ class GroupSearchProperties {
         vector[d] += group;
       }
       Long number = group == 1 ? null : (Long) (long) group;
-      rows.add(new Samples.Row(i, vector, number, "g" + group, row.real(), row.array()));
+      rows.add(new Samples.Row(firstKey + i, vector, number, "g" + group, row.real(), row.array()));
     }
     return rows;
   }
@@ -175,7 +175,8 @@ class GroupSearchProperties {
           GrowingSegment growing = new GrowingSegment(SCHEMA);
           List<Samples.Row> rows = new ArrayList<>();
           for (int step = 0; step < 3; step++) {
-            List<Samples.Row> batch = rows(rng, 1 + rng.nextInt(2000), 2 + rng.nextInt(40));
+            List<Samples.Row> batch =
+                rows(rng, rows.size(), 1 + rng.nextInt(2000), 2 + rng.nextInt(40));
             growing.append(Samples.batch(batch, false), TS);
             rows.addAll(batch);
             compare(rng, rows, growing);

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.model;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
@@ -14,6 +15,9 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 public final class TextRanking implements AutoCloseable {
+  /// Keeps the threads of a local model busy between two checks for cancellation.
+  private static final int LOCAL_BATCH = 8 * Runtime.getRuntime().availableProcessors();
+
   private final ModelConfig config;
   private final ModelHttp http;
   private final LocalModels local;
@@ -27,12 +31,13 @@ public final class TextRanking implements AutoCloseable {
 
   /// The scores of the texts of each query, larger is better; `params` are those of the rerank
   /// function. One call after another, so that services see no bursts; none once `deadline` has
-  /// passed.
+  /// passed or the request is cancelled.
   public CompletableFuture<List<List<Float>>> scores(
       Map<String, String> params,
       List<String> queries,
       List<List<String>> texts,
-      Deadline deadline) {
+      Deadline deadline,
+      Cancellation cancellation) {
     ModelParams known = new ModelParams(params, config, config.ranking());
     if (!known.isEnabled()) {
       throw DbException.invalid("rerank provider: [" + known.provider() + "] is disabled");
@@ -42,7 +47,7 @@ public final class TextRanking implements AutoCloseable {
     if (known.isLocal()) {
       String model = known.required("model_name");
       ranker = (query, some) -> local.scores(model, query, some, deadline);
-      batch = Integer.MAX_VALUE;
+      batch = LOCAL_BATCH;
     } else {
       RankingService service = RankingService.of(known);
       ranker = (query, some) -> ask(service, query, some, deadline);
@@ -57,7 +62,13 @@ public final class TextRanking implements AutoCloseable {
       scores.add(found);
       for (int from = 0; from < all.size(); from += batch) {
         List<String> part = all.subList(from, Math.min(all.size(), from + batch));
-        done = done.thenCompose(_ -> ranker.scores(text, part)).thenAccept(found::addAll);
+        done =
+            done.thenCompose(
+                    _ -> {
+                      cancellation.check();
+                      return ranker.scores(text, part);
+                    })
+                .thenAccept(found::addAll);
       }
     }
     return done.thenApply(_ -> scores);

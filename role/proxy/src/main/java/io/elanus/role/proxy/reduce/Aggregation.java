@@ -1,9 +1,11 @@
 package io.elanus.role.proxy.reduce;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -17,6 +19,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the caller.
 public final class Aggregation {
+  /// A group's entry in the map, and each of its boxed values without the characters.
+  private static final long ENTRY_BYTES = 96;
+
+  private static final long VALUE_BYTES = 40;
+
   private final int[] groupOf;
   private final int[] firstRows;
 
@@ -32,6 +39,7 @@ public final class Aggregation {
   /// Groups `rows` rows by columns; without any, all rows are one group, even if there are none.
   /// Error 1100 for more than `maxGroups`.
   public Aggregation(List<Column> by, int rows, int maxGroups) {
+    WorkScope.reserve(4L * rows);
     groupOf = new int[rows];
     if (by.isEmpty()) {
       firstRows = new int[1];
@@ -39,7 +47,10 @@ public final class Aggregation {
     }
     Map<List<Object>, Integer> numbers = new HashMap<>();
     int[] first = new int[Math.min(rows, maxGroups)];
+    Cancellation cancellation = WorkScope.cancellation();
+    long mapBytes = 0;
     for (int row = 0; row < rows; row++) {
+      cancellation.check();
       Object[] values = new Object[by.size()];
       for (int i = 0; i < values.length; i++) {
         values[i] = GroupKey.valueAt(by.get(i), row);
@@ -50,12 +61,19 @@ public final class Aggregation {
         if (known == maxGroups) {
           throw DbException.invalid("group by has more than " + maxGroups + " groups");
         }
+        long bytes = ENTRY_BYTES;
+        for (Column column : by) {
+          bytes += VALUE_BYTES + 2L * column.dataBytesAt(row);
+        }
+        WorkScope.reserve(bytes);
+        mapBytes += bytes;
         first[known] = row;
         numbers.put(Arrays.asList(values), known);
       }
       groupOf[row] = known;
     }
     firstRows = Arrays.copyOf(first, numbers.size());
+    WorkScope.release(mapBytes);
   }
 
   public int groups() {
@@ -64,6 +82,7 @@ public final class Aggregation {
 
   /// The rows of a group, rising.
   public int[] rowsOf(int group) {
+    WorkScope.checkCancelled();
     return IntStream.range(0, groupOf.length).filter(row -> groupOf[row] == group).toArray();
   }
 

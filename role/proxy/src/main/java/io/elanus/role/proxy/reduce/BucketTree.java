@@ -8,6 +8,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.role.proxy.api.Bucket;
 import io.elanus.wire.rows.NamedColumn;
 import java.util.ArrayList;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the caller.
 public final class BucketTree {
+  /// A bucket, a hit or one of their values, without the bytes of a string.
+  private static final long OBJECT_BYTES = 64;
+
   /// Stands for the scores of the hits.
   public static final FieldSchema SCORE = FieldSchema.of(-1, "_score", DataType.FLOAT);
 
@@ -130,6 +134,7 @@ public final class BucketTree {
     }
     List<Bucket> buckets = new ArrayList<>();
     for (int group : RowOrder.sorted(order, groups.groups(), 0, level.size)) {
+      WorkScope.reserve(4 * OBJECT_BYTES);
       int[] members = groups.rowsOf(group);
       for (int i = 0; i < members.length; i++) {
         members[i] = rows[members[i]];
@@ -170,6 +175,7 @@ public final class BucketTree {
     }
     List<Bucket.Hit> shown = new ArrayList<>();
     for (int place : RowOrder.sorted(order, rows.length, 0, level.hits)) {
+      WorkScope.reserve(2 * OBJECT_BYTES);
       int row = rows[place];
       List<Bucket.Value> fields = new ArrayList<>();
       for (int i = 0; i < outputs.size(); i++) {
@@ -189,6 +195,7 @@ public final class BucketTree {
   }
 
   private static @Nullable Object valueAt(Column column, int row) {
+    WorkScope.reserve(OBJECT_BYTES + 2L * column.dataBytesAt(row));
     if (column.isNull(row)) {
       return null;
     }

@@ -5,6 +5,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.wire.rows.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -33,6 +34,7 @@ public final class DynamicKeys {
         builder.addBytes(EMPTY);
         continue;
       }
+      WorkScope.checkCancelled();
       ObjectNode row = object(column.bytesAt(i));
       ObjectNode kept = JsonText.mapper().createObjectNode();
       for (String key : keys) {

@@ -6,7 +6,9 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
+import io.elanus.wire.service.ReadReply;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -18,6 +20,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class Fusion {
+  /// An [Entry] with its boxed key in the map and the lists of one query.
+  private static final long ENTRY_BYTES = 160;
+
+  private static final long BOXED_SCORE_BYTES = 28;
+
   private Fusion() {}
 
   /// How a hit of one search counts.
@@ -120,7 +127,7 @@ public final class Fusion {
   /// The same for a page that may be of groups.
   public static Ranked fuse(List<Searched> searches, Scorer scorer, int nq, Page page) {
     boolean mixed = isMixed(searches);
-    Picks picks = new Picks(nq * Math.min(page.limit, 1024));
+    Picks picks = new Picks(nq);
     List<Double> scores = new ArrayList<>();
     int[] counts = new int[nq];
     int[] start = new int[searches.size()];
@@ -140,6 +147,8 @@ public final class Fusion {
       for (int s = 0; s < searches.size(); s++) {
         Searched searched = searches.get(s);
         int count = searched.hits().counts()[query];
+        int before = entries.size();
+        WorkScope.reserve(ENTRY_BYTES * count);
         for (int rank = 0; rank < count; rank++) {
           int row = start[s] + rank;
           int source = s;
@@ -149,6 +158,7 @@ public final class Fusion {
           entry.add(points(scorer, s, rank, score, searched.metric(), mixed));
         }
         start[s] += count;
+        WorkScope.release(ENTRY_BYTES * (before + count - entries.size()));
       }
       List<Entry> ranked = new ArrayList<>(entries.values());
       if (scorer instanceof Scorer.Model) {
@@ -162,11 +172,13 @@ public final class Fusion {
       ranked.sort(ranking);
       List<Entry> kept =
           groups == null ? cut(ranked, page.offset, page.limit) : groups.page(ranked, page);
+      WorkScope.reserve(BOXED_SCORE_BYTES * kept.size());
       for (Entry entry : kept) {
         picks.add(entry.source, entry.row);
         scores.add(entry.score);
       }
       counts[query] = kept.size();
+      WorkScope.release(ENTRY_BYTES * entries.size());
     }
     return result(searches, picks, scores, counts, keys);
   }
@@ -209,10 +221,12 @@ public final class Fusion {
   /// Rows of rows: a fused hit points at a merged hit, which points at a shard's row.
   private static Ranked.Source fields(List<Searched> searches, Picks picks) {
     List<ColumnBatch> batches = new ArrayList<>();
+    List<ReadReply.Cost> origins = new ArrayList<>();
     int[] firstBatch = new int[searches.size()];
     for (int s = 0; s < searches.size(); s++) {
       firstBatch[s] = batches.size();
       batches.addAll(searches.get(s).hits().source().fields());
+      origins.addAll(searches.get(s).hits().source().origins());
     }
     Picks direct = new Picks(picks.size());
     for (int i = 0; i < picks.size(); i++) {
@@ -221,7 +235,7 @@ public final class Fusion {
       int row = picks.rowAt(i);
       direct.add(firstBatch[search] + inner.sourceAt(row), inner.rowAt(row));
     }
-    return new Ranked.Source(direct, batches);
+    return new Ranked.Source(direct, batches, origins);
   }
 
   private static boolean isMixed(List<Searched> searches) {

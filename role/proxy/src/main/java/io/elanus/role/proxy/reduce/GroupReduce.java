@@ -3,6 +3,7 @@ package io.elanus.role.proxy.reduce;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.wire.service.ReadReply;
 import java.util.ArrayList;
@@ -35,16 +36,23 @@ public final class GroupReduce {
     }
     int[] counts = new int[nq];
     int[] next = new int[shards.size()];
-    Picks picks = new Picks(nq * Math.min(cut.limit * cut.size, 1024));
+    Picks picks =
+        new Picks((int) Math.min((long) nq * cut.limit * cut.size, SearchReduce.count(shards)));
     for (int query = 0; query < nq; query++) {
       int[] end = SearchReduce.ends(shards, next, query);
       int before = picks.size();
+      long queryBytes = 0;
+      for (int shard = 0; shard < end.length; shard++) {
+        queryBytes += 2 * SearchReduce.SET_ENTRY_BYTES * (end[shard] - next[shard]);
+      }
+      WorkScope.reserve(queryBytes);
       int skipped = 0;
       for (List<Hit> group : group(shards, metric, next, end, groups, cut)) {
         if (skipped++ >= cut.offset) {
           group.forEach(hit -> picks.add(hit.shard, hit.row));
         }
       }
+      WorkScope.release(queryBytes);
       counts[query] = picks.size() - before;
       System.arraycopy(end, 0, next, 0, end.length);
     }
@@ -56,6 +64,7 @@ public final class GroupReduce {
     if (groups.length > 0) {
       Column values =
           key.valuesOf(field -> Objects.requireNonNull(hits.fields().column(field.id())));
+      WorkScope.reserve(GroupKey.boxedBytes(values));
       for (int i = 0; i < groups.length; i++) {
         groups[i] = GroupKey.valueAt(values, i);
       }

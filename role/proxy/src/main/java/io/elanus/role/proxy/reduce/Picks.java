@@ -5,7 +5,9 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.InvariantViolation;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.List;
 
@@ -19,12 +21,14 @@ final class Picks {
   private int size;
 
   Picks(int expected) {
+    WorkScope.reserve(8L * expected);
     sources = new int[Math.max(4, expected)];
     rows = new int[sources.length];
   }
 
   void add(int source, int row) {
     if (size == rows.length) {
+      WorkScope.reserve(8L * size);
       sources = Arrays.copyOf(sources, size * 2);
       rows = Arrays.copyOf(rows, size * 2);
     }
@@ -61,6 +65,7 @@ final class Picks {
     if (from.isEmpty()) {
       return PrimaryKeys.of(new long[0]);
     }
+    WorkScope.reserve(8L * size);
     return switch (from.get(0)) {
       case PrimaryKeys.Longs first -> {
         long[] keys = new long[size];
@@ -80,6 +85,7 @@ final class Picks {
   }
 
   float[] scores(List<float[]> from) {
+    WorkScope.reserve(4L * size);
     float[] scores = new float[size];
     for (int i = 0; i < size; i++) {
       scores[i] = from.get(sources[i])[rows[i]];
@@ -89,20 +95,64 @@ final class Picks {
 
   /// The column of `field`; a source's own column, uncopied, when all its rows were chosen.
   Column column(FieldSchema field, List<ColumnBatch> from) {
-    for (int source = 0; source < from.size(); source++) {
-      Column whole = from.get(source).column(field.id());
-      if (whole != null && isAllOf(source, whole.rows())) {
-        return whole;
-      }
+    Column[] columns = columns(field.id(), from);
+    if (isWhole(columns)) {
+      return columns[sources[0]];
     }
-    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), size);
+    ColumnBuilder builder =
+        new ColumnBuilder(field.type(), field.dim(), size, dataBytes(field.id(), columns));
     for (int i = 0; i < size; i++) {
-      Column column = from.get(sources[i]).column(field.id());
-      if (column == null) {
-        throw new InvariantViolation("a shard left out field " + field.name());
-      }
-      builder.addFrom(column, rows[i]);
+      builder.addFrom(columns[sources[i]], rows[i]);
     }
     return builder.build();
+  }
+
+  /// Returns the size of the chosen values of `field`, and how much of it [#column] would copy.
+  Ranked.Size measure(FieldId field, List<ColumnBatch> from) {
+    Column[] columns = columns(field, from);
+    if (isWhole(columns)) {
+      return new Ranked.Size(columns[sources[0]].sizeBytes(), 0);
+    }
+    long bytes = dataBytes(field, columns);
+    bytes += size > 0 && columns[sources[0]].offsets() != null ? 4L * (size + 1) : 0;
+    return new Ranked.Size(bytes, bytes);
+  }
+
+  /// A source from which no row was chosen may lack the column.
+  private static Column[] columns(FieldId field, List<ColumnBatch> from) {
+    Column[] columns = new Column[from.size()];
+    for (int source = 0; source < columns.length; source++) {
+      Column column = from.get(source).column(field);
+      if (column != null) {
+        columns[source] = column;
+      }
+    }
+    return columns;
+  }
+
+  private boolean isWhole(Column[] columns) {
+    return size > 0
+        && columns[sources[0]] != null
+        && isAllOf(sources[0], columns[sources[0]].rows());
+  }
+
+  private long dataBytes(FieldId field, Column[] columns) {
+    long bytes = 0;
+    for (int i = 0; i < size; i++) {
+      Column column = columns[sources[i]];
+      if (column == null) {
+        throw new InvariantViolation("a shard left out field " + field);
+      }
+      bytes += column.dataBytesAt(rows[i]);
+    }
+    return bytes;
+  }
+
+  Picks take(int[] indexes) {
+    Picks taken = new Picks(indexes.length);
+    for (int index : indexes) {
+      taken.add(sources[index], rows[index]);
+    }
+    return taken;
   }
 }

@@ -1,7 +1,9 @@
 package io.elanus.role.proxy.reduce;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.work.WorkScope;
 import io.elanus.wire.service.ReadReply;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +27,9 @@ public final class QueryReduce {
     long skipped = 0;
     int lastShard = -1;
     int lastRow = -1;
+    Cancellation cancellation = WorkScope.cancellation();
     while (picks.size() < wanted) {
+      cancellation.check();
       int best = smallest(shards, at);
       if (best < 0) {
         break;
@@ -49,12 +53,17 @@ public final class QueryReduce {
     }
     List<PrimaryKeys> keys = new ArrayList<>();
     List<ColumnBatch> fields = new ArrayList<>();
+    List<ReadReply.Cost> origins = new ArrayList<>();
     for (ReadReply.Rows rows : shards) {
       keys.add(rows.keys());
       fields.add(rows.fields());
+      origins.add(rows.cost());
     }
     return new Ranked(
-        new int[] {picks.size()}, picks.keys(keys), new float[0], new Ranked.Source(picks, fields));
+        new int[] {picks.size()},
+        picks.keys(keys),
+        new float[0],
+        new Ranked.Source(picks, fields, origins));
   }
 
   private static int smallest(List<ReadReply.Rows> shards, int[] at) {

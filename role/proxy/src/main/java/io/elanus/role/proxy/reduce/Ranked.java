@@ -3,11 +3,16 @@ package io.elanus.role.proxy.reduce;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.InvariantViolation;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import io.elanus.wire.service.ReadReply;
 import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Hits in their final order, with their fields still where the shards put them.
 ///
@@ -19,9 +24,37 @@ public record Ranked(int[] counts, PrimaryKeys keys, float[] scores, Source sour
     private final Picks picks;
     private final List<ColumnBatch> fields;
 
-    Source(Picks picks, List<ColumnBatch> fields) {
+    private final List<ReadReply.Cost> origins;
+
+    /// The fields that were fetched after the ranking, if any.
+    private final @Nullable Source late;
+
+    /// `origins` tells for each batch of `fields` where and when it was read.
+    Source(Picks picks, List<ColumnBatch> fields, List<ReadReply.Cost> origins) {
+      this(picks, fields, origins, null);
+    }
+
+    private Source(
+        Picks picks,
+        List<ColumnBatch> fields,
+        List<ReadReply.Cost> origins,
+        @Nullable Source late) {
       this.picks = picks;
       this.fields = fields;
+      this.origins = origins;
+      this.late = late;
+    }
+
+    private Source take(int[] rows) {
+      return new Source(picks.take(rows), fields, origins, late == null ? null : late.take(rows));
+    }
+
+    private Source holding(FieldId field) {
+      return late != null && late.fields.getFirst().column(field) != null ? late : this;
+    }
+
+    List<ReadReply.Cost> origins() {
+      return origins;
     }
 
     Picks picks() {
@@ -45,6 +78,7 @@ public record Ranked(int[] counts, PrimaryKeys keys, float[] scores, Source sour
     int at = 0;
     int size = 0;
     for (int query = 0; query < counts.length; query++) {
+      WorkScope.checkCancelled();
       Set<Object> seen = new HashSet<>();
       for (int end = at + counts[query]; at < end; at++) {
         if (seen.add(keys.keyAt(at))) {
@@ -63,19 +97,78 @@ public record Ranked(int[] counts, PrimaryKeys keys, float[] scores, Source sour
 
   /// Some rows in the order given, `counts` of them for each query.
   public Ranked take(int[] rows, int[] counts) {
+    WorkScope.reserve(12L * rows.length);
     float[] taken = new float[scores.length == 0 ? 0 : rows.length];
     for (int i = 0; i < taken.length; i++) {
       taken[i] = scores[rows[i]];
     }
-    Picks picks = new Picks(rows.length);
-    for (int row : rows) {
-      picks.add(source.picks.sourceAt(row), source.picks.rowAt(row));
-    }
-    return new Ranked(counts, keys.take(rows), taken, new Source(picks, source.fields));
+    return new Ranked(counts, keys.take(rows), taken, source.take(rows));
   }
 
   /// The values of `field` for all hits, in order.
   public Column column(FieldSchema field) {
-    return source.picks.column(field, source.fields);
+    Source holding = source.holding(field.id());
+    return holding.picks.column(field, holding.fields);
+  }
+
+  /// The size of some fields of all hits, and the part of it that [#column] has to copy.
+  public record Size(long bytes, long copiedBytes) {}
+
+  /// Measures fields without copying them.
+  public Size measure(List<FieldSchema> fields) {
+    long bytes = 0;
+    long copied = 0;
+    for (FieldSchema field : fields) {
+      Source holding = source.holding(field.id());
+      Size size = holding.picks.measure(field.id(), holding.fields);
+      bytes += size.bytes;
+      copied += size.copiedBytes;
+    }
+    return new Size(bytes, copied);
+  }
+
+  /// Returns the size of all fields that the shards returned for the ranking.
+  public long fetchedBytes() {
+    long bytes = 0;
+    for (ColumnBatch batch : source.fields) {
+      bytes += batch.sizeBytes();
+    }
+    return bytes;
+  }
+
+  /// Returns the shard and the timestamp at which a hit was read.
+  public ReadReply.Cost originOf(int hit) {
+    return source.origins.get(source.picks.sourceAt(hit));
+  }
+
+  /// Returns these hits with more fields. Hit `i` is the row with its key in
+  /// `replies.get(replyOf[i])`; there is at least one reply.
+  public Ranked withFields(List<ReadReply.Rows> replies, int[] replyOf) {
+    Picks picks = new Picks(replyOf.length);
+    for (int hit = 0; hit < replyOf.length; hit++) {
+      picks.add(replyOf[hit], rowOf(hit, replies.get(replyOf[hit]).keys()));
+    }
+    Source late =
+        new Source(picks, replies.stream().map(ReadReply.Rows::fields).toList(), List.of());
+    return new Ranked(
+        counts, keys, scores, new Source(source.picks, source.fields, source.origins, late));
+  }
+
+  private int rowOf(int hit, PrimaryKeys sorted) {
+    int low = 0;
+    int high = sorted.size() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      int order = PrimaryKeys.compare(sorted, middle, keys, hit);
+      if (order == 0) {
+        return middle;
+      }
+      if (order < 0) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    throw new InvariantViolation("a shard left out key " + keys.keyAt(hit));
   }
 }

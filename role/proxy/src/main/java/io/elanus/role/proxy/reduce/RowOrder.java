@@ -1,19 +1,24 @@
 package io.elanus.role.proxy.reduce;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Orders rows by their values in columns.
 ///
 /// Thread-safe: stateless.
 public final class RowOrder {
+  private static final long BOXED_ROW_BYTES = 24;
+
   private RowOrder() {}
 
   /// A column to order by; rows that are equal in it are ordered by the next one.
@@ -31,20 +36,35 @@ public final class RowOrder {
   /// Of `rows` rows those behind the first `offset`, at most `limit` (-1 = all); equal ones keep
   /// their order.
   public static int[] sorted(List<By> by, int rows, long offset, long limit) {
-    Integer[] order = new Integer[rows];
-    Arrays.setAll(order, i -> i);
-    Arrays.sort(order, comparator(by));
     int from = (int) Math.min(offset, rows);
     int to = limit < 0 ? rows : (int) Math.min(offset + limit, rows);
-    int[] kept = new int[to - from];
-    for (int i = 0; i < kept.length; i++) {
-      kept[i] = order[from + i];
+    if (from == to) {
+      return new int[0];
     }
-    return kept;
+    try (var _ = WorkScope.temporary()) {
+      WorkScope.reserve(BOXED_ROW_BYTES * to);
+      Comparator<Integer> order = comparator(by).thenComparing(Comparator.naturalOrder());
+      PriorityQueue<Integer> first = new PriorityQueue<>(to, order.reversed());
+      for (int row = 0; row < rows; row++) {
+        if (first.size() < to) {
+          first.add(row);
+        } else if (order.compare(row, first.element()) < 0) {
+          first.remove();
+          first.add(row);
+        }
+      }
+      int[] kept = new int[to - from];
+      for (int i = kept.length - 1; i >= 0; i--) {
+        kept[i] = first.remove();
+      }
+      return kept;
+    }
   }
 
   private static Comparator<Integer> comparator(List<By> by) {
+    Cancellation cancellation = WorkScope.cancellation();
     return (a, b) -> {
+      cancellation.check();
       for (By next : by) {
         int compared = next.compare(a, b);
         if (compared != 0) {
@@ -62,6 +82,7 @@ public final class RowOrder {
       Ranked hits, List<By> by, @Nullable Column groups, int offset, int limit) {
     Comparator<Integer> order = comparator(by);
     int[] counts = new int[hits.counts().length];
+    WorkScope.reserve(8L * hits.keys().size());
     int[] rows = new int[hits.keys().size()];
     int size = 0;
     int start = 0;

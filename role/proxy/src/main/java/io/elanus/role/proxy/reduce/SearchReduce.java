@@ -6,6 +6,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.wire.service.ReadReply;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -17,6 +18,9 @@ import java.util.Set;
 ///
 /// Thread-safe: stateless.
 public final class SearchReduce {
+  /// A boxed key and its entry in a hash set.
+  static final long SET_ENTRY_BYTES = 72;
+
   private SearchReduce() {}
 
   /// Hits of all queries one after another; query `i` has `counts[i]`.
@@ -27,13 +31,27 @@ public final class SearchReduce {
     }
     int[] counts = new int[nq];
     int[] next = new int[shards.size()];
-    Picks picks = new Picks(nq * Math.min(limit, 1024));
+    Picks picks = new Picks((int) Math.min((long) nq * limit, count(shards)));
+    long seenBytes =
+        shards.size() > 1 ? SET_ENTRY_BYTES * Math.min((long) offset + limit, count(shards)) : 0;
+    WorkScope.reserve(seenBytes);
     for (int query = 0; query < nq; query++) {
+      WorkScope.checkCancelled();
       int[] end = ends(shards, next, query);
       counts[query] = mergeQuery(shards, metric, next, end, offset, limit, picks);
       System.arraycopy(end, 0, next, 0, end.length);
     }
+    WorkScope.release(seenBytes);
     return ranked(shards, counts, picks);
+  }
+
+  /// Returns the number of hits of all shards.
+  public static long count(List<ReadReply.Hits> shards) {
+    long count = 0;
+    for (ReadReply.Hits hits : shards) {
+      count += hits.scores().length;
+    }
+    return count;
   }
 
   /// Where the hits of a query end that begin at `next`.
@@ -49,13 +67,15 @@ public final class SearchReduce {
     List<PrimaryKeys> keys = new ArrayList<>();
     List<float[]> scores = new ArrayList<>();
     List<ColumnBatch> fields = new ArrayList<>();
+    List<ReadReply.Cost> origins = new ArrayList<>();
     for (ReadReply.Hits hits : shards) {
       keys.add(hits.keys());
       scores.add(hits.scores());
       fields.add(hits.fields());
+      origins.add(hits.cost());
     }
     return new Ranked(
-        counts, picks.keys(keys), picks.scores(scores), new Ranked.Source(picks, fields));
+        counts, picks.keys(keys), picks.scores(scores), new Ranked.Source(picks, fields, origins));
   }
 
   private static int mergeQuery(

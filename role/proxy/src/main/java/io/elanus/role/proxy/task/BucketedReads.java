@@ -37,33 +37,48 @@ final class BucketedReads {
     OutputPlan outputs = SearchPlan.outputs(collection, request.target());
     return search
         .search(context, collection, grouped(plan, buckets), buckets.fetched(outputs), guarantee)
-        .thenApply(merged -> {
-          TimeView times = TimeView.of(collection, request.params());
-          List<NamedColumn> columns = SearchTask.columns(collection, outputs, times, merged.hits());
-          BucketTree tree =
-              new BucketTree(
-                  buckets.levels(),
-                  merged.hits(),
-                  columns,
-                  collection.schema(),
-                  plan.window().roundDigits());
-          return new SearchReply(
-              collection.meta().name(),
-              new int[plan.nq()],
-              PrimaryKeys.of(new long[0]),
-              new float[0],
-              new SearchReply.Fields(
-                  List.of(),
-                  outputs.names(),
-                  collection.primaryKey().name(),
-                  0,
-                  List.of(),
-                  null,
-                  List.of(),
-                  tree.buckets(merged.metric())),
-              merged.effort(),
-              new SearchReply.Paging(HybridTs.ZERO, null, 0));
-        });
+        .thenCompose(merged ->
+            search
+                .steps()
+                .rank(
+                    context,
+                    collection,
+                    List.of(merged.hits()),
+                    () -> reply(collection, request, plan, buckets, outputs, merged)));
+  }
+
+  private static SearchReply reply(
+      CachedCollection collection,
+      SearchRequest request,
+      SearchPlan plan,
+      BucketPlan buckets,
+      OutputPlan outputs,
+      SearchTask.Merged merged) {
+    TimeView times = TimeView.of(collection, request.params());
+    List<NamedColumn> columns = SearchTask.columns(collection, outputs, times, merged.hits());
+    BucketTree tree =
+        new BucketTree(
+            buckets.levels(),
+            merged.hits(),
+            columns,
+            collection.schema(),
+            plan.window().roundDigits());
+    return new SearchReply(
+        collection.meta().name(),
+        new int[plan.nq()],
+        PrimaryKeys.of(new long[0]),
+        new float[0],
+        new SearchReply.Fields(
+            List.of(),
+            outputs.names(),
+            collection.primaryKey().name(),
+            0,
+            List.of(),
+            null,
+            List.of(),
+            tree.buckets(merged.metric())),
+        merged.effort(),
+        new SearchReply.Paging(HybridTs.ZERO, null, 0));
   }
 
   private static SearchPlan grouped(SearchPlan plan, BucketPlan buckets) {

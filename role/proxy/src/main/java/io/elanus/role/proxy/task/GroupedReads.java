@@ -8,12 +8,15 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.reduce.GroupReduce;
 import io.elanus.role.proxy.reduce.Ranked;
+import io.elanus.role.proxy.reduce.SearchReduce;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /// Searches whose hits are grouped. Shards first say which groups are best, by one hit each. If a
 /// group may have more hits, they are asked again at the same moment for the hits of the groups
@@ -41,23 +44,53 @@ final class GroupedReads {
     return search
         .ask(
             context, collection, plan, single ? all : ofKey, shard -> guarantee, grouping.leaders())
+        .thenCompose(
+            answers -> reduce(context, collection, answers, () -> leaders(plan, grouping, answers)))
         .thenCompose(leaders -> {
-          SearchTask.Merged best = merged(plan, grouping, leaders, 1, plan.window().offset());
-          if (single || best.hits().scores().length == 0) {
-            return CompletableFuture.completedFuture(best);
+          ReadRequest.Groups winners = leaders.winners();
+          if (winners == null) {
+            return CompletableFuture.completedFuture(leaders.best());
           }
-          Map<VChannel, HybridTs> moments = ShardReads.moments(leaders.hits());
-          ReadRequest.Groups winners = groupsOf(best.hits(), grouping);
           return search
               .ask(
                   context,
                   collection,
                   plan,
                   all,
-                  shard -> new ReadRequest.Guarantee(guarantee.guaranteeTs(), moments.get(shard)),
+                  shard ->
+                      new ReadRequest.Guarantee(
+                          guarantee.guaranteeTs(), leaders.moments().get(shard)),
                   grouping.members(winners))
-              .thenApply(members -> merged(plan, grouping, members, grouping.size(), 0));
+              .thenCompose(members ->
+                  reduce(
+                      context,
+                      collection,
+                      members,
+                      () -> merged(plan, grouping, members, grouping.size(), 0)));
         });
+  }
+
+  /// The result of the first round; `winners` is null if no second one is needed.
+  private record Leaders(
+      SearchTask.Merged best,
+      ReadRequest.@Nullable Groups winners,
+      Map<VChannel, HybridTs> moments) {}
+
+  private static Leaders leaders(SearchPlan plan, GroupPlan grouping, SearchTask.Answers answers) {
+    SearchTask.Merged best = merged(plan, grouping, answers, 1, plan.window().offset());
+    boolean isComplete = grouping.size() == 1 || best.hits().scores().length == 0;
+    return new Leaders(
+        best,
+        isComplete ? null : groupsOf(best.hits(), grouping),
+        ShardReads.moments(answers.hits()));
+  }
+
+  private <T> CompletableFuture<T> reduce(
+      CallContext context,
+      CachedCollection collection,
+      SearchTask.Answers answers,
+      Supplier<T> step) {
+    return search.steps().merge(context, collection, SearchReduce.count(answers.hits()), step);
   }
 
   private static ReadRequest.Groups groupsOf(Ranked hits, GroupPlan grouping) {

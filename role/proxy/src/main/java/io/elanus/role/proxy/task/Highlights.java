@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.function.Bm25Function;
@@ -225,6 +226,7 @@ final class Highlights {
       for (int query = 0; query < hits.counts().length; query++) {
         Set<String> terms = marked.terms(query);
         for (int hit = 0; hit < hits.counts()[query]; hit++) {
+          WorkScope.checkCancelled();
           int row = fragments.size();
           String name = names == null || names.isNull(row) ? "" : names.textAt(row);
           fragments.add(

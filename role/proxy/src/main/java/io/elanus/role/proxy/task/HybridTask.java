@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.HybridSearchRequest;
@@ -75,19 +76,44 @@ final class HybridTask {
     OutputPlan outputs = SearchPlan.outputs(collection, request.target());
     Rank rank = rank(collection, request);
     List<SearchPlan> searches = plans(collection, request, rank);
-    List<FieldId> fields = SearchTask.fetched(outputs, rank.scorer(), rank.order());
+    List<FieldId> ranking = SearchTask.rankingFields(rank.scorer(), rank.order());
+    long perShard = searches.stream().mapToLong(plan -> plan.hits(plan.window().depth())).sum();
+    var counts =
+        new Requery.Counts(
+            perShard * collection.meta().vchannels().size(),
+            searches.getFirst().hits(rank.limit()));
     TimeView times = TimeView.of(collection, request.rankParams());
     return reads
         .guarantee(context, collection, request.consistency(), false)
-        .thenCompose(g -> searchAll(context, collection, searches, fields, g))
-        .thenCompose(merged ->
-            ModelScores.scored(
-                parts.models().ranking(),
-                rank.scorer(),
-                searches.getFirst().nq(),
-                merged,
-                context.deadline()))
-        .thenApply(merged -> reply(collection, searches, outputs, rank, times, merged));
+        .thenCompose(guarantee ->
+            new Requery(reads, context, collection, partitions(searches), guarantee)
+                .run(
+                    counts,
+                    ranking,
+                    outputs.fieldIds(),
+                    fields ->
+                        searchAll(context, collection, searches, fields, guarantee)
+                            .thenCompose(all -> fuse(context, collection, searches, rank, all))))
+        .thenCompose(fused ->
+            reads
+                .steps()
+                .respond(
+                    context,
+                    collection,
+                    "search",
+                    fused.rows(),
+                    outputs,
+                    () -> reply(collection, searches, outputs, rank, times, fused)));
+  }
+
+  /// Returns the partitions that any of the searches reads; empty for all.
+  private static List<PartitionId> partitions(List<SearchPlan> searches) {
+    return searches.stream().anyMatch(plan -> plan.options().partitions().isEmpty())
+        ? List.of()
+        : searches.stream()
+            .flatMap(plan -> plan.options().partitions().stream())
+            .distinct()
+            .toList();
   }
 
   private List<SearchPlan> plans(
@@ -154,12 +180,33 @@ final class HybridTask {
         });
   }
 
-  private static SearchReply reply(
+  private record Fused(Ranked rows, SearchReply.Effort effort) implements Requery.Result<Fused> {
+    @Override
+    public Fused withRows(Ranked others) {
+      return new Fused(others, effort);
+    }
+  }
+
+  private CompletableFuture<Fused> fuse(
+      CallContext context,
       CachedCollection collection,
       List<SearchPlan> searches,
-      OutputPlan outputs,
       Rank rank,
-      TimeView times,
+      List<SearchTask.Merged> all) {
+    List<Ranked> inputs = all.stream().map(SearchTask.Merged::hits).toList();
+    return search
+        .scored(context, collection, rank.scorer(), all)
+        .thenCompose(scored ->
+            reads
+                .steps()
+                .rank(
+                    context, collection, inputs, () -> fused(collection, searches, rank, scored)));
+  }
+
+  private static Fused fused(
+      CachedCollection collection,
+      List<SearchPlan> searches,
+      Rank rank,
       List<SearchTask.Merged> merged) {
     List<Fusion.Searched> searched = new ArrayList<>();
     List<ReadReply.Wait> waits = new ArrayList<>();
@@ -173,7 +220,20 @@ final class HybridTask {
       rows += each.effort().searchedRows();
       waits.add(each.effort().waited());
     }
-    Ranked fused = rank.fuse(searched, searches.get(0).nq());
+    return new Fused(
+        rank.fuse(searched, searches.get(0).nq()),
+        new SearchReply.Effort(rows, ReadReply.Wait.longest(waits)));
+  }
+
+  private static SearchReply reply(
+      CachedCollection collection,
+      List<SearchPlan> searches,
+      OutputPlan outputs,
+      Rank rank,
+      TimeView times,
+      Fused result) {
+    Ranked fused = result.rows();
+    boolean isOfElements = isOfElements(collection, searches);
     SearchReduce.round(fused.scores(), rank.roundDigits());
     return new SearchReply(
         collection.meta().name(),
@@ -189,7 +249,7 @@ final class HybridTask {
             isOfElements ? fused.column(CollectionSchema.ELEMENT) : null,
             List.of(),
             List.of()),
-        new SearchReply.Effort(rows, ReadReply.Wait.longest(waits)),
+        result.effort(),
         new SearchReply.Paging(HybridTs.ZERO, null, 0));
   }
 

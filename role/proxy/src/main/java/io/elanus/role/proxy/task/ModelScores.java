@@ -2,34 +2,31 @@ package io.elanus.role.proxy.task;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
-import io.elanus.base.time.Deadline;
+import io.elanus.base.work.WorkScope;
 import io.elanus.role.proxy.model.TextRanking;
 import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.role.proxy.reduce.Ranked;
+import io.elanus.wire.service.CallContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /// Gives hits the scores of a model before they are ranked.
 ///
 /// Thread-safe: stateless.
 final class ModelScores {
+  /// A hit's entries in the maps of strings and of scores.
+  private static final long HIT_BYTES = 192;
+
   private ModelScores() {}
 
-  /// What the searches found, by the scores of a model when `scorer` is one; each text is asked for
-  /// once, however many searches found it.
-  static CompletableFuture<List<SearchTask.Merged>> scored(
-      TextRanking ranking,
-      Fusion.@Nullable Scorer scorer,
-      int nq,
-      List<SearchTask.Merged> searches,
-      Deadline deadline) {
-    if (!(scorer instanceof Fusion.Scorer.Model model)) {
-      return CompletableFuture.completedFuture(searches);
-    }
+  /// Returns the strings to score for each query by primary key: each once, however many searches
+  /// found it.
+  static List<Map<Object, String>> texts(
+      Fusion.Scorer.Model model, List<SearchTask.Merged> searches) {
+    int nq = searches.getFirst().hits().counts().length;
     List<String> queries = model.queries();
     if (queries.size() != nq) {
       throw DbException.invalid(
@@ -43,16 +40,30 @@ final class ModelScores {
     for (SearchTask.Merged search : searches) {
       Ranked hits = search.hits();
       Column values = hits.column(model.field());
+      WorkScope.reserve(HIT_BYTES * values.rows() + 2 * values.sizeBytes());
       forEach(
           hits,
           (query, row) -> texts.get(query).putIfAbsent(hits.keys().keyAt(row), values.textAt(row)));
     }
+    return texts;
+  }
+
+  /// Returns the hits of `searches` with the model's scores of their `texts`.
+  static CompletableFuture<List<SearchTask.Merged>> scored(
+      TextRanking ranking,
+      Fusion.Scorer.Model model,
+      List<Map<Object, String>> texts,
+      List<SearchTask.Merged> searches,
+      CallContext context) {
+    List<String> queries = model.queries();
+    int nq = queries.size();
     return ranking
         .scores(
             model.params(),
             queries,
             texts.stream().map(each -> List.copyOf(each.values())).toList(),
-            deadline)
+            context.deadline(),
+            context.cancellation())
         .thenApply(scores -> {
           List<Map<Object, Float>> known = new ArrayList<>();
           for (int query = 0; query < nq; query++) {

@@ -59,6 +59,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
 
   private final ProxyServices services;
   private final Parts parts;
+  private final ReduceSteps reduceSteps;
   private final Retry retry;
   private final ProxyMetrics metrics;
   private final UserAccess access;
@@ -101,7 +102,8 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             heavyWork);
     this.fileReading = TextFiles.from(parts.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
-    ShardReads reads = new ShardReads(parts);
+    this.reduceSteps = new ReduceSteps(threads, config.requests().maxOutputBytes());
+    ShardReads reads = new ShardReads(parts, reduceSteps);
     SearchPlan.Maker plans =
         new SearchPlan.Maker(
             config, new SearchParamTexts(), surroundings.rng().split("proxy/search-iterator"));
@@ -660,6 +662,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     quotas.close();
     fileReading.close();
     parts.heavyWork().close();
+    reduceSteps.close();
     access.close();
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
@@ -12,7 +13,6 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
-import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
@@ -147,12 +147,7 @@ final class QueryTask {
     }
     return tables
         .ordered(context, source, table, plan.outputs().fieldIds())
-        .thenApply(found ->
-            reply(
-                collection,
-                SearchTask.columns(collection, plan.outputs(), plan.times(), found.rows()),
-                plan.outputs().names(),
-                found.replies()));
+        .thenCompose(found -> respond(context, collection, plan, found, HybridTs.ZERO));
   }
 
   private static QueryReply reply(
@@ -229,6 +224,37 @@ final class QueryTask {
       Plan plan,
       ReadRequest.Guarantee guarantee,
       QueryRequest request) {
+    Page page = plan.page();
+    boolean firstPage =
+        page.iterating()
+            && Long.compareUnsigned(request.consistency().guaranteeTimestamp(), 2) <= 0;
+    // Without a limit every candidate is returned.
+    var counts =
+        page.limit() < 0
+            ? new Requery.Counts(0, 0)
+            : new Requery.Counts(page.depth() * collection.meta().vchannels().size(), page.limit());
+    return new Requery(reads, context, collection, plan.partitions(), guarantee)
+        .run(
+            counts,
+            List.of(),
+            plan.outputs().fieldIds(),
+            fields -> read(context, collection, plan, guarantee, fields))
+        .thenCompose(found ->
+            respond(
+                context,
+                collection,
+                plan,
+                found,
+                firstPage ? ShardReads.latestRead(found.replies()) : HybridTs.ZERO));
+  }
+
+  private CompletableFuture<TableReads.Read> read(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      ReadRequest.Guarantee guarantee,
+      List<FieldId> fields) {
+    Page page = plan.page();
     return reads
         .readAll(
             context,
@@ -236,23 +262,39 @@ final class QueryTask {
             plan.partitions(),
             (route, shard) ->
                 new ReadRequest.Query(
-                    scope(collection, plan, shard),
-                    guarantee,
-                    plan.filter().text(),
-                    plan.outputs().fieldIds(),
-                    plan.page().depth()))
-        .thenApply(replies -> {
-          Ranked rows = reads.merged(replies, plan.page().offset(), plan.page().limit());
-          boolean firstPage =
-              plan.page().iterating()
-                  && Long.compareUnsigned(request.consistency().guaranteeTimestamp(), 2) <= 0;
-          return new QueryReply(
-              collection.meta().name(),
-              SearchTask.columns(collection, plan.outputs(), plan.times(), rows),
-              plan.outputs().names(),
-              collection.primaryKey().name(),
-              firstPage ? ShardReads.latestRead(replies) : HybridTs.ZERO,
-              ShardReads.longestWait(replies));
-        });
+                        scope(collection, plan, shard),
+                        guarantee,
+                        plan.filter().text(),
+                        fields,
+                        page.depth())
+                    .within(reads.maxOutputBytes()))
+        .thenCompose(replies ->
+            reads
+                .merged(context, collection, replies, page.offset(), page.limit())
+                .thenApply(rows -> new TableReads.Read(rows, replies)));
+  }
+
+  private CompletableFuture<QueryReply> respond(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      TableReads.Read found,
+      HybridTs sessionTs) {
+    return reads
+        .steps()
+        .respond(
+            context,
+            collection,
+            "query",
+            found.rows(),
+            plan.outputs(),
+            () ->
+                new QueryReply(
+                    collection.meta().name(),
+                    SearchTask.columns(collection, plan.outputs(), plan.times(), found.rows()),
+                    plan.outputs().names(),
+                    collection.primaryKey().name(),
+                    sessionTs,
+                    ShardReads.longestWait(found.replies())));
   }
 }

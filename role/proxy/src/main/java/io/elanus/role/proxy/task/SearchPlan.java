@@ -130,6 +130,11 @@ record SearchPlan(
     return queries.rows();
   }
 
+  /// Returns how many hits there are at most if each query has `count` hits, or groups of hits.
+  long hits(int count) {
+    return (long) nq() * count * (grouping == null ? 1 : grouping.size());
+  }
+
   /// Whether the hits are elements of structs, not rows.
   boolean isOfElements() {
     return field.type() == DataType.ARRAY_OF_VECTOR && queries.type() != field.type();

@@ -49,6 +49,8 @@ final class SearchTask {
           MetricType.BM25, List.of("bm25_k1", "bm25_b"),
           MetricType.MHJACCARD, List.of("mh_lsh_band", "mh_element_bit_width"));
 
+  private static final int FIRST_TIES = 16_384;
+
   private final Parts parts;
   private final ShardReads reads;
   private final SearchPlan.Maker plans;
@@ -65,8 +67,23 @@ final class SearchTask {
     this.weights = new TermWeights(reads);
   }
 
+  ReduceSteps steps() {
+    return reads.steps();
+  }
+
   /// The hits of a search merged over its shards, with what is needed to answer or to fuse them.
-  record Merged(Ranked hits, MetricType metric, SearchReply.Effort effort, HybridTs readTs) {
+  record Merged(Ranked hits, MetricType metric, SearchReply.Effort effort, HybridTs readTs)
+      implements Requery.Result<Merged> {
+    @Override
+    public Ranked rows() {
+      return hits;
+    }
+
+    @Override
+    public Merged withRows(Ranked rows) {
+      return new Merged(rows, metric, effort, readTs);
+    }
+
     private Merged first(int count) {
       int[] rows = IntStream.range(0, count).toArray();
       return new Merged(hits.take(rows), metric, effort, readTs);
@@ -122,23 +139,71 @@ final class SearchTask {
     if (order != null && plan.options().iterating()) {
       throw DbException.invalid("order_by is not supported when using search iterator");
     }
-    List<FieldId> fields = fetched(outputs, scorer, order);
+    List<FieldId> fields = outputs.fieldIds();
     highlights.addFields(fields);
+    var counts =
+        new Requery.Counts(
+            plan.hits(plan.window().depth()) * collection.meta().vchannels().size(),
+            plan.hits(plan.window().topK()));
     return reads
         .guarantee(context, collection, request.consistency(), plan.options().iterating())
         .thenCompose(guarantee ->
-            scorer == null && order == null
-                ? page(context, collection, plan, fields, guarantee)
-                : search(context, collection, plan.unranked(), fields, guarantee)
-                    .thenCompose(merged ->
-                        ModelScores.scored(
-                            parts.models().ranking(),
-                            scorer,
-                            plan.nq(),
-                            List.of(merged),
-                            context.deadline()))
-                    .thenApply(merged -> ranked(plan, scorer, order, merged.getFirst())))
-        .thenApply(merged -> reply(collection, plan, outputs, request, merged, highlights));
+            new Requery(reads, context, collection, plan.options().partitions(), guarantee)
+                .run(
+                    counts,
+                    rankingFields(scorer, order),
+                    fields,
+                    fetched ->
+                        scorer == null && order == null
+                            ? page(context, collection, plan, fetched, guarantee)
+                            : search(context, collection, plan.unranked(), fetched, guarantee)
+                                .thenCompose(
+                                    all -> rank(context, collection, plan, scorer, order, all))))
+        .thenCompose(merged ->
+            steps()
+                .respond(
+                    context,
+                    collection,
+                    "search",
+                    merged.hits(),
+                    outputs,
+                    () -> reply(collection, plan, outputs, request, merged, highlights)));
+  }
+
+  private CompletableFuture<Merged> rank(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      Fusion.@Nullable Scorer scorer,
+      @Nullable SearchOrder order,
+      Merged all) {
+    return scored(context, collection, scorer, List.of(all))
+        .thenCompose(scored ->
+            steps()
+                .rank(
+                    context,
+                    collection,
+                    List.of(all.hits()),
+                    () -> ranked(plan, scorer, order, scored.getFirst())));
+  }
+
+  /// Returns the hits with the scores of a model if `scorer` is one, and otherwise as they are.
+  CompletableFuture<List<Merged>> scored(
+      CallContext context,
+      CachedCollection collection,
+      Fusion.@Nullable Scorer scorer,
+      List<Merged> searches) {
+    if (!(scorer instanceof Fusion.Scorer.Model model)) {
+      return CompletableFuture.completedFuture(searches);
+    }
+    return steps()
+        .rank(
+            context,
+            collection,
+            searches.stream().map(Merged::hits).toList(),
+            () -> ModelScores.texts(model, searches))
+        .thenCompose(
+            texts -> ModelScores.scored(parts.models().ranking(), model, texts, searches, context));
   }
 
   private CompletableFuture<SearchReply> inBuckets(
@@ -164,12 +229,11 @@ final class SearchTask {
     return new Merged(hits, whole.metric(), whole.effort(), whole.readTs());
   }
 
-  /// The fields to fetch: those asked for, and what a scorer or an order looks at.
-  static List<FieldId> fetched(
-      OutputPlan outputs, Fusion.@Nullable Scorer scorer, @Nullable SearchOrder order) {
-    List<FieldId> fields = outputs.fieldIds();
+  /// Returns the fields that a scorer or an order looks at.
+  static List<FieldId> rankingFields(Fusion.@Nullable Scorer scorer, @Nullable SearchOrder order) {
+    List<FieldId> fields = new ArrayList<>();
     FieldSchema scored = scorer == null ? null : scorer.field();
-    if (scored != null && !fields.contains(scored.id())) {
+    if (scored != null) {
       fields.add(scored.id());
     }
     if (order != null) {
@@ -227,10 +291,30 @@ final class SearchTask {
           if (end > 0 || scores.length == 0) {
             return CompletableFuture.completedFuture(merged.first(end));
           }
-          int most = Math.toIntExact(parts.config().requests().limits().maxTopK());
-          SearchPlan ties = plan.paged(iterator.allAt(scores[0]), most);
+          SearchPlan ties =
+              plan.paged(iterator.allAt(scores[0]), Math.max(FIRST_TIES, 2 * scores.length));
           ReadRequest.Guarantee same = new ReadRequest.Guarantee(merged.readTs(), merged.readTs());
-          return search(context, collection, ties, outputs, same);
+          return allTies(context, collection, ties, outputs, same);
+        });
+  }
+
+  /// Reads deeper until the hits of one score are complete: the next page starts behind that score.
+  private CompletableFuture<Merged> allTies(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan ties,
+      List<FieldId> outputs,
+      ReadRequest.Guarantee guarantee) {
+    int depth = ties.window().topK();
+    return search(context, collection, ties, outputs, guarantee)
+        .thenCompose(merged -> {
+          if (merged.hits().scores().length < depth) {
+            return CompletableFuture.completedFuture(merged);
+          }
+          context.memory().shrink(merged.hits().fetchedBytes());
+          SearchPlan deeper =
+              ties.paged(Objects.requireNonNull(ties.iterator()), Math.multiplyExact(4, depth));
+          return allTies(context, collection, deeper, outputs, guarantee);
         });
   }
 
@@ -259,14 +343,20 @@ final class SearchTask {
       return grouped.run(context, collection, plan, grouping, outputs, guarantee);
     }
     return ask(context, collection, plan, outputs, shard -> guarantee, null)
-        .thenApply(answers ->
-            answers.merged(
-                SearchReduce.merge(
-                    answers.hits(),
-                    answers.metric(),
-                    plan.nq(),
-                    plan.window().offset(),
-                    plan.window().topK())));
+        .thenCompose(answers ->
+            steps()
+                .merge(
+                    context,
+                    collection,
+                    SearchReduce.count(answers.hits()),
+                    () ->
+                        answers.merged(
+                            SearchReduce.merge(
+                                answers.hits(),
+                                answers.metric(),
+                                plan.nq(),
+                                plan.window().offset(),
+                                plan.window().topK()))));
   }
 
   /// Asks all shards, each with a guarantee of its own.
@@ -301,7 +391,7 @@ final class SearchTask {
                   outputs,
                   grouping,
                   plan.options().boosting(),
-                  OutputLimit.LARGEST);
+                  new OutputLimit("search", reads.maxOutputBytes()));
             })
         .thenApply(replies -> new Answers(hits(replies), metric[0]));
   }
@@ -313,6 +403,11 @@ final class SearchTask {
     if (metric == MetricType.MHJACCARD && plan.options().iterating()) {
       throw DbException.verbatim(ErrorCode.UNEXPECTED, "minhash does not support iterator")
           .asInput();
+    }
+    if (plan.options().iterating()) {
+      // Pages are cut by score, so a row that an approximate search misses would never come.
+      params = new TreeMap<>(params);
+      params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
     }
     List<String> ofIndex = SCORED_BY.getOrDefault(metric, List.of());
     if (!ofIndex.isEmpty()) {

@@ -16,7 +16,6 @@ import io.elanus.role.proxy.reduce.QueryReduce;
 import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
-import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
@@ -36,8 +35,21 @@ import java.util.function.Predicate;
 final class ShardReads {
   private final Parts parts;
 
-  ShardReads(Parts parts) {
+  private final ReduceSteps steps;
+
+  ShardReads(Parts parts, ReduceSteps steps) {
     this.parts = parts;
+    this.steps = steps;
+  }
+
+  ReduceSteps steps() {
+    return steps;
+  }
+
+  /// Returns the limit for reads whose fields are returned to the client. Intermediate results are
+  /// bounded by the memory budget only.
+  long maxOutputBytes() {
+    return parts.config().requests().maxOutputBytes();
   }
 
   /// The guarantee of a read; asks for a timestamp only when the level needs one. A page of an
@@ -99,6 +111,24 @@ final class ShardReads {
             context, () -> readOnce(context, collection, partitions, _ -> true, request));
   }
 
+  /// Like [#readAll] for the one shard that `request` names.
+  CompletableFuture<ReadReply> readOne(
+      CallContext context, CachedCollection collection, ReadRequest request) {
+    ReadRequest.Scope scope = request.scope();
+    return parts
+        .retry()
+        .whileMovedOrLoading(
+            context,
+            () ->
+                readOnce(
+                    context,
+                    collection,
+                    scope.partitions(),
+                    scope.vchannel()::equals,
+                    (_, _) -> request))
+        .thenApply(List::getFirst);
+  }
+
   /// All rows of `shards` that pass a filter, by key, with the fields `outputs`. What is written
   /// for them follows at once: this waits for no load, after which they may be others.
   CompletableFuture<Ranked> rows(
@@ -121,21 +151,25 @@ final class ShardReads {
         .retry()
         .whileMoved(
             context, () -> readOnce(context, collection, partitions, shards::contains, request))
-        .thenApply(replies -> merged(replies, 0, -1));
+        .thenCompose(replies -> merged(context, collection, replies, 0, -1));
   }
 
-  /// Rows of all shards in one order; error 1100 when they are more bytes than may be answered.
-  Ranked merged(List<ReadReply> replies, long offset, long limit) {
+  /// Merges the rows of all shards by key.
+  CompletableFuture<Ranked> merged(
+      CallContext context,
+      CachedCollection collection,
+      List<ReadReply> replies,
+      long offset,
+      long limit) {
     List<ReadReply.Rows> rows = new ArrayList<>(replies.size());
-    long bytes = 0;
+    long count = 0;
     for (ReadReply reply : replies) {
       Invariant.check(reply instanceof ReadReply.Rows, "a query was answered by %s", reply);
       ReadReply.Rows shard = (ReadReply.Rows) reply;
       rows.add(shard);
-      bytes += shard.fields().sizeBytes();
+      count += shard.keys().size();
     }
-    new OutputLimit("query", parts.config().requests().maxOutputBytes()).check(bytes);
-    return QueryReduce.merge(rows, offset, limit);
+    return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
   }
 
   private CompletableFuture<List<ReadReply>> readOnce(
@@ -144,6 +178,7 @@ final class ShardReads {
       List<PartitionId> partitions,
       Predicate<VChannel> wanted,
       BiFunction<Route, QueryCoordService.Shard, ReadRequest> request) {
+    context.cancellation().check();
     return route(context, collection, partitions)
         .thenCompose(route -> {
           CompletableFuture<List<ReadReply>> replies = ask(context, route, wanted, request);
@@ -202,6 +237,11 @@ final class ShardReads {
       return reads.get(0).thenApply(List::of);
     }
     return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            discard(context, reads);
+          }
+        })
         .thenApply(done -> {
           List<ReadReply> replies = new ArrayList<>(reads.size());
           for (CompletableFuture<ReadReply> read : reads) {
@@ -211,12 +251,21 @@ final class ShardReads {
         });
   }
 
+  /// Releases the memory of the responses of a failed attempt, so that retries do not add up.
+  private static void discard(CallContext context, List<CompletableFuture<ReadReply>> reads) {
+    for (CompletableFuture<ReadReply> read : reads) {
+      if (!read.isCompletedExceptionally()) {
+        context.memory().shrink(read.join().heapBytes());
+      }
+    }
+  }
+
   /// A leader that is gone is a failed read, after which the route is forgotten.
   private CompletableFuture<ReadReply> ask(
       CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
-    ReadRequest limited = request.within(parts.config().requests().maxOutputBytes());
+
     try {
-      return parts.services().delegators().node(shard.leader()).read(context, limited);
+      return parts.services().delegators().node(shard.leader()).read(context, request);
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }

@@ -7,6 +7,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
@@ -116,15 +117,19 @@ final class StoredQueries {
                         KeyFilter.text(primary, keys),
                         List.of(field.id()),
                         -1)))
-        .thenApply(replies -> {
-          Ranked rows = reads.merged(replies, 0, -1);
-          return filled(
-              request,
-              field,
-              keys.size(),
-              vectors(field, keys, queryOf, rows),
-              ShardReads.longestWait(replies));
-        });
+        .thenCompose(replies ->
+            reads
+                .merged(context, collection, replies, 0, -1)
+                .thenCompose(rows ->
+                    reads
+                        .steps()
+                        .rank(
+                            context,
+                            collection,
+                            List.of(rows),
+                            () -> vectors(field, keys, queryOf, rows)))
+                .thenApply(vectors ->
+                    filled(request, field, keys.size(), vectors, ShardReads.longestWait(replies))));
   }
 
   private static Filled filled(
@@ -147,6 +152,7 @@ final class StoredQueries {
       FieldSchema field, PrimaryKeys keys, Map<Object, Integer> queryOf, Ranked rows) {
     Map<Integer, byte[]> vectors = new TreeMap<>();
     Column column = rows.column(field);
+    WorkScope.reserve(2 * column.sizeBytes()); // As arrays here, then as the column of queries.
     for (int row = 0; row < rows.keys().size(); row++) {
       Integer query = queryOf.remove(rows.keys().keyAt(row));
       if (query != null && !column.isNull(row)) {

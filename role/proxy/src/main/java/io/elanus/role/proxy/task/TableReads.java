@@ -14,6 +14,7 @@ import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.role.proxy.reduce.RowOrder;
 import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
@@ -27,8 +28,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Queries that order or group their rows. The columns that this takes are read whole and worked on
-/// here, so that all of them together have to fit `quotaAndLimits.limits.maxOutputSize`; output
-/// fields are read for the rows of the page only.
+/// here, so that all of them together have to fit the memory budget; output fields are read for the
+/// rows of the page only.
 ///
 /// Thread-safe.
 final class TableReads {
@@ -49,7 +50,12 @@ final class TableReads {
       QueryTask.Page page) {}
 
   /// Rows, and what the shards answered.
-  record Read(Ranked rows, List<ReadReply> replies) {}
+  record Read(Ranked rows, List<ReadReply> replies) implements Requery.Result<Read> {
+    @Override
+    public Read withRows(Ranked others) {
+      return new Read(others, replies);
+    }
+  }
 
   /// Columns in the order of the client's output fields.
   record Grouped(List<NamedColumn> columns, List<ReadReply> replies) {}
@@ -59,7 +65,8 @@ final class TableReads {
       Source source,
       String filter,
       Function<VChannel, ReadRequest.Guarantee> guarantee,
-      List<FieldId> fields) {
+      List<FieldId> fields,
+      long maxBytes) {
     return reads
         .readAll(
             context,
@@ -67,16 +74,20 @@ final class TableReads {
             source.partitions,
             (route, shard) ->
                 new ReadRequest.Query(
-                    new ReadRequest.Scope(
-                        shard.vchannel(),
-                        source.collection.id(),
-                        source.partitions,
-                        source.page.ignoreGrowing()),
-                    guarantee.apply(shard.vchannel()),
-                    filter,
-                    fields,
-                    -1))
-        .thenApply(replies -> new Read(reads.merged(replies, 0, -1), replies));
+                        new ReadRequest.Scope(
+                            shard.vchannel(),
+                            source.collection.id(),
+                            source.partitions,
+                            source.page.ignoreGrowing()),
+                        guarantee.apply(shard.vchannel()),
+                        filter,
+                        fields,
+                        -1)
+                    .within(maxBytes))
+        .thenCompose(replies ->
+            reads
+                .merged(context, source.collection, replies, 0, -1)
+                .thenApply(rows -> new Read(rows, replies)));
   }
 
   private static void add(List<FieldId> fields, @Nullable FieldSchema field) {
@@ -92,31 +103,43 @@ final class TableReads {
     for (TablePlan.Order next : plan.order()) {
       add(fields, source.collection.schema().field(next.name()));
     }
-    return read(context, source, source.filter, shard -> source.guarantee, fields)
-        .thenCompose(all -> {
-          List<RowOrder.By> by = new ArrayList<>();
-          for (TablePlan.Order next : plan.order()) {
-            FieldSchema field = source.collection.schema().field(next.name());
-            Column column = all.rows.column(Objects.requireNonNull(field));
-            by.add(new RowOrder.By(column, next.descending(), next.nullsFirst()));
+    return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
+        .thenCompose(all ->
+            reads
+                .steps()
+                .rank(
+                    context,
+                    source.collection,
+                    List.of(all.rows),
+                    () -> all.withRows(page(source, plan, all.rows))))
+        .thenCompose(page -> {
+          PrimaryKeys keys = page.rows.keys();
+          if (keys.size() == 0) {
+            return CompletableFuture.completedFuture(page);
           }
-          int rows = all.rows.keys().size();
-          int[] page = RowOrder.sorted(by, rows, source.page.offset(), source.page.limit());
-          if (page.length == 0) {
-            return CompletableFuture.completedFuture(new Read(all.rows.take(page), all.replies));
-          }
-          PrimaryKeys keys = all.rows.keys().take(page);
-          Map<VChannel, HybridTs> moments = ShardReads.moments(all.replies);
+          Map<VChannel, HybridTs> moments = ShardReads.moments(page.replies);
           return read(
                   context,
                   source,
                   KeyFilter.text(source.collection.primaryKey(), keys),
                   shard ->
                       new ReadRequest.Guarantee(source.guarantee.guaranteeTs(), moments.get(shard)),
-                  outputs)
+                  outputs,
+                  reads.maxOutputBytes())
               .thenApply(found ->
                   new Read(found.rows.take(places(keys, found.rows.keys())), found.replies));
         });
+  }
+
+  private static Ranked page(Source source, TablePlan plan, Ranked all) {
+    List<RowOrder.By> by = new ArrayList<>();
+    for (TablePlan.Order next : plan.order()) {
+      FieldSchema field = source.collection.schema().field(next.name());
+      Column column = all.column(Objects.requireNonNull(field));
+      by.add(new RowOrder.By(column, next.descending(), next.nullsFirst()));
+    }
+    return all.take(
+        RowOrder.sorted(by, all.keys().size(), source.page.offset(), source.page.limit()));
   }
 
   private static int[] places(PrimaryKeys wanted, PrimaryKeys found) {
@@ -136,8 +159,15 @@ final class TableReads {
     List<FieldId> fields = new ArrayList<>();
     plan.groupBy().forEach(field -> add(fields, field));
     plan.aggregates().forEach(aggregate -> add(fields, aggregate.field()));
-    return read(context, source, source.filter, shard -> source.guarantee, fields)
-        .thenApply(all -> new Grouped(group(source, plan, outputs, times, all.rows), all.replies));
+    return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
+        .thenCompose(all ->
+            reads
+                .steps()
+                .rank(
+                    context,
+                    source.collection,
+                    List.of(all.rows),
+                    () -> new Grouped(group(source, plan, outputs, times, all.rows), all.replies)));
   }
 
   private List<NamedColumn> group(
@@ -172,6 +202,8 @@ final class TableReads {
       Column column = Aggregation.taken(Objects.requireNonNull(columns.get(name)), page);
       answer.add(named(name, fields.get(name), column, times));
     }
+    new OutputLimit("query", reads.maxOutputBytes())
+        .check(answer.stream().mapToLong(named -> named.column().sizeBytes()).sum());
     return answer;
   }
 

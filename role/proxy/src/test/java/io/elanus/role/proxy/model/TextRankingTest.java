@@ -3,6 +3,7 @@ package io.elanus.role.proxy.model;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.error.DbException;
@@ -54,7 +55,7 @@ class TextRankingTest {
       Map<String, String> params, List<String> queries, List<List<String>> texts) {
     ModelConfig config = ConfigBinder.bind(ModelConfig.class, Settings.of(settings));
     try (TextRanking ranking = ranking(config)) {
-      return ranking.scores(params, queries, texts, Deadline.NONE).join();
+      return ranking.scores(params, queries, texts, Deadline.NONE, Cancellation.NONE).join();
     }
   }
 
@@ -135,8 +136,10 @@ class TextRankingTest {
     Deadline over = Deadline.after(threads.clock(), Duration.ZERO);
 
     try (TextRanking ranking = ranking(config)) {
-      assertThatThrownBy(
-              () -> ranking.scores(params, List.of("q"), List.of(List.of("a")), over).join())
+      assertThatThrownBy(() ->
+              ranking
+                  .scores(params, List.of("q"), List.of(List.of("a")), over, Cancellation.NONE)
+                  .join())
           .rootCause()
           .extracting(failure -> ((DbException) failure).code())
           .isEqualTo(ErrorCode.DEADLINE_EXCEEDED);

@@ -1,0 +1,94 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.loop.Threads;
+import io.elanus.base.work.FairPool;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.reduce.Ranked;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.OutputLimit;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Runs the proxy's own work on the results of shards: cancellable, within the request's memory,
+/// and off the network threads unless it is small.
+///
+/// Thread-safe.
+final class ReduceSteps implements AutoCloseable {
+  private static final int QUEUE = 4096;
+  private static final long INLINE_BYTES = 256 << 10;
+
+  /// The key, score and position of a merged row.
+  private static final long ROW_BYTES = 20;
+
+  private final FairPool pool;
+  private final long maxOutputBytes;
+
+  ReduceSteps(Threads threads, long maxOutputBytes) {
+    this.pool =
+        new FairPool(threads, "proxy/reduce", Runtime.getRuntime().availableProcessors(), QUEUE);
+    this.maxOutputBytes = maxOutputBytes;
+  }
+
+  /// Runs a step that merges or reorders `rows` rows without reading their fields.
+  <T> CompletableFuture<T> merge(
+      CallContext context, CachedCollection collection, long rows, Supplier<T> step) {
+    return run(context, collection, ROW_BYTES * rows, 0, step);
+  }
+
+  /// Runs a step that ranks, groups or aggregates `inputs` and may read their fields.
+  <T> CompletableFuture<T> rank(
+      CallContext context, CachedCollection collection, List<Ranked> inputs, Supplier<T> step) {
+    long rows = 0;
+    long bytes = 0;
+    for (Ranked input : inputs) {
+      rows += input.keys().size();
+      bytes += input.fetchedBytes();
+    }
+    return run(context, collection, ROW_BYTES * rows, bytes, step);
+  }
+
+  /// Runs the step that builds a response from the `outputs` of the final rows.
+  ///
+  /// @param read `search` or `query`, for the error message
+  /// @throws DbException error 1100 if the outputs exceed `maxOutputSize`
+  <T> CompletableFuture<T> respond(
+      CallContext context,
+      CachedCollection collection,
+      String read,
+      Ranked rows,
+      OutputPlan outputs,
+      Supplier<T> step) {
+    Ranked.Size size = rows.measure(outputs.fields());
+    new OutputLimit(read, maxOutputBytes).check(size.bytes());
+    long keyBytes = outputs.primaryKey() ? 8L * rows.keys().size() : 0;
+    return run(
+        context,
+        collection,
+        size.copiedBytes() + keyBytes,
+        Math.max(size.bytes(), rows.fetchedBytes()),
+        step);
+  }
+
+  /// What the step leaves reserved stays so until the request ends.
+  private <T> CompletableFuture<T> run(
+      CallContext context,
+      CachedCollection collection,
+      long expectedBytes,
+      long readBytes,
+      Supplier<T> step) {
+    Operation operation = context.operation(pool, collection.id());
+    CompletableFuture<T> result =
+        expectedBytes + readBytes <= INLINE_BYTES
+            ? operation.run(expectedBytes, step)
+            : operation.submit(expectedBytes, step);
+    return operation.finishAfter(result, _ -> operation.usedBytes());
+  }
+
+  @Override
+  public void close() {
+    pool.close();
+  }
+}
