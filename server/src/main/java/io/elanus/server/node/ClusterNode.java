@@ -209,7 +209,8 @@ public final class ClusterNode implements AutoCloseable {
                   auth.serverTls(),
                   frame.loops(),
                   auth.protect(
-                      new InternalServer(threads.clock(), frame.tracer())
+                      new InternalServer(
+                              threads.clock(), frame.tracer(), frame.memory(), frame.loops())
                           .serveAll(process.services())),
                   _ -> CompletableFuture.completedFuture(nothing),
                   frame.admission(Runnable::run),

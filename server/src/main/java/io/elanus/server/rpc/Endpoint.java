@@ -1,11 +1,14 @@
 package io.elanus.server.rpc;
 
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.ReadReply;
 import io.grpc.MethodDescriptor;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /// One internal call of service `S`: its wire name and how it is carried.
@@ -17,6 +20,14 @@ record Endpoint<S, Q, R>(
     Class<R> reply,
     Call<S, Q, R> call) {
   static final String PREFIX = "elanus.internal.";
+
+  private static final Set<Class<?>> READ_REPLIES =
+      Set.of(
+          ReadReply.class,
+          QueryNodeService.SegmentHits.class,
+          QueryNodeService.SegmentRows.class,
+          QueryNodeService.SegmentTerms.class,
+          QueryNodeService.FetchedRows.class);
 
   /// The method itself.
   @FunctionalInterface
@@ -57,5 +68,11 @@ record Endpoint<S, Q, R>(
 
   String name() {
     return descriptor.getFullMethodName().substring(PREFIX.length());
+  }
+
+  /// Returns whether the call reads rows for one client request. Only those end with their caller:
+  /// other calls may be shared between requests, or their outcome must be known.
+  boolean isRead() {
+    return READ_REPLIES.contains(reply);
   }
 }

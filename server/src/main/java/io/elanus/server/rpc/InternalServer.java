@@ -1,8 +1,17 @@
 package io.elanus.server.rpc;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Tracer;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -12,16 +21,28 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Serves internal services over gRPC.
+/// Serves internal services over gRPC. Each call has its own reservation, and is cancelled when its
+/// caller cancels it, disconnects or runs out of time.
 ///
 /// Thread-safe: stateless.
 public final class InternalServer {
+  /// Encoding holds three copies of a result in base64 at its peak.
+  private static final int ENCODING_FACTOR = 4;
+
+  private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private final Clock clock;
   private final Tracer tracer;
 
-  public InternalServer(Clock clock, Tracer tracer) {
+  private final MemoryPool requests;
+  private final EventLoops loops;
+
+  public InternalServer(Clock clock, Tracer tracer, MemoryBudget memory, EventLoops loops) {
+    this.requests = memory.pool(MemoryUse.REQUESTS);
+    this.loops = loops;
     this.clock = clock;
     this.tracer = tracer;
   }
@@ -47,36 +68,105 @@ public final class InternalServer {
       Endpoint<S, Q, R> endpoint, S service) {
     return (call, _) -> {
       call.request(1);
-      return new ServerCall.Listener<>() {
-        private byte @Nullable [] frame;
-
-        @Override
-        public void onMessage(byte[] message) {
-          frame = message;
-        }
-
-        @Override
-        public void onHalfClose() {
-          byte[] received = frame;
-          if (received == null) {
-            call.close(Status.INTERNAL.withDescription("no request"), new Metadata());
-            return;
-          }
-          invoke(endpoint, service, received)
-              .whenComplete((reply, fault) -> send(call, answer(endpoint, reply, fault)));
-        }
-      };
+      return new Served<>(endpoint, service, call);
     };
   }
 
-  private <S, Q, R> CompletableFuture<R> invoke(
-      Endpoint<S, Q, R> endpoint, S service, byte[] frame) {
-    try {
-      InternalFrames.Request<Q> request =
-          InternalFrames.readRequest(frame, endpoint.request(), clock, tracer);
-      return endpoint.call().invoke(service, request.context(), request.body());
-    } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
+  /// One call. gRPC invokes the listener's methods one at a time.
+  private final class Served<S, Q, R> extends ServerCall.Listener<byte[]> {
+    private final Endpoint<S, Q, R> endpoint;
+    private final S service;
+    private final ServerCall<byte[], byte[]> call;
+    private final Cancellation cancellation = new Cancellation();
+    private final Reservation memory = requests.open("the request");
+    private final CompletableFuture<Done> closed = new CompletableFuture<>();
+    private byte @Nullable [] frame;
+
+    Served(Endpoint<S, Q, R> endpoint, S service, ServerCall<byte[], byte[]> call) {
+      this.endpoint = endpoint;
+      this.service = service;
+      this.call = call;
+    }
+
+    @Override
+    public void onMessage(byte[] message) {
+      frame = message;
+    }
+
+    @Override
+    public void onHalfClose() {
+      byte[] received = frame;
+      frame = null;
+      if (received == null) {
+        call.close(Status.INTERNAL.withDescription("no request"), new Metadata());
+        return;
+      }
+      invoke(received)
+          .whenComplete((reply, fault) -> {
+            try {
+              if (!cancellation.isCancelled()) {
+                send(call, answer(endpoint, reply, fault));
+              }
+            } finally {
+              closed.thenRun(memory::close);
+            }
+          });
+    }
+
+    @Override
+    public void onCancel() {
+      cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+      closed.complete(Done.INSTANCE);
+    }
+
+    @Override
+    public void onComplete() {
+      closed.complete(Done.INSTANCE);
+    }
+
+    private CompletableFuture<R> invoke(byte[] received) {
+      long requestBytes = received.length;
+      try {
+        // Other calls keep the cluster running and must not fail because clients fill the pool.
+        if (endpoint.isRead()) {
+          memory.grow(requestBytes);
+        } else {
+          memory.force(requestBytes);
+        }
+        InternalFrames.Request<Q> request =
+            InternalFrames.readRequest(received, endpoint.request(), clock, tracer);
+        CallContext context = request.context().cancelledBy(cancellation).reservingIn(memory);
+        CompletableFuture<R> result = endpoint.call().invoke(service, context, request.body());
+        if (!endpoint.isRead()) {
+          return result;
+        }
+        stopWaitingBefore(context.deadline());
+        return result.thenCompose(reply -> {
+          // A finished read leaves just the size of its result reserved.
+          CompletableFuture<Void> granted =
+              context.reserve(ENCODING_FACTOR * Math.max(0, memory.bytes() - requestBytes));
+          return granted.isDone()
+              ? granted.thenApply(_ -> reply)
+              : granted.thenApplyAsync(_ -> reply, loops.group());
+        });
+      } catch (RuntimeException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+
+    /// Ends waits for memory early enough for the retriable error to reach the client.
+    private void stopWaitingBefore(Deadline deadline) {
+      if (!deadline.isNone()) {
+        long left = deadline.left(clock).toNanos();
+        var timer =
+            loops
+                .group()
+                .schedule(
+                    memory::stopWaiting,
+                    left - Math.min(MAX_MARGIN_NANOS, left / 5),
+                    TimeUnit.NANOSECONDS);
+        closed.thenRun(() -> timer.cancel(false));
+      }
     }
   }
 

@@ -1,9 +1,12 @@
 package io.elanus.server.rpc;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
 import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
@@ -19,6 +22,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +33,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class RemoteLink implements AutoCloseable {
+  /// Decoding holds a copy of the JSON and two of the values in it, besides the frame.
+  private static final long DECODING_FACTOR = 3;
+
   private final ManagedChannel channel;
   private final Clock clock;
+  private final Executor executor;
 
   public RemoteLink(
       String host,
@@ -40,6 +48,7 @@ public final class RemoteLink implements AutoCloseable {
       int maxReceiveBytes,
       InternalAuth auth) {
     this.clock = clock;
+    this.executor = loops.group();
     this.channel =
         auth.channel(host, port)
             .directExecutor()
@@ -86,12 +95,64 @@ public final class RemoteLink implements AutoCloseable {
           options.withDeadlineAfter(context.deadline().left(clock).toNanos(), TimeUnit.NANOSECONDS);
     }
     CompletableFuture<R> reply = new CompletableFuture<>();
+    CompletableFuture<byte[]> response = new CompletableFuture<>();
+    response.whenComplete((received, lost) -> {
+      if (lost != null) {
+        reply.completeExceptionally(lost);
+      } else if (endpoint.isRead()) {
+        decodeWhenFree(endpoint, context, received, reply);
+      } else {
+        try {
+          reply.complete(InternalFrames.readReply(received, endpoint.reply()));
+        } catch (RuntimeException e) {
+          reply.completeExceptionally(e);
+        }
+      }
+    });
     ClientCall<byte[], byte[]> call = newCall(endpoint, options);
-    call.start(new Answer<>(endpoint, sending, reply), new Metadata());
+    call.start(new Answer(endpoint, sending, response), new Metadata());
     call.request(1);
     call.sendMessage(frame);
     call.halfClose();
+    if (endpoint.isRead()) {
+      Cancellation.Registration registration =
+          context
+              .cancellation()
+              .onCancel(reason -> {
+                if (response.completeExceptionally(reason)) {
+                  call.cancel("the request was cancelled", null);
+                }
+              });
+      response.whenComplete((_, _) -> registration.close());
+    }
     return reply;
+  }
+
+  /// Decodes the result of a read within the request's memory, where its size stays reserved.
+  private <R> void decodeWhenFree(
+      Endpoint<?, ?, R> endpoint, CallContext context, byte[] frame, CompletableFuture<R> reply) {
+    Reservation memory = context.memory();
+    memory.force(frame.length);
+    long peakBytes = (1 + DECODING_FACTOR) * frame.length;
+    CompletableFuture<Void> granted = context.reserve(peakBytes - frame.length);
+    granted.whenCompleteAsync(
+        (_, failure) -> {
+          if (failure != null) {
+            memory.shrink(frame.length);
+            reply.completeExceptionally(failure);
+            return;
+          }
+          try {
+            R result = InternalFrames.readReply(frame, endpoint.reply());
+            memory.force(result instanceof ReadReply read ? read.heapBytes() : frame.length);
+            memory.shrink(peakBytes);
+            reply.complete(result);
+          } catch (RuntimeException e) {
+            memory.shrink(peakBytes);
+            reply.completeExceptionally(e);
+          }
+        },
+        granted.isDone() ? Runnable::run : executor);
   }
 
   /// A call outside of the gRPC context that this runs in: that one is cancelled when the client
@@ -121,13 +182,13 @@ public final class RemoteLink implements AutoCloseable {
     }
   }
 
-  private static final class Answer<R> extends ClientCall.Listener<byte[]> {
-    private final Endpoint<?, ?, R> endpoint;
+  private static final class Answer extends ClientCall.Listener<byte[]> {
+    private final Endpoint<?, ?, ?> endpoint;
     private final Sending sending;
-    private final CompletableFuture<R> reply;
+    private final CompletableFuture<byte[]> reply;
     private byte @Nullable [] frame;
 
-    Answer(Endpoint<?, ?, R> endpoint, Sending sending, CompletableFuture<R> reply) {
+    Answer(Endpoint<?, ?, ?> endpoint, Sending sending, CompletableFuture<byte[]> reply) {
       this.endpoint = endpoint;
       this.sending = sending;
       this.reply = reply;
@@ -142,11 +203,7 @@ public final class RemoteLink implements AutoCloseable {
     public void onClose(Status status, Metadata trailers) {
       byte[] received = frame;
       if (status.isOk() && received != null) {
-        try {
-          reply.complete(InternalFrames.readReply(received, endpoint.reply()));
-        } catch (RuntimeException e) {
-          reply.completeExceptionally(e);
-        }
+        reply.complete(received);
       } else {
         reply.completeExceptionally(lost(status));
       }

@@ -2,6 +2,8 @@ package io.elanus.server.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
 import io.elanus.wire.service.BroadcastService;
@@ -132,7 +134,12 @@ class EndpointsTest {
           Object received = join(method.invoke(client, context, request));
 
           assertThat(ANSWERING.method).isEqualTo(name);
-          assertThat(ANSWERING.context).isEqualTo(context);
+          assertThat(
+                  ANSWERING
+                      .context
+                      .cancelledBy(Cancellation.NONE)
+                      .reservingIn(Reservation.UNTRACKED))
+              .isEqualTo(context);
           assertThat(ANSWERING.request).as("seed %d", seed).isEqualTo(Samples.describe(request));
           assertThat(Samples.describe(received))
               .as("seed %d", seed)

@@ -23,6 +23,7 @@ public final class Loopback implements AutoCloseable {
   private static final int MAX_RECEIVE_BYTES = 64 << 20;
 
   private final EventLoops loops;
+  final MemoryBudget memory = MemoryBudget.unlimited();
   private final InternalAuth auth;
   private final List<PortServer> servers = new ArrayList<>();
   private final List<RemoteLink> links = new ArrayList<>();
@@ -38,7 +39,7 @@ public final class Loopback implements AutoCloseable {
 
   /// Makes the services of this process.
   public InternalServer services() {
-    return new InternalServer(SystemClock.INSTANCE, Tracer.NONE);
+    return new InternalServer(SystemClock.INSTANCE, Tracer.NONE, memory, loops);
   }
 
   /// Serves on a free port; the server is closed with this.

@@ -2,10 +2,13 @@ package io.elanus.server.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.SystemClock;
@@ -14,6 +17,7 @@ import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import io.elanus.wire.status.WireStatus;
@@ -280,5 +284,54 @@ class RemoteLinkTest {
         .join();
     assertThat(received.join().user()).isEqualTo("ann");
     assertThat(received.join().bindings()).isEqualTo(sent.bindings());
+  }
+
+  @Test
+  void cancellingAReadCancelsItOnTheServingSide() {
+    CompletableFuture<CallContext> arrived = new CompletableFuture<>();
+    Object node =
+        Proxy.newProxyInstance(
+            getClass().getClassLoader(),
+            new Class<?>[] {QueryNodeService.class},
+            (_, _, arguments) -> {
+              arrived.complete((CallContext) arguments[0]);
+              return new CompletableFuture<>();
+            });
+    int port = serving.listen(serving.services().serve(QueryNodeService.class, node)).port();
+    Cancellation cancellation = new Cancellation();
+    CompletableFuture<?> response =
+        calling
+            .link(port)
+            .client(QueryNodeService.class)
+            .fetch(
+                CONTEXT.cancelledBy(cancellation),
+                new QueryNodeService.FetchRows(new QueryNodeService.RowRef[0], List.of(), null));
+    CallContext served = arrived.orTimeout(30, TimeUnit.SECONDS).join();
+    CompletableFuture<DbException> stopped = new CompletableFuture<>();
+    served.cancellation().onCancel(stopped::complete);
+    assertThat(served.memory().bytes()).isPositive().isEqualTo(serving.memory.reservedBytes());
+
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+
+    assertThat(failure(response).code()).isEqualTo(ErrorCode.CANCELED);
+    assertThat(stopped.orTimeout(30, TimeUnit.SECONDS).join().code()).isEqualTo(ErrorCode.CANCELED);
+  }
+
+  @Test
+  void servingSideReleasesTheMemoryOfACompletedCall() {
+    assertServes();
+
+    MemoryPool pool = serving.memory.pool(MemoryUse.REQUESTS);
+    assertThat(pool.open("everything").growWhenFree(pool.limitBytes(), Cancellation.NONE))
+        .succeedsWithin(Duration.ofSeconds(30));
+  }
+
+  @Test
+  void callsThatRequestsMayShareIgnoreCancellation() {
+    Cancellation cancellation = new Cancellation();
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+
+    assertThat(ask(CONTEXT.cancelledBy(cancellation)).join())
+        .isEqualTo(new TsoService.IdRange(1, 3));
   }
 }

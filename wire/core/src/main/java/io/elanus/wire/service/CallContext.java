@@ -73,6 +73,11 @@ public record CallContext(
     return new CallContext(deadline, requestId, idempotencyKey, span, other, memory, caller);
   }
 
+  /// Returns this context with another reservation.
+  public CallContext reservingIn(Reservation other) {
+    return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, other, caller);
+  }
+
   /// Starts an operation of this request that shares `pool` fairly with those of other keys.
   public Operation operation(FairPool pool, Object key) {
     return new Operation(pool, key, cancellation, memory);
