@@ -3,21 +3,21 @@ package io.elanus.base.work;
 import io.elanus.base.cancel.Cancellation;
 import org.jspecify.annotations.Nullable;
 
-/// Gives the code on a thread access to the [Operation] that it runs for, so that scans, filters
+/// Gives the code on a thread access to the [Execution] that it runs for, so that scans, filters
 /// and column builders can poll for cancellation and reserve memory without a parameter through
-/// every layer. Outside an operation all methods do nothing.
+/// every layer. Outside an execution all methods do nothing.
 ///
 /// A scope is confined to the thread that opened it and is closed with try-with-resources.
 public final class WorkScope implements AutoCloseable {
   private static final ThreadLocal<@Nullable WorkScope> CURRENT = new ThreadLocal<>();
 
-  private final @Nullable Operation operation;
+  private final @Nullable Execution execution;
   private final @Nullable WorkScope outer;
   private final boolean temporary;
   private long bytes;
 
-  private WorkScope(@Nullable Operation operation, @Nullable WorkScope outer, boolean temporary) {
-    this.operation = operation;
+  private WorkScope(@Nullable Execution execution, @Nullable WorkScope outer, boolean temporary) {
+    this.execution = execution;
     this.outer = outer;
     this.temporary = temporary;
   }
@@ -27,43 +27,44 @@ public final class WorkScope implements AutoCloseable {
     return this;
   }
 
-  static WorkScope of(Operation operation) {
-    return new WorkScope(operation, CURRENT.get(), false).bind();
+  static WorkScope of(Execution execution) {
+    return new WorkScope(execution, CURRENT.get(), false).bind();
   }
 
   /// Opens a scope for short-lived allocations: closing it releases what was reserved inside.
   public static WorkScope temporary() {
     WorkScope outer = CURRENT.get();
-    return new WorkScope(outer == null ? null : outer.operation, outer, true).bind();
+    return new WorkScope(outer == null ? null : outer.execution, outer, true).bind();
   }
 
-  /// Opens a scope outside any operation, for building shared state that must not fail with the
+  /// Opens a scope outside any execution, for building shared state that must not fail with the
   /// request that happens to need it first.
   public static WorkScope detached() {
     return new WorkScope(null, CURRENT.get(), false).bind();
   }
 
-  /// Returns the cancellation of the current operation, for loops to poll.
+  /// Returns the cancellation of the current execution, for loops to poll.
   public static Cancellation cancellation() {
     WorkScope scope = CURRENT.get();
-    return scope == null || scope.operation == null
+    return scope == null || scope.execution == null
         ? Cancellation.NONE
-        : scope.operation.cancellation();
+        : scope.execution.cancellation();
   }
 
-  /// Throws the reason if the current operation was cancelled.
+  /// Throws the reason if the current execution was cancelled.
   public static void checkCancelled() {
     cancellation().check();
   }
 
   /// Reserves heap memory that the caller is about to allocate.
   ///
-  /// @throws DbException if the memory is not free or the operation was cancelled
+  /// @throws io.elanus.base.error.DbException if the memory is not free or the execution was
+  ///   cancelled
   public static void reserve(long bytes) {
     WorkScope scope = CURRENT.get();
-    if (scope != null && scope.operation != null) {
-      scope.operation.cancellation().check();
-      scope.operation.charge(bytes);
+    if (scope != null && scope.execution != null) {
+      scope.execution.cancellation().check();
+      scope.execution.charge(bytes);
       scope.bytes += bytes;
     }
   }
@@ -77,8 +78,8 @@ public final class WorkScope implements AutoCloseable {
   }
 
   private void releaseOwn(long released) {
-    if (operation != null && released > 0) {
-      operation.charge(-released);
+    if (execution != null && released > 0) {
+      execution.charge(-released);
       bytes -= released;
     }
   }

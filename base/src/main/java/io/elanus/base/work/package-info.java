@@ -1,5 +1,5 @@
-/// Scheduling, cancellation and memory accounting of the CPU work of a request. An [Operation] runs
-/// its steps on a [FairPool]; the code inside a step reaches the operation through [WorkScope].
+/// Scheduling, cancellation and memory accounting of the CPU work of a request. An [Execution] runs
+/// its steps on a [FairPool]; the code inside a step reaches the execution through [WorkScope].
 @NullMarked
 package io.elanus.base.work;
 

@@ -4,8 +4,8 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
+import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
-import io.elanus.base.work.Operation;
 import io.elanus.wire.access.Caller;
 import java.util.concurrent.CompletableFuture;
 
@@ -78,9 +78,9 @@ public record CallContext(
     return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, other, caller);
   }
 
-  /// Starts an operation of this request that shares `pool` fairly with those of other keys.
-  public Operation operation(FairPool pool, Object key) {
-    return new Operation(pool, key, cancellation, memory);
+  /// Starts an execution of this request that shares `pool` fairly with those of other keys.
+  public Execution execution(FairPool pool, Object key) {
+    return new Execution(pool, key, cancellation, memory);
   }
 
   /// Reserves `bytes` for the request, waiting for them while the request lives.

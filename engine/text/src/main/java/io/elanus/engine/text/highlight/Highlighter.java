@@ -72,7 +72,7 @@ public record Highlighter(List<String> before, List<String> after, Cut cut) {
   }
 
   private String marked(int[] characters, Span fragment, List<Span> marks) {
-    long length = fragment.to - fragment.from;
+    long length = (long) fragment.to - fragment.from;
     for (int i = 0; i < marks.size(); i++) {
       length += before.get(i % before.size()).length() + after.get(i % after.size()).length();
     }

@@ -1,11 +1,11 @@
 package io.elanus.role.proxy.task;
 
 import io.elanus.base.loop.Threads;
+import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.Ranked;
-import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
 import java.util.List;
@@ -53,7 +53,7 @@ final class ReduceSteps implements AutoCloseable {
   /// Runs the step that builds a response from the `outputs` of the final rows.
   ///
   /// @param read `search` or `query`, for the error message
-  /// @throws DbException error 1100 if the outputs exceed `maxOutputSize`
+  /// @throws io.elanus.base.error.DbException error 1100 if the outputs exceed `maxOutputSize`
   <T> CompletableFuture<T> respond(
       CallContext context,
       CachedCollection collection,
@@ -79,12 +79,12 @@ final class ReduceSteps implements AutoCloseable {
       long expectedBytes,
       long readBytes,
       Supplier<T> step) {
-    Operation operation = context.operation(pool, collection.id());
+    Execution execution = context.execution(pool, collection.id());
     CompletableFuture<T> result =
         expectedBytes + readBytes <= INLINE_BYTES
-            ? operation.run(expectedBytes, step)
-            : operation.submit(expectedBytes, step);
-    return operation.finishAfter(result, _ -> operation.usedBytes());
+            ? execution.run(expectedBytes, step)
+            : execution.submit(expectedBytes, step);
+    return execution.finishAfter(result, _ -> execution.usedBytes());
   }
 
   @Override

@@ -178,7 +178,7 @@ record Requery(
           batches.add(batch);
           open.put(origin, batch);
         }
-        long chars = key instanceof String text ? text.length() + 3 : NUMBER_CHARS;
+        long chars = key instanceof String text ? text.length() + 3L : NUMBER_CHARS;
         WorkScope.reserve(ENTRY_BYTES + 2 * chars);
         batch.chars += chars;
         batch.hits.add(hit);

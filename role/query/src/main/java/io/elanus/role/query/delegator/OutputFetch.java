@@ -7,7 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.work.Operation;
+import io.elanus.base.work.Execution;
 import io.elanus.engine.segment.Segment;
 import io.elanus.role.query.search.Outputs;
 import io.elanus.role.query.search.Target;
@@ -53,15 +53,15 @@ final class OutputFetch {
     if (fields.isEmpty()) {
       return CompletableFuture.completedFuture(new ColumnBatch(rows.length, Map.of()));
     }
-    Operation operation = read.operation();
+    Execution execution = read.execution();
     List<Outputs.Place> places = new ArrayList<>(local.size() + remote.size());
     for (Target target : local) {
       places.add(Outputs.Place.of(target.segment()));
     }
     if (remote.isEmpty()) {
-      return operation
+      return execution
           .run(0, () -> new Outputs(fields, sources, rows, places, limit))
-          .thenCompose(outputs -> outputs.fetchIn(operation));
+          .thenCompose(outputs -> outputs.fetchIn(execution));
     }
     int[] moved = rows.clone();
     List<CompletableFuture<FetchedRows>> calls = new ArrayList<>();
@@ -72,8 +72,8 @@ final class OutputFetch {
     }
     return CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
         .thenCompose(
-            _ -> operation.submit(0, () -> new Outputs(fields, sources, moved, places, limit)))
-        .thenCompose(outputs -> outputs.fetchIn(operation));
+            _ -> execution.submit(0, () -> new Outputs(fields, sources, moved, places, limit)))
+        .thenCompose(outputs -> outputs.fetchIn(execution));
   }
 
   private CompletableFuture<FetchedRows> call(Remote from, int source, int[] sources, int[] rows) {

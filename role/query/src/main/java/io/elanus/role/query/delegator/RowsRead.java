@@ -77,7 +77,7 @@ final class RowsRead extends ShardRead {
     }
     OutputFetch outputs =
         new OutputFetch(this, query.outputs(), targets, remote, query.outputLimit());
-    return operation()
+    return execution()
         .run(
             run().mergeBytes(remoteRows), () -> run().merge(sources, view().schema().hasTextKeys()))
         .thenCompose(merged ->

@@ -88,7 +88,7 @@ final class SearchRead extends ShardRead {
     long visible = searched;
     OutputFetch outputs =
         new OutputFetch(this, search.outputs(), targets, remote, search.outputLimit());
-    return operation()
+    return execution()
         .run(run().mergeBytes(sources), () -> run().merge(sources, view().schema().hasTextKeys()))
         .thenCompose(merged ->
             outputs

@@ -10,7 +10,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
-import io.elanus.base.work.Operation;
+import io.elanus.base.work.Execution;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.search.SegmentWork;
@@ -51,7 +51,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
   private final ShardDelegator shard;
   private final CallContext context;
   private final Cancellation caller;
-  private final Operation operation;
+  private final Execution execution;
   private final ReadRequest request;
   private final HybridTs needed;
   private final Deadline deadline;
@@ -72,7 +72,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
     this.shard = shard;
     this.caller = context.cancellation();
     this.context = context.cancelledBy(new Cancellation());
-    this.operation = this.context.operation(shard.deps().pool(), request.scope().collectionId());
+    this.execution = this.context.execution(shard.deps().pool(), request.scope().collectionId());
     this.request = request;
     this.clock = shard.deps().threads().clock();
     this.arrived = clock.nanoTime();
@@ -105,8 +105,8 @@ abstract class ShardRead implements WaitQueue.Waiter {
     return context;
   }
 
-  final Operation operation() {
-    return operation;
+  final Execution execution() {
+    return execution;
   }
 
   /// Is cancelled by the caller, and by the shard when the data is released or dropped.
@@ -155,7 +155,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
     readyAt = clock.nanoTime();
     waiting.end();
     try {
-      operation.execute(this::begin);
+      execution.execute(this::begin);
     } catch (RejectedExecutionException e) {
       failed(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
@@ -187,7 +187,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
       SegmentWork prepared = prepare(targets(compiled), compiled);
 
       askOthers();
-      Spread.run(operation, prepared, this::partEnded);
+      Spread.run(execution, prepared, this::partEnded);
     } catch (RuntimeException | Error e) {
       partEnded(e);
     }
@@ -304,7 +304,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
 
   private void onPool(Runnable task) {
     try {
-      operation.execute(task);
+      execution.execute(task);
     } catch (RejectedExecutionException e) {
       endWith(
           CompletableFuture.failedFuture(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e)));
@@ -330,7 +330,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
   }
 
   private void endWith(CompletableFuture<ReadReply> reply) {
-    operation.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::end);
+    execution.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::end);
   }
 
   /// Answers and lets go of the view.

@@ -12,8 +12,8 @@ import io.elanus.base.loop.WorkPool;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Clock;
+import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
-import io.elanus.base.work.Operation;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
@@ -295,10 +295,10 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   /// Runs work over held segments on the pool, with helpers, and lets go of them at the end.
   private <T> CompletableFuture<T> read(CallContext context, List<LoadedSegment> held, Job<T> job) {
-    Operation operation = operation(context, held);
+    Execution execution = execution(context, held);
     CompletableFuture<Done> scanned = new CompletableFuture<>();
     CompletableFuture<T> result =
-        scanned.thenCompose(_ -> operation.run(job.mergeBytes(), job::result));
+        scanned.thenCompose(_ -> execution.run(job.mergeBytes(), job::result));
     Consumer<@Nullable Throwable> onEnded =
         failure -> {
           if (failure == null) {
@@ -307,13 +307,12 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
             scanned.completeExceptionally(failure);
           }
         };
-    operation.whenReserved(
-        0, false, () -> Spread.run(operation, job.run(), onEnded), onEnded::accept);
-    return operation.finishAfter(result, job::sizeBytes).whenComplete((_, _) -> releaseAll(held));
+    execution.whenReserved(0, false, () -> Spread.run(execution, job.run(), onEnded), onEnded);
+    return execution.finishAfter(result, job::sizeBytes).whenComplete((_, _) -> releaseAll(held));
   }
 
-  private Operation operation(CallContext context, List<LoadedSegment> held) {
-    return context.operation(pool, held.isEmpty() ? this : held.getFirst().collection());
+  private Execution execution(CallContext context, List<LoadedSegment> held) {
+    return context.execution(pool, held.isEmpty() ? this : held.getFirst().collection());
   }
 
   private interface Job<T> {
@@ -498,12 +497,12 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
-    Operation operation = operation(context, held);
+    Execution execution = execution(context, held);
     CompletableFuture<ColumnBatch> fields =
-        operation
+        execution
             .submit(0, () -> outputs(request, held, places))
-            .thenCompose(outputs -> outputs.fetchIn(operation));
-    return operation
+            .thenCompose(outputs -> outputs.fetchIn(execution));
+    return execution
         .finishAfter(fields, ColumnBatch::sizeBytes)
         .whenComplete((_, _) -> releaseAll(held))
         .thenApply(FetchedRows::new);

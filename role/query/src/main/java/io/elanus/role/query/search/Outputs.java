@@ -10,7 +10,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.work.Operation;
+import io.elanus.base.work.Execution;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.Segment.FieldReader;
@@ -154,8 +154,8 @@ public final class Outputs {
     return new ColumnBatch(rows.length, columns);
   }
 
-  /// Runs [#fetch] as a step of `operation` once the memory is free.
-  public CompletableFuture<ColumnBatch> fetchIn(Operation operation) {
-    return operation.run(sizeBytes, this::fetch);
+  /// Runs [#fetch] as a step of `execution` once the memory is free.
+  public CompletableFuture<ColumnBatch> fetchIn(Execution execution) {
+    return execution.run(sizeBytes, this::fetch);
   }
 }

@@ -2,7 +2,7 @@ package io.elanus.role.query.search;
 
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
-import io.elanus.base.work.Operation;
+import io.elanus.base.work.Execution;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class Spread implements Runnable {
   static final Duration TIME_SLICE = Duration.ofMillis(20);
 
-  private final Operation operation;
+  private final Execution execution;
   private final SegmentWork work;
   private final int units;
   private final AtomicInteger next = new AtomicInteger();
@@ -25,30 +25,30 @@ public final class Spread implements Runnable {
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private final Consumer<@Nullable Throwable> onEnded;
 
-  private Spread(Operation operation, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
-    this.operation = operation;
+  private Spread(Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+    this.execution = execution;
     this.work = work;
     this.units = work.units();
     this.onEnded = onEnded;
   }
 
-  /// Runs `work` once its memory is free. To be called on a thread of the operation's pool.
+  /// Runs `work` once its memory is free. To be called on a thread of the execution's pool.
   ///
   /// @param onEnded is called once, when no unit runs any more, with the first failure or null
   public static void run(
-      Operation operation, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
     if (work.units() == 0) {
       onEnded.accept(null);
       return;
     }
-    Spread spread = new Spread(operation, work, onEnded);
-    operation.whenReserved(
-        operation.estimateFromBound(work.maxBytes()), true, spread::start, onEnded::accept);
+    Spread spread = new Spread(execution, work, onEnded);
+    execution.whenReserved(
+        execution.estimateFromBound(work.maxBytes()), true, spread::start, onEnded);
   }
 
   private void start() {
     int helpers = Math.min(work.helpers(), units - 1);
-    while (helpers > 0 && operation.executeIfIdle(this)) {
+    while (helpers > 0 && execution.executeIfIdle(this)) {
       helpers--;
     }
     run();
@@ -56,7 +56,7 @@ public final class Spread implements Runnable {
 
   @Override
   public void run() {
-    Clock clock = operation.pool().clock();
+    Clock clock = execution.pool().clock();
     Deadline slice = Deadline.after(clock, TIME_SLICE);
     for (int unit = next.getAndIncrement(); unit < units; unit = next.getAndIncrement()) {
       if (failure.get() == null) {
@@ -64,15 +64,15 @@ public final class Spread implements Runnable {
       }
       if (ended.incrementAndGet() == units) {
         onEnded.accept(failure.get());
-      } else if (operation.pool().queued() > 0 && slice.hasPassed(clock) && requeue()) {
+      } else if (execution.pool().queued() > 0 && slice.hasPassed(clock) && requeue()) {
         return;
       }
     }
   }
 
   private void runUnit(int unit) {
-    try (var _ = operation.enter()) {
-      operation.cancellation().check();
+    try (var _ = execution.enter()) {
+      execution.cancellation().check();
       work.unit(unit);
     } catch (Throwable e) {
       failure.compareAndSet(null, e);
@@ -84,7 +84,7 @@ public final class Spread implements Runnable {
       return false;
     }
     try {
-      operation.execute(this);
+      execution.execute(this);
       return true;
     } catch (RejectedExecutionException e) {
       return false; // Work in progress is not dropped because the queue is full.

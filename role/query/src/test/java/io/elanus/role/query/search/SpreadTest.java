@@ -7,8 +7,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.memory.Reservation;
+import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
-import io.elanus.base.work.Operation;
 import io.elanus.testkit.TestThreads;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +54,7 @@ class SpreadTest {
 
     void runOn(FairPool pool, int wantedHelpers) {
       helpers = wantedHelpers;
-      Spread.run(new Operation(pool, "c", cancellation, Reservation.UNTRACKED), this, this::ended);
+      Spread.run(new Execution(pool, "c", cancellation, Reservation.UNTRACKED), this, this::ended);
     }
 
     void ended(@Nullable Throwable failure) {

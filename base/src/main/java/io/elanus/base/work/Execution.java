@@ -17,9 +17,13 @@ import java.util.function.ToLongFunction;
 /// [WorkScope#reserve] draws on these bytes and takes any excess from the pool without waiting.
 ///
 /// Thread-safe.
-public final class Operation {
-  /// Running operations may use this much unreserved, which keeps small reads off the pool's lock.
+public final class Execution {
+  /// Running executions may use this much unreserved, which keeps small reads off the pool's lock.
   private static final long ALLOWANCE_BYTES = 64 << 10;
+
+  /// Up to this size, a running step overdraws an exhausted pool instead of failing, so that large
+  /// requests cannot deny small ones their scratch space. Other requests wait until it is repaid.
+  private static final long OVERDRAFT_BYTES = 1 << 20;
 
   private static final CompletableFuture<Void> GRANTED = CompletableFuture.completedFuture(null);
 
@@ -30,8 +34,8 @@ public final class Operation {
   private long usedBytes;
   private long reservedBytes;
 
-  /// Creates an operation that shares `pool` fairly with those of other keys.
-  public Operation(FairPool pool, Object key, Cancellation cancellation, Reservation memory) {
+  /// Creates an execution that shares `pool` fairly with those of other keys.
+  public Execution(FairPool pool, Object key, Cancellation cancellation, Reservation memory) {
     this.pool = pool;
     this.key = key;
     this.cancellation = cancellation;
@@ -46,7 +50,7 @@ public final class Operation {
     return cancellation;
   }
 
-  /// Binds this operation to the calling thread until the returned scope is closed.
+  /// Binds this execution to the calling thread until the returned scope is closed.
   public WorkScope enter() {
     return WorkScope.of(this);
   }
@@ -61,7 +65,7 @@ public final class Operation {
     return pool.executeIfIdle(key, task);
   }
 
-  /// Runs a step in this operation's scope: on the calling thread if `expectedBytes` are free,
+  /// Runs a step in this execution's scope: on the calling thread if `expectedBytes` are free,
   /// otherwise on the pool once they are. The future completes outside the scope.
   public <T> CompletableFuture<T> run(long expectedBytes, Supplier<T> step) {
     return schedule(expectedBytes, step, true);
@@ -83,7 +87,7 @@ public final class Operation {
   ///
   /// @param inline whether the task runs on the calling thread if there is no wait
   public void whenReserved(
-      long expectedBytes, boolean inline, Runnable task, Consumer<Throwable> onFailure) {
+      long expectedBytes, boolean inline, Runnable task, Consumer<? super Throwable> onFailure) {
     long missing = missing(expectedBytes);
     CompletableFuture<Void> granted =
         missing == 0 ? GRANTED : memory.growWhenFree(missing, cancellation);
@@ -139,7 +143,11 @@ public final class Operation {
   synchronized void charge(long bytes) {
     long missing = missing(bytes);
     if (missing > 0) {
-      memory.grow(missing);
+      if (usedBytes + bytes <= OVERDRAFT_BYTES && memory.bytes() <= 2 * OVERDRAFT_BYTES) {
+        memory.force(missing);
+      } else {
+        memory.grow(missing);
+      }
       reservedBytes += missing;
     }
     usedBytes += bytes;
@@ -165,7 +173,7 @@ public final class Operation {
     }
   }
 
-  /// Releases the operation's memory when `result` completes. The size of a successful result stays
+  /// Releases the execution's memory when `result` completes. The size of a successful result stays
   /// reserved until the request ends.
   public <T> CompletableFuture<T> finishAfter(
       CompletableFuture<T> result, ToLongFunction<T> sizeBytes) {

@@ -1,0 +1,103 @@
+package io.elanus.base.work;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.SystemThreads;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+class FairPoolTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  private final CompletableFuture<Throwable> fault = new CompletableFuture<>();
+  private final SystemThreads threads = new SystemThreads("test", (_, e) -> fault.complete(e));
+  private final FairPool pool = new FairPool(threads, "pool", 1, 3);
+  private final CompletableFuture<Boolean> end = new CompletableFuture<>();
+
+  @AfterEach
+  void close() {
+    end.complete(true);
+    threads.close();
+  }
+
+  private void occupy(Object key) {
+    pool.execute(key, Cancellation.NONE, end::join);
+  }
+
+  private CompletableFuture<Boolean> submit(Object key, Cancellation cancellation) {
+    CompletableFuture<Boolean> ran = new CompletableFuture<>();
+    pool.execute(key, cancellation, () -> ran.complete(true));
+    return ran;
+  }
+
+  @Test
+  void keyThatHoldsAllThreadsAndFillsItsQueueDoesNotBlockAnother() {
+    for (int i = 0; i < 4; i++) {
+      occupy("heavy");
+    }
+    assertThatThrownBy(() -> occupy("heavy")).isInstanceOf(RejectedExecutionException.class);
+
+    for (int i = 0; i < 100; i++) {
+      assertThat(submit("light", Cancellation.NONE)).succeedsWithin(PATIENCE);
+    }
+    assertThat(pool.queued()).isEqualTo(3);
+  }
+
+  @Test
+  void keysTakeTurnsWhenSpareThreadsAreExhausted() {
+    CompletableFuture<Boolean> gate = new CompletableFuture<>();
+    pool.execute("gate", Cancellation.NONE, gate::join);
+    for (int key = 0; key < FairPool.SPARE_THREADS; key++) {
+      occupy(key);
+    }
+    List<String> order = new ArrayList<>();
+    for (String key : List.of("a", "a", "a", "b", "b")) {
+      pool.execute(key, Cancellation.NONE, () -> order.add(key));
+    }
+    CompletableFuture<Boolean> last = submit("b", Cancellation.NONE);
+
+    gate.complete(true);
+
+    assertThat(last).succeedsWithin(PATIENCE);
+    assertThat(order).containsExactly("a", "b", "a", "b", "a");
+  }
+
+  @Test
+  void cancelledTaskLeavesTheQueueImmediately() {
+    occupy("a");
+    Cancellation cancellation = new Cancellation();
+    CompletableFuture<Boolean> ran = submit("a", cancellation);
+    assertThat(ran).isNotDone();
+
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+
+    assertThat(ran).isDone();
+    assertThat(pool.queued()).isZero();
+  }
+
+  @Test
+  void taskThatThrowsDoesNotLoseItsSuccessor() {
+    pool.execute(
+        "a",
+        Cancellation.NONE,
+        () -> {
+          end.join();
+          throw new IllegalStateException("broken");
+        });
+    CompletableFuture<Boolean> next = submit("a", Cancellation.NONE);
+
+    end.complete(true);
+
+    assertThat(next).succeedsWithin(PATIENCE);
+    assertThat(fault).succeedsWithin(PATIENCE);
+  }
+}
