@@ -85,6 +85,10 @@ final class AppendAdmission {
             .formatted(request.vchannel(), MemoryBudget.SETTING));
   }
 
+  private static boolean holdsLock(AppendRequest request) {
+    return request.precondition() != null && request.precondition().retry();
+  }
+
   private static boolean hasInsert(AppendRequest request) {
     return request.messages().stream()
         .anyMatch(message -> message.body() instanceof Message.Insert);
@@ -114,7 +118,7 @@ final class AppendAdmission {
 
     void poll() {
       if (permit == null && !isBacklogged(request)) {
-        permit = memory.appends().acquire(bytes);
+        permit = (holdsLock(request) ? memory.retries() : memory.appends()).acquire(bytes);
         permit.thenAccept(admitted::complete);
       }
       if (admitted.isDone()) {

@@ -7,6 +7,7 @@ import static io.elanus.role.streaming.Samples.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
@@ -18,6 +19,8 @@ import io.elanus.wire.service.StreamingService.UnlockKeys;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
@@ -28,7 +31,8 @@ import org.junit.jupiter.api.Test;
 final class ConditionalAppendTest {
   private static final Duration LEASE = Duration.ofSeconds(2);
 
-  private final Harness h = new Harness();
+  private final Harness h = new Harness().withMemory(64, 64);
+  private final Set<Long> attempted = new TreeSet<>();
 
   @BeforeEach
   void open() {
@@ -58,7 +62,10 @@ final class ConditionalAppendTest {
         h.node.append(
             Harness.CALL,
             new AppendRequest(
-                vchannel(1), messages, true, new Precondition(readTs, LEASE.toMillis())));
+                vchannel(1),
+                messages,
+                true,
+                new Precondition(readTs, LEASE.toMillis(), !attempted.add(writer))));
     h.threads.pump();
     return reply;
   }
@@ -191,5 +198,19 @@ final class ConditionalAppendTest {
     h.threads.await(
         h.node.close(Harness.CALL, new StreamingService.CloseChannel(Samples.PCHANNEL, h.term)));
     assertThat(second).isCompletedExceptionally();
+  }
+
+  @Test
+  void aRetryDoesNotWaitForTheMemoryOfWritesThatWaitForItsLock() {
+    HybridTs stale = read();
+    h.appendOne(delete(1, 1));
+    assertConflict(update(1, stale, 1, 10_000));
+    HybridTs readTs = read();
+    h.memory.pool(MemoryUse.WAL).open("others").force(64 << 20);
+    CompletableFuture<AppendReply> waiting = plain(2, insert(1, 1, 10_000));
+    assertThat(waiting).isNotDone();
+
+    assertThat(update(1, readTs, 1, 10_000)).isCompleted();
+    assertThat(waiting).isCompleted();
   }
 }

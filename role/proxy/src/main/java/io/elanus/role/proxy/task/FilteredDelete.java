@@ -8,7 +8,6 @@ import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.rows.Hashing;
 import io.elanus.wire.rows.RowGroups;
-import io.elanus.wire.service.CallContext;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -27,7 +26,7 @@ import java.util.stream.IntStream;
 final class FilteredDelete {
   private final Parts parts;
   private final ShardReads reads;
-  private final CallContext context;
+
   private final ReadModifyWrite update;
 
   /// The keys of each shard's latest attempt, in ascending order.
@@ -36,7 +35,7 @@ final class FilteredDelete {
   FilteredDelete(Parts parts, ShardReads reads, WalWriter.Write write) {
     this.parts = parts;
     this.reads = reads;
-    this.context = write.context();
+
     this.update = new ReadModifyWrite(parts.retry(), reads, write);
   }
 
@@ -48,7 +47,7 @@ final class FilteredDelete {
     return update.run(
         collection,
         collection.meta().vchannels(),
-        (shards, at) ->
+        (context, shards, at) ->
             reads
                 .rows(context, collection, shards, partitions, at, filter, List.of())
                 .thenCompose(rows ->

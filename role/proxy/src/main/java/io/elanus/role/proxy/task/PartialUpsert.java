@@ -29,7 +29,7 @@ final class PartialUpsert {
   private final Parts parts;
   private final WalWriter.Write write;
   private final WriteRequest.Upsert request;
-  private final StoredRows stored;
+  private final ShardReads reads;
   private final ReadModifyWrite update;
   private @Nullable CompletableFuture<PrimaryKeys> newKeys;
 
@@ -41,7 +41,7 @@ final class PartialUpsert {
     this.parts = parts;
     this.write = write;
     this.request = request;
-    this.stored = new StoredRows(reads);
+    this.reads = reads;
     this.update = new ReadModifyWrite(parts.retry(), reads, write);
   }
 
@@ -54,11 +54,13 @@ final class PartialUpsert {
                   .generate(write.context(), parts.services().tso())
               : CompletableFuture.completedFuture(input.keys());
     }
+    StoredRows stored = new StoredRows(parts, reads, write.context());
     long bytes = InsertTask.sizeBytes(request.columns());
     return newKeys.thenCompose(keys -> {
       ReadModifyWrite.Step step =
-          (shards, at) ->
-              parts.onFittingThread(collection, bytes, () -> prepare(input, keys, shards, at));
+          (context, shards, at) ->
+              parts.onFittingThread(
+                  collection, bytes, () -> prepare(context, stored, input, keys, shards, at));
       return update
           .run(collection, RowRouter.shardsOf(collection, keys), step)
           .thenApply(tick -> new WriteReply(keys, keys.size(), keys.size(), keys.size(), tick));
@@ -66,9 +68,14 @@ final class PartialUpsert {
   }
 
   private CompletableFuture<Map<VChannel, List<Message>>> prepare(
-      Input input, PrimaryKeys keys, Set<VChannel> shards, ReadRequest.Guarantee at) {
+      CallContext context,
+      StoredRows stored,
+      Input input,
+      PrimaryKeys keys,
+      Set<VChannel> shards,
+      ReadRequest.Guarantee at) {
     CachedCollection collection = input.collection();
-    CallContext context = write.context();
+
     int[] indexes = RowRouter.indexesIn(collection, input.keys(), shards);
     PrimaryKeys oldKeys = input.keys().take(indexes);
     RowAssembly rows = input.rows().take(indexes);

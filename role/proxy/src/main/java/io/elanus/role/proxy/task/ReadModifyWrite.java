@@ -2,9 +2,11 @@ package io.elanus.role.proxy.task;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.service.StreamingService.Precondition;
 import io.elanus.wire.status.WireStatus;
@@ -38,7 +40,7 @@ final class ReadModifyWrite {
   /// messages must write every key whose row they depend on.
   interface Step {
     CompletableFuture<Map<VChannel, List<Message>>> prepare(
-        Set<VChannel> shards, ReadRequest.Guarantee at);
+        CallContext context, Set<VChannel> shards, ReadRequest.Guarantee at);
   }
 
   private record Prepared(Map<VChannel, List<Message>> messages, HybridTs readTs) {}
@@ -66,14 +68,20 @@ final class ReadModifyWrite {
 
   private CompletableFuture<Void> attempt(
       CachedCollection collection, Set<VChannel> shards, Step step, int attempt) {
+    // A retry reuses what the first attempt reserved for the same keys. It must not wait for more,
+    // because the requests that hold the rest may be waiting for its lock.
+    CallContext context =
+        attempt == 1 ? write.context() : write.context().reservingIn(Reservation.UNTRACKED);
     long startNanos = retry.clock().nanoTime();
     return retry
-        .whileOutdated(() -> prepare(collection, shards, step))
+        .whileOutdated(() -> prepare(context, collection, shards, step))
         .thenCompose(prepared -> {
           long tookMs = Duration.ofNanos(retry.clock().nanoTime() - startNanos).toMillis();
           Precondition unchanged =
               new Precondition(
-                  prepared.readTs(), attempt * (MIN_LEASE_MS + LEASE_PER_ATTEMPT_TIME * tookMs));
+                  prepared.readTs(),
+                  attempt * (MIN_LEASE_MS + LEASE_PER_ATTEMPT_TIME * tookMs),
+                  attempt > 1);
           List<CompletableFuture<Void>> commits = new ArrayList<>();
           for (VChannel shard : shards) {
             List<Message> messages = prepared.messages().get(shard);
@@ -96,11 +104,11 @@ final class ReadModifyWrite {
   }
 
   private CompletableFuture<Prepared> prepare(
-      CachedCollection collection, Set<VChannel> shards, Step step) {
+      CallContext context, CachedCollection collection, Set<VChannel> shards, Step step) {
     return reads
-        .now(write.context(), collection)
+        .now(context, collection)
         .thenCompose(at ->
-            step.prepare(shards, at)
+            step.prepare(context, shards, at)
                 .thenApply(
                     messages -> new Prepared(messages, Objects.requireNonNull(at.readTs()))));
   }

@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /// Completes partial updates: reads the rows as of a timestamp, and fills in what the client left
 /// out. Dynamic keys are merged one by one, arrays as the client asks; a key that is new needs
@@ -35,9 +36,19 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 final class StoredRows {
-  private final ShardReads reads;
+  /// A merged column is built in a buffer that grows by doubling.
+  private static final int BUFFER_GROWTH = 2;
 
-  StoredRows(ShardReads reads) {
+  private final Parts parts;
+  private final ShardReads reads;
+  private final CallContext request;
+
+  /// The most that an attempt has reserved for merging. A retry that finds larger rows adds to it.
+  private final AtomicLong reservedBytes = new AtomicLong();
+
+  StoredRows(Parts parts, ShardReads reads, CallContext request) {
+    this.parts = parts;
+    this.request = request;
     this.reads = reads;
   }
 
@@ -75,7 +86,32 @@ final class StoredRows {
         .exceptionallyCompose(failure ->
             CompletableFuture.failedFuture(
                 WireStatus.classify(failure).inContext("failed to query")))
-        .thenAccept(stored -> fill(collection, outputs, rows, keys, ops, stored));
+        .thenCompose(stored -> {
+          long bytes = mergeBytes(collection.schema(), outputs, rows, stored);
+          long more = Math.max(0, bytes - reservedBytes.getAndAccumulate(bytes, Math::max));
+          return parts.withMemory(
+              request,
+              more,
+              () -> {
+                fill(collection, outputs, rows, keys, ops, stored);
+                return CompletableFuture.completedFuture(null);
+              });
+        });
+  }
+
+  /// Estimates what [#fill] allocates: stored values, given ones, and defaults for new keys.
+  private static long mergeBytes(
+      CollectionSchema schema, List<FieldId> outputs, RowAssembly rows, Ranked stored) {
+    List<FieldSchema> fields =
+        schema.fields().stream().filter(field -> outputs.contains(field.id())).toList();
+    Ranked.Size size = stored.measure(fields);
+    int newKeys = rows.rows() - stored.keys().size();
+    long bytes = size.bytes();
+    for (FieldSchema field : fields) {
+      long complete = rows.completeBytes(field);
+      bytes += rows.has(field) ? complete : complete / rows.rows() * newKeys;
+    }
+    return BUFFER_GROWTH * bytes + size.copiedBytes();
   }
 
   /// What a model made of a text stays while the text does: the client may have given it instead.

@@ -12,6 +12,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
@@ -36,9 +38,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /// Partial upserts and deletes by filter whose appends are rejected.
 final class ReadModifyWriteTest {
-  private static final CallContext CONTEXT = CallContext.background("test");
+
   private static final long[] KEYS = LongStream.range(0, 20).toArray();
 
+  private final CallContext context =
+      CallContext.background("test")
+          .reservingIn(
+              new MemoryBudget(8 << 20, 8 << 20).pool(MemoryUse.REQUESTS).open("the request"));
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
   private final VChannel first = cluster.meta.vchannels().getFirst();
   private final VChannel second = cluster.meta.vchannels().getLast();
@@ -67,7 +73,7 @@ final class ReadModifyWriteTest {
             columns,
             keys.length,
             new WriteRequest.Upsert.Options(0, true, ops));
-    return cluster.threads.await(cluster.proxy().upsert(CONTEXT, request), Duration.ofSeconds(5));
+    return cluster.threads.await(cluster.proxy().upsert(context, request), Duration.ofSeconds(5));
   }
 
   @ParameterizedTest
@@ -181,7 +187,7 @@ final class ReadModifyWriteTest {
     return cluster.threads.await(
         cluster
             .proxy()
-            .delete(CONTEXT, new WriteRequest.Delete("default", "c", "", "n > 3", Map.of())));
+            .delete(context, new WriteRequest.Delete("default", "c", "", "n > 3", Map.of())));
   }
 
   @Test
@@ -201,5 +207,37 @@ final class ReadModifyWriteTest {
         .isZero();
     assertThat(cluster.appends).isEmpty();
     assertThat(cluster.unlocked).containsExactly(first);
+  }
+
+  @Test
+  void aRetryReservesNoMoreMemory() {
+    upsert(KEYS, Map.of());
+    long once = context.memory().bytes();
+    context.memory().shrink(once);
+    rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+
+    upsert(KEYS, Map.of());
+
+    assertThat(context.memory().bytes()).isPositive().isEqualTo(once);
+  }
+
+  @Test
+  void defaultsOfNewKeysAreReservedBeforeTheyAreFilledIn() {
+    FieldSchema note =
+        new FieldSchema(
+            new FieldId(102),
+            "note",
+            "",
+            DataType.VARCHAR,
+            null,
+            FakeCluster.number().flags(),
+            Map.of("max_length", "65535"),
+            new FieldSchema.DefaultValue.Text("x".repeat(60_000)));
+    cluster.meta =
+        FakeCluster.collection(
+            0, 1, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), note));
+
+    assertThatThrownBy(() -> upsert(LongStream.range(0, 500).toArray(), Map.of()))
+        .hasMessageContaining(MemoryBudget.SETTING);
   }
 }

@@ -22,6 +22,7 @@ public final class WalMemory {
   private final MemoryBudget budget;
   private final MemoryPool pool;
   private final MemoryGate appends;
+  private final MemoryGate retries;
   private final MemoryGate logReads;
   private final MemoryGate flushes;
   private final Reservation cache;
@@ -32,6 +33,7 @@ public final class WalMemory {
     this.budget = budget;
     this.pool = budget.pool(MemoryUse.WAL);
     this.appends = new MemoryGate(pool.open("appends"), Integer.MAX_VALUE);
+    this.retries = new MemoryGate(pool.open("retried appends"), Integer.MAX_VALUE);
     this.logReads =
         new MemoryGate(
             pool.open("log reads"),
@@ -48,6 +50,11 @@ public final class WalMemory {
   /// Admits appends, from before they are encoded until they are durable.
   public MemoryGate appends() {
     return appends;
+  }
+
+  /// Admits appends that hold key locks: all permits of [#appends] may be waiting for those locks.
+  public MemoryGate retries() {
+    return retries;
   }
 
   /// Admits recovery and the reads of cursors that are behind the tail.
