@@ -1,6 +1,7 @@
 package io.elanus.server.rpc;
 
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.ReadReply;
 import io.grpc.MethodDescriptor;
@@ -70,9 +71,14 @@ record Endpoint<S, Q, R>(
     return descriptor.getFullMethodName().substring(PREFIX.length());
   }
 
-  /// Returns whether the call reads rows for one client request. Only those end with their caller:
-  /// other calls may be shared between requests, or their outcome must be known.
+  /// Returns whether the call reads rows for one client request.
   boolean isRead() {
     return READ_REPLIES.contains(reply);
+  }
+
+  /// Returns whether cancelling the caller's context cancels the call: reads and DataNode tasks.
+  /// Other calls may be shared between requests, or their outcome must be known.
+  boolean isCancellable() {
+    return isRead() || name().startsWith(DataNodeService.class.getSimpleName() + "/");
   }
 }

@@ -114,7 +114,7 @@ public final class RemoteLink implements AutoCloseable {
     call.request(1);
     call.sendMessage(frame);
     call.halfClose();
-    if (endpoint.isRead()) {
+    if (endpoint.isCancellable()) {
       Cancellation.Registration registration =
           context
               .cancellation()

@@ -16,6 +16,7 @@ import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.StreamingService;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -288,24 +290,36 @@ class RemoteLinkTest {
 
   @Test
   void cancellingAReadCancelsItOnTheServingSide() {
+    assertCancelledRemotely(
+        QueryNodeService.class,
+        (node, context) ->
+            node.fetch(
+                context,
+                new QueryNodeService.FetchRows(new QueryNodeService.RowRef[0], List.of(), null)));
+  }
+
+  @Test
+  void cancellingADataNodeCallCancelsItOnTheServingSide() {
+    assertCancelledRemotely(
+        DataNodeService.class,
+        (node, context) -> node.stopImport(context, new DataNodeService.StopImport(HybridTs.ZERO)));
+  }
+
+  private <S> void assertCancelledRemotely(
+      Class<S> service, BiFunction<S, CallContext, CompletableFuture<?>> call) {
     CompletableFuture<CallContext> arrived = new CompletableFuture<>();
     Object node =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
-            new Class<?>[] {QueryNodeService.class},
+            new Class<?>[] {service},
             (_, _, arguments) -> {
               arrived.complete((CallContext) arguments[0]);
               return new CompletableFuture<>();
             });
-    int port = serving.listen(serving.services().serve(QueryNodeService.class, node)).port();
+    int port = serving.listen(serving.services().serve(service, node)).port();
     Cancellation cancellation = new Cancellation();
     CompletableFuture<?> response =
-        calling
-            .link(port)
-            .client(QueryNodeService.class)
-            .fetch(
-                CONTEXT.cancelledBy(cancellation),
-                new QueryNodeService.FetchRows(new QueryNodeService.RowRef[0], List.of(), null));
+        call.apply(calling.link(port).client(service), CONTEXT.cancelledBy(cancellation));
     CallContext served = arrived.orTimeout(30, TimeUnit.SECONDS).join();
     CompletableFuture<DbException> stopped = new CompletableFuture<>();
     served.cancellation().onCancel(stopped::complete);

@@ -11,12 +11,9 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.base.memory.Reservation;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
-import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
-import io.elanus.base.trace.Span;
 import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
@@ -27,7 +24,6 @@ import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.testkit.TestThreads;
-import io.elanus.wire.access.Caller;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -95,9 +91,7 @@ class TaskResourcesTest {
   /// Runs a task and returns the objects that it wrote.
   private List<ByteBuffer> run(String task, MemoryBudget budget) {
     store.deleteAll(OUTPUT);
-    CallContext context =
-        new CallContext(
-            Deadline.NONE, task, "", Span.NONE, cancellation, Reservation.UNTRACKED, Caller.NONE);
+    CallContext context = CallContext.background(task).cancelledBy(cancellation);
     try (DataNode node =
         new DataNode(
             threads,

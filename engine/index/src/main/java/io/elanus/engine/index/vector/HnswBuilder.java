@@ -107,7 +107,7 @@ final class HnswBuilder {
   private final class Inserter {
     private final Scratch scratch = new Scratch();
     private final MemorySegment query = temporary.allocate(rows.queryBytes());
-    private final HnswWalk walk = new HnswWalk(graph, rows, scratch);
+    private final HnswWalk walk = new HnswWalk(graph, rows, scratch, temporary.cancellation());
     private final int ef = Math.clamp(graph.rows, 1, Math.max(graph.efConstruction, graph.m));
     private final LinkSelection chosen = new LinkSelection(rows, ef + 1, temporary);
     private final LinkSelection shrinking = new LinkSelection(rows, graph.width0 + 1, temporary);

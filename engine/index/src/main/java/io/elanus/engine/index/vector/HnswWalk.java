@@ -22,7 +22,7 @@ final class HnswWalk {
   private final HnswGraph graph;
   private final VectorRows rows;
   private final Scratch scratch;
-  private final Cancellation cancellation = WorkScope.cancellation();
+  private final Cancellation cancellation;
   private long query;
   private float factor;
   private @Nullable CodedRows codes;
@@ -34,6 +34,11 @@ final class HnswWalk {
   private float entrySimilarity;
 
   HnswWalk(HnswGraph graph, VectorRows rows, Scratch scratch) {
+    this(graph, rows, scratch, WorkScope.cancellation());
+  }
+
+  HnswWalk(HnswGraph graph, VectorRows rows, Scratch scratch, Cancellation cancellation) {
+    this.cancellation = cancellation;
     this.graph = graph;
     this.rows = rows;
     this.scratch = scratch;
@@ -211,6 +216,7 @@ final class HnswWalk {
   }
 
   private int unvisitedSlots(int slot, int level) {
+    cancellation.check();
     long[] visited = scratch.visited;
     long list = graph.upperList(slot, level);
     int n = 0;

@@ -5,12 +5,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
-import io.elanus.base.trace.Span;
-import io.elanus.wire.access.Caller;
 import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -142,14 +139,7 @@ public final class LoopWork {
       Function<CallContext, CompletableFuture<T>> call,
       Consumer<Outcome<T>> done) {
     CallContext context =
-        new CallContext(
-            Deadline.after(clock, timeout),
-            what,
-            "",
-            Span.NONE,
-            cancellation,
-            Reservation.UNTRACKED,
-            Caller.NONE);
+        new CallContext(Deadline.after(clock, timeout), what).cancelledBy(cancellation);
     call(
         context,
         timeout,

@@ -498,4 +498,30 @@ class ImportsPartTest {
         .isInstanceOf(DbException.class)
         .hasMessageContaining(why);
   }
+
+  @Test
+  void droppingTheCollectionCancelsTheFileInProgress() {
+    world.dataNode.auto = false;
+    start("import/a.json");
+    var collection = world.collection();
+    assertThat(world.dataNode.cancellations.getLast().isCancelled()).isFalse();
+
+    world.catalog.collections.clear();
+    world.imports.collectionDropped(collection);
+    world.threads.pump();
+
+    assertThat(world.dataNode.cancellations.getLast().isCancelled()).isTrue();
+  }
+
+  @Test
+  void anImportWaitsForBusyMemoryButFailsIfItCanNeverFit() {
+    world.dataNode.failure = DbException.of(ErrorCode.RATE_LIMIT);
+    start("import/a.json");
+    world.threads.advance(Duration.ofMinutes(30));
+    assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
+
+    world.dataNode.failure = DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    world.threads.advance(Duration.ofMinutes(1));
+    assertThat(status().reason()).contains("memory limit exceeded");
+  }
 }
