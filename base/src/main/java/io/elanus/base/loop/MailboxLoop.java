@@ -1,6 +1,7 @@
 package io.elanus.base.loop;
 
 import io.elanus.base.error.FaultHandler;
+import io.elanus.base.time.SystemClock;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class MailboxLoop implements Loop {
   /// Tasks run before the carrier is offered to other loops.
   private static final int TURN = 256;
+
+  /// A turn also ends after this long, so that a loop with slow tasks does not starve the others.
+  private static final long TURN_NANOS = 2_000_000;
 
   private static final long CLOSE_WAIT_S = 4;
 
@@ -74,9 +78,11 @@ final class MailboxLoop implements Loop {
 
   private void drain() {
     int done = 0;
+    long startNanos = SystemClock.INSTANCE.nanoTime();
     owner = Thread.currentThread();
     try {
-      while (done < TURN) {
+      while (done == 0
+          || (done < TURN && SystemClock.INSTANCE.nanoTime() - startNanos < TURN_NANOS)) {
         Runnable task = mailbox.poll();
         if (task == null) {
           break;

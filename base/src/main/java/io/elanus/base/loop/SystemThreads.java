@@ -39,7 +39,9 @@ public final class SystemThreads implements Threads {
   public SystemThreads(String node, FaultHandler faults) {
     this.node = node;
     this.faults = faults;
-    int carrierCount = Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
+    // Tasks are not preempted: with few cores, spare threads keep two slow tasks from stopping all
+    // loops.
+    int carrierCount = Math.clamp(Runtime.getRuntime().availableProcessors(), 4, 8);
     this.carriers =
         new ThreadPoolExecutor(
             carrierCount,

@@ -35,6 +35,11 @@ record NodeParts(
             new SequencerMetrics(process.metrics())),
         new FlusherDeps.Services(
             process.threads(),
+            // Sorting and analyzing on virtual threads would keep the log writers from their
+            // carriers.
+            process
+                .threads()
+                .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),
             process.rng().split("streaming/flush"),
             deps.engines().objects(),
             new FlusherDeps.Coordinator(

@@ -82,7 +82,7 @@ public final class Flusher {
   private final Clock clock;
   private final Timers timers;
   private final Loop loop;
-  private final Executor blocking;
+  private final Executor writers;
   private final String name;
   private final Retry retry;
   private final SegmentFiles files;
@@ -135,7 +135,7 @@ public final class Flusher {
     this.timers = services.threads().timers();
     this.name = "streaming/flusher/" + pchannel();
     this.loop = services.threads().blockingLoop(name, MAILBOX);
-    this.blocking = services.threads().blocking("streaming/flush/" + pchannel());
+    this.writers = services.writers();
     this.retry =
         new Retry(name, loop, timers, services.rng().split(name), config.retryMax(), metrics);
     this.files = new SegmentFiles(services.objects(), memory.budget());
@@ -585,7 +585,7 @@ public final class Flusher {
             () ->
                 memory
                     .flushes()
-                    .run(buffer.writeBytes(), blocking, () -> files.write(shard, buffer, lost)))
+                    .run(buffer.writeBytes(), writers, () -> files.write(shard, buffer, lost)))
         .thenCompose(meta ->
             orAgain(
                 retry
@@ -639,7 +639,7 @@ public final class Flusher {
                         .flushes()
                         .run(
                             deltas.writeBytes(),
-                            blocking,
+                            writers,
                             () -> files.write(shard, deltas, range.first()))))
         .thenCompose(meta ->
             orAgain(

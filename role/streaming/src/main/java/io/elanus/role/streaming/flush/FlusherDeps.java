@@ -11,6 +11,7 @@ import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.TsoService;
+import java.util.concurrent.Executor;
 
 /// What a flusher works with.
 ///
@@ -22,6 +23,7 @@ public record FlusherDeps(Channel channel, Services services, FlushConfig config
   /// What every flusher of a node shares.
   public record Services(
       Threads threads,
+      Executor writers,
       Rng rng,
       ObjectStore objects,
       Coordinator coordinator,

@@ -17,7 +17,8 @@ public final class WalMemory {
   /// size.
   private static final long LOG_READER_BYTES = 256L << 20;
 
-  private static final int MAX_CONCURRENT_IO = 16;
+  /// The most log reads, and the most flushes, that run at a time.
+  public static final int MAX_CONCURRENT_IO = 8;
 
   private final MemoryBudget budget;
   private final MemoryPool pool;
