@@ -35,7 +35,7 @@ enum Mutation {
   /// What was appended later comes first.
   LOG_SWAPS_BATCHES("W-04", 2),
   /// Who owned a channel before can still append to it.
-  OLD_OWNERS_ARE_NOT_FENCED("W-01", 154),
+  OLD_OWNERS_ARE_NOT_FENCED("W-01", 7),
   /// A channel takes a client's write that comes again for a new one.
   WRITES_ARE_NOT_KNOWN_AGAIN("W-12", 11),
   /// A channel applies a partial update without validating what it was based on.

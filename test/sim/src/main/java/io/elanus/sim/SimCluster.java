@@ -246,15 +246,29 @@ final class SimCluster implements Deployment {
     }
   }
 
-  /// Only an owner that loses its channel with appends under way shows that nothing fences it. That
-  /// is rare, so under that mutation most of the machines cut off are owners.
+  /// Has a streaming node lose its channels while its appends are in flight, then has the log
+  /// replayed after they arrived. Random faults do this in about one seed of 150. Takes 7 seconds.
+  void deposeOwnerWithAppendsInFlight() {
+    SimMachine owner = machine(rng.nextInt(2) == 0 ? "stream-a" : "stream-b");
+    if (owner == null) {
+      return;
+    }
+    network.cut(owner.name(), SimMetaStore.HOST);
+    scheduler.after(TTL.toNanos() / 2, () -> network.stall(owner.name()));
+    scheduler.after(
+        Duration.ofMillis(5_000 + rng.nextInt(2_000)).toNanos(),
+        () -> {
+          network.heal();
+          crash("stream-a");
+          crash("stream-b");
+        });
+  }
+
   private void cutFromMetadata(Rng faults) {
-    boolean owner = mutation == Mutation.OLD_OWNERS_ARE_NOT_FENCED && faults.nextInt(3) > 0;
-    SimMachine machine =
-        owner ? machine(faults.nextInt(2) == 0 ? "stream-a" : "stream-b") : any(faults);
+    SimMachine machine = any(faults);
     if (machine != null) {
       network.cut(machine.name(), SimMetaStore.HOST);
-      if (owner || faults.nextInt(2) == 0) {
+      if (faults.nextInt(2) == 0) {
         network.stall(machine.name());
       }
       scheduler.after(Faults.millis(faults, 3_000), network::heal);

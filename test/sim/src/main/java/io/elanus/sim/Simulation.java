@@ -88,8 +88,23 @@ public final class Simulation {
 
   /// The same with a rule broken on purpose.
   static Outcome run(long seed, Mutation mutation) {
+    return run(
+        seed,
+        mutation,
+        mutation == Mutation.OLD_OWNERS_ARE_NOT_FENCED
+            ? Scenario.DEPOSED_OWNER
+            : Scenario.RANDOM_FAULTS);
+  }
+
+  /// The faults that a cluster is exposed to; a single process always gets random ones.
+  enum Scenario {
+    RANDOM_FAULTS,
+    DEPOSED_OWNER
+  }
+
+  static Outcome run(long seed, Mutation mutation, Scenario scenario) {
     Simulation simulation = new Simulation(seed, mutation);
-    simulation.run();
+    simulation.run(scenario);
     long operations = simulation.clients.stream().mapToLong(Client::operations).sum();
     long failures = simulation.clients.stream().mapToLong(Client::failures).sum();
     return new Outcome(
@@ -103,11 +118,15 @@ public final class Simulation {
         simulation.deployment.starts());
   }
 
-  private void run() {
+  private void run(Scenario scenario) {
     if (!reach("the start", START_WITHIN, this::setUp)) {
       return;
     }
-    faults.start();
+    if (scenario == Scenario.DEPOSED_OWNER && deployment instanceof SimCluster cluster) {
+      cluster.deposeOwnerWithAppendsInFlight();
+    } else {
+      faults.start();
+    }
     long until = scheduler.nowNanos() + TROUBLE.toNanos();
     clients.forEach(client -> client.runUntil(until));
     scheduler.run(TROUBLE, () -> !violations.isEmpty());

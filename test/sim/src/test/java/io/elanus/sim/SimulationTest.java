@@ -30,6 +30,15 @@ class SimulationTest {
     assertThat(outcome.operations()).isGreaterThan(0);
   }
 
+  /// Also the control for [Mutation#OLD_OWNERS_ARE_NOT_FENCED], which runs this scenario.
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 7})
+  @Tag("full")
+  void lateAppendsOfADeposedOwnerAreFenced(long seed) {
+    assertThat(Simulation.run(seed, Mutation.NONE, Simulation.Scenario.DEPOSED_OWNER).violations())
+        .isEmpty();
+  }
+
   /// A cluster, and a single process.
   @ParameterizedTest
   @ValueSource(longs = {7, 9})
