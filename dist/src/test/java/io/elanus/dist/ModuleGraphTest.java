@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Test;
 /// cycles.
 class ModuleGraphTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
+
+  private static final Map<Path, JavaClasses> IMPORTED = new HashMap<>();
 
   /// Module folder → package prefix.
   private static final Map<String, String> MODULES =
@@ -110,7 +113,7 @@ class ModuleGraphTest {
   private static JavaClasses classesOf(String module) {
     Path classes = ROOT.resolve(module).resolve("target/classes");
     assertThat(Files.isDirectory(classes)).as("%s is built", module).isTrue();
-    return new ClassFileImporter().importPath(classes);
+    return IMPORTED.computeIfAbsent(classes, new ClassFileImporter()::importPath);
   }
 
   private static String moduleOf(JavaClass used) {

@@ -49,6 +49,12 @@ public final class Certificates {
         new ArrayList<>(
             List.of(
                 Path.of(System.getProperty("java.home"), "bin", "keytool").toString(),
+                "-J-XX:TieredStopAtLevel=1",
+                "-J-XX:+UseSerialGC",
+                // Key stretching would take most of the time.
+                "-J-Dkeystore.pkcs12.keyPbeIterationCount=1",
+                "-J-Dkeystore.pkcs12.certPbeIterationCount=1",
+                "-J-Dkeystore.pkcs12.macIterationCount=1",
                 "-genkeypair",
                 "-keystore",
                 store.toString(),
@@ -61,6 +67,9 @@ public final class Certificates {
                 "-keyalg",
                 algorithm));
     command.addAll(List.of(more));
+    if (algorithm.equals("RSA")) {
+      command.addAll(List.of("-keysize", "2048")); // The default size takes seconds.
+    }
     Pair pair = new Pair(folder.resolve(name + ".pem"), folder.resolve(name + ".key"));
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
