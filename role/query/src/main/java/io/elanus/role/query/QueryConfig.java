@@ -26,5 +26,5 @@ public record QueryConfig(
             min = "0",
             defaultValue = "4096",
             unit = "filters",
-            doc = "Compiled filters kept; a long one counts once for every 256 characters.")
+            doc = "Compiled filters kept; a long one counts once for every 64 characters.")
         int filterCacheSize) {}

@@ -8,7 +8,9 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.token.Token;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /// `text_match_fuzzy`: some term of a text is at most so many edits from one of the query's. An
 /// edit adds, drops or replaces a character, or swaps two neighbours; no character is edited twice.
@@ -25,17 +27,21 @@ final class FuzzyNode extends TextNodes.RowTest {
   FuzzyNode(int slot, FieldSchema field, String query, int maxEdits) {
     super(slot);
     this.analyzer = FieldAnalyzer.of(field).byDefault();
-    this.terms = analyzer.tokens(query).stream().map(FuzzyNode::characters).toList();
+    this.terms =
+        analyzer.tokens(query).stream().map(Token::term).map(FuzzyNode::characters).toList();
     this.maxEdits = maxEdits;
   }
 
-  private static int[] characters(Token token) {
-    return token.term().codePoints().toArray();
+  private static int[] characters(String term) {
+    return term.codePoints().toArray();
   }
 
   @Override
   boolean test(byte[] bytes, int from, int to) {
-    for (Token token : analyzer.tokens(new String(bytes, from, to - from, UTF_8))) {
+    Set<String> stored = new LinkedHashSet<>();
+    analyzer.tokenizeStored(
+        new String(bytes, from, to - from, UTF_8), token -> stored.add(token.term()));
+    for (String token : stored) {
       int[] term = characters(token);
       WorkScope.checkCancelled();
       for (int[] wanted : terms) {

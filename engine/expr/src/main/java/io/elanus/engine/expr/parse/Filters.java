@@ -3,6 +3,7 @@ package io.elanus.engine.expr.parse;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.Value;
@@ -83,6 +84,7 @@ public final class Filters {
     if (text.isBlank()) {
       return Expr.TRUE;
     }
+    WorkScope.reserve(FilterWeight.of(text));
     Tokens tokens = Lexer.tokenize(text);
     Operand operand = new Parser(tokens, schema, templates, zone).parseWhole(text);
     Expr expr = Junctions.asTest(operand);

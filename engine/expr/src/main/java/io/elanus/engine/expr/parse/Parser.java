@@ -3,6 +3,7 @@ package io.elanus.engine.expr.parse;
 import com.google.re2j.PatternSyntaxException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
@@ -548,6 +549,7 @@ final class Parser {
       throw ParseFailure.whole(
           "the value of expression template variable name {" + name + "} is not found");
     }
+    WorkScope.reserve(FilterWeight.of(value));
     return new Operand.Constant(value, true);
   }
 

@@ -1,5 +1,8 @@
 package io.elanus.engine.text.analyzer;
 
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.filter.TokenFilter;
 import io.elanus.engine.text.token.Token;
 import io.elanus.engine.text.token.Tokenizer;
@@ -11,6 +14,17 @@ import java.util.function.Consumer;
 ///
 /// Immutable.
 public final class Analyzer implements Tokenizer {
+  /// The heap of a retained token without its characters.
+  private static final int TOKEN_BYTES = 80;
+
+  /// The arrays that a tokenizer keeps per character of its text.
+  private static final int WORKING_BYTES = 32;
+
+  /// A filter may emit this many characters per character of the text, plus [#EXTRA_CHARS].
+  private static final int MAX_EXPANSION = 32;
+
+  private static final int EXTRA_CHARS = 16 * 1024;
+
   private final Tokenizer tokenizer;
   private final List<TokenFilter> filters;
   private final List<FileUse> files;
@@ -27,23 +41,68 @@ public final class Analyzer implements Tokenizer {
   }
 
   @Override
+  public boolean canExpand() {
+    return tokenizer.canExpand() || filters.stream().anyMatch(TokenFilter::canExpand);
+  }
+
+  /// Passes the tokens of `text` to `out`.
+  ///
+  /// @throws DbException `PARAMETER_TOO_LARGE` if a filter expands the text out of proportion
+  @Override
   public void tokenize(String text, Consumer<Token> out) {
     Consumer<Token> first = out;
     for (TokenFilter filter : filters.reversed()) {
-      first = filter.before(first);
+      first = filter.before(filter.canExpand() ? bounded(text, first) : first);
     }
+    long workingBytes = (long) WORKING_BYTES * text.length();
+    WorkScope.reserve(workingBytes);
     tokenizer.tokenize(text, first);
+    WorkScope.release(workingBytes);
+  }
+
+  /// Like [#tokenize], but stops at the expansion limit instead of failing. Writes reject such
+  /// texts; a flush must not be blocked by one that was stored before the limit or the analyzer
+  /// existed.
+  public void tokenizeStored(String text, Consumer<Token> out) {
+    try {
+      tokenize(text, out);
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.PARAMETER_TOO_LARGE) {
+        throw e;
+      }
+    }
+  }
+
+  private static Consumer<Token> bounded(String text, Consumer<Token> next) {
+    long limit = (long) MAX_EXPANSION * text.length() + EXTRA_CHARS;
+    long[] emitted = {0};
+    return token -> {
+      emitted[0] += token.term().length() + 1;
+      if (emitted[0] > limit) {
+        throw DbException.of(
+            ErrorCode.PARAMETER_TOO_LARGE,
+            "the analyzer expands a text of %d characters to more than %d"
+                .formatted(text.length(), limit));
+      }
+      next.accept(token);
+    };
   }
 
   /// The tokens with offsets in UTF-16 units.
   public List<Token> tokens(String text) {
     List<Token> tokens = new ArrayList<>();
-    tokenize(text, tokens::add);
+    tokenize(
+        text,
+        token -> {
+          WorkScope.reserve(TOKEN_BYTES + 2L * token.term().length());
+          tokens.add(token);
+        });
     return tokens;
   }
 
   /// The tokens with offsets in bytes of the text's UTF-8 form.
   public List<Token> tokensByBytes(String text) {
+    List<Token> tokens = tokens(text);
     int[] bytes = new int[text.length() + 1];
     int at = 0;
     for (int i = 0; i < text.length(); i++) {
@@ -53,13 +112,8 @@ public final class Analyzer implements Tokenizer {
       at += c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
     }
     bytes[text.length()] = at;
-    List<Token> tokens = new ArrayList<>();
-    tokenize(
-        text,
-        t ->
-            tokens.add(
-                new Token(
-                    t.term(), bytes[t.start()], bytes[t.end()], t.position(), t.positionLength())));
+    tokens.replaceAll(t ->
+        new Token(t.term(), bytes[t.start()], bytes[t.end()], t.position(), t.positionLength()));
     return tokens;
   }
 }

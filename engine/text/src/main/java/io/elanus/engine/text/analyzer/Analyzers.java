@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class Analyzers {
+  /// Each filter adds to the stack depth at which tokens are processed.
+  private static final int MAX_FILTERS = 64;
+
   private Analyzers() {}
 
   /// The analyzer of a JSON text; of none or an empty object the `standard` one.
@@ -51,6 +54,10 @@ public final class Analyzers {
     if (params.has("filter")) {
       if (!(params.get("filter") instanceof List<?> list)) {
         throw DbException.invalid("filter params should be array");
+      }
+      if (list.size() > MAX_FILTERS) {
+        throw DbException.outOfRange(
+            "number of filters of an analyzer", list.size(), 0, MAX_FILTERS);
       }
       for (Object filter : list) {
         filters.add(Filters.of(filter, files));

@@ -1,5 +1,7 @@
 package io.elanus.engine.text.analyzer;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -21,6 +23,10 @@ public final class FieldAnalyzer {
   public static final String PARAMS = "analyzer_params";
   public static final String MULTI_PARAMS = "multi_analyzer_params";
   private static final String DEFAULT = "default";
+
+  /// Shared by their parameters: a filter may need the same analyzer for thousands of clauses.
+  private static final Cache<Map<String, String>, FieldAnalyzer> IN_USE =
+      Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
   private final @Nullable String byField;
   private final Map<String, Analyzer> analyzers;
@@ -45,6 +51,12 @@ public final class FieldAnalyzer {
 
   /// Builds what the field's parameters say; error 1100 when that can't be.
   public static FieldAnalyzer of(FieldSchema field) {
+    return field.files().isEmpty()
+        ? IN_USE.get(field.typeParams(), _ -> build(field))
+        : build(field);
+  }
+
+  private static FieldAnalyzer build(FieldSchema field) {
     String several = field.typeParams().get(MULTI_PARAMS);
     if (several == null) {
       Analyzer analyzer = Analyzers.of(field.typeParams().getOrDefault(PARAMS, ""), field.files());

@@ -4,26 +4,44 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.text.file.TextFiles;
 import io.elanus.engine.text.filter.TokenFilter;
+import io.elanus.engine.text.regex.Regex;
+import io.elanus.engine.text.token.Token;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Reads which files the parameters of an analyzer name. The files are read by the first text, so
-/// an analyzer is made without waiting, also of files that aren't there.
+/// Tracks the files and the regular expressions in the parameters of an analyzer. The files are
+/// read by the first text, so an analyzer is made without waiting, also of files that aren't there.
 ///
 /// Confined to the caller.
 final class FileParams {
+  private static final int MAX_REGEX_BYTES = 4 << 20;
+
   private final Map<String, String> paths;
   private final List<FileUse> uses = new ArrayList<>();
+  private long regexBytes;
 
   /// @param paths where the contents of file resources lie, by name
   FileParams(Map<String, String> paths) {
     this.paths = paths;
+  }
+
+  /// Counts a compiled expression. Their total is bounded because a schema keeps them.
+  void addRegex(Regex regex) {
+    regexBytes += regex.sizeBytes();
+    if (regexBytes > MAX_REGEX_BYTES) {
+      throw DbException.outOfRange(
+          "compiled bytes of the regular expressions of an analyzer",
+          regexBytes,
+          0,
+          MAX_REGEX_BYTES);
+    }
   }
 
   /// The files that were named so far.
@@ -35,7 +53,17 @@ final class FileParams {
   TokenFilter filter(
       Params params, String key, String what, Function<List<String>, TokenFilter> make) {
     Supplier<TokenFilter> made = made(params, key, what, TokenFilter.class, make);
-    return next -> made.get().before(next);
+    return new TokenFilter() {
+      @Override
+      public Consumer<Token> before(Consumer<Token> next) {
+        return made.get().before(next);
+      }
+
+      @Override
+      public boolean canExpand() {
+        return true; // Unknown until the file is read.
+      }
+    };
   }
 
   /// The same for a tokenizer.

@@ -1,6 +1,5 @@
 package io.elanus.engine.text.analyzer;
 
-import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.elanus.base.error.DbException;
 import io.elanus.engine.text.filter.Compounds;
@@ -10,6 +9,7 @@ import io.elanus.engine.text.filter.StopWords;
 import io.elanus.engine.text.filter.Synonyms;
 import io.elanus.engine.text.filter.Terms;
 import io.elanus.engine.text.filter.TokenFilter;
+import io.elanus.engine.text.regex.Regex;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -66,8 +66,9 @@ final class Filters {
       case "decompounder" -> decompounder(params, files);
       case "stemmer" -> stemmer(params);
       case "regex" -> {
-        Pattern pattern = pattern(params.text("expr", "must set expr for regex filter"));
-        yield TokenFilter.keeping(term -> pattern.matcher(term).find());
+        Regex regex = regex(params.text("expr", "must set expr for regex filter"));
+        files.addRegex(regex);
+        yield TokenFilter.keeping(regex::find);
       }
       case "pinyin" -> pinyin(params);
       default -> throw DbException.invalid("unsupport filter type: " + type);
@@ -159,9 +160,9 @@ final class Filters {
     return stemmer;
   }
 
-  private static Pattern pattern(String expr) {
+  private static Regex regex(String expr) {
     try {
-      return Pattern.compile(expr);
+      return Regex.compile(expr, 0);
     } catch (PatternSyntaxException e) {
       throw DbException.invalid(
               "regex expression invalid, expr:" + expr + ", err: " + e.getDescription())

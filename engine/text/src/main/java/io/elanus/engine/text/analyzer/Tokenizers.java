@@ -10,8 +10,11 @@ import io.elanus.engine.text.token.LanguageTokenizer;
 import io.elanus.engine.text.token.RunTokenizer;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
@@ -21,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 final class Tokenizers {
+  /// Segmentation takes time in proportion to the text times the longest word.
+  private static final int MAX_WORD_CHARS = 1024;
+
   private Tokenizers() {}
 
   static Tokenizer of(@Nullable Object tokenizer, FileParams files) {
@@ -74,6 +80,8 @@ final class Tokenizers {
           throw DbException.invalid("jieba tokenizer dict can only set one default dict");
         }
         standard = true;
+      } else if (word.length() > MAX_WORD_CHARS) {
+        throw DbException.outOfRange("length of a jieba word", word.length(), 1, MAX_WORD_CHARS);
       } else if (!word.isEmpty()) {
         words.add(word);
       }
@@ -102,21 +110,21 @@ final class Tokenizers {
     if (!params.has("delimiters")) {
       throw DbException.invalid("char group tokenizer delimiters can't be empty");
     }
-    IntPredicate inside = c -> true;
-    for (String name : params.texts("delimiters", "char group tokenizer delimiters")) {
-      IntPredicate delimiter;
+    Set<Integer> characters = new HashSet<>();
+    IntPredicate isDelimiter = characters::contains;
+    for (String name :
+        new LinkedHashSet<>(params.texts("delimiters", "char group tokenizer delimiters"))) {
       if (name.codePointCount(0, name.length()) == 1) {
-        int character = name.codePointAt(0);
-        delimiter = c -> c == character;
+        characters.add(name.codePointAt(0));
       } else {
-        delimiter = CharClasses.ofName(name);
-        if (delimiter == null) {
+        IntPredicate group = CharClasses.ofName(name);
+        if (group == null) {
           throw DbException.invalid(name + " not a char or name of build-in char group");
         }
+        isDelimiter = isDelimiter.or(group);
       }
-      inside = inside.and(delimiter.negate());
     }
-    return new RunTokenizer(inside);
+    return new RunTokenizer(isDelimiter.negate());
   }
 
   private static Tokenizer language(Params params, FileParams files) {

@@ -29,6 +29,11 @@ public final class Pinyin implements TokenFilter {
   }
 
   @Override
+  public boolean canExpand() {
+    return true;
+  }
+
+  @Override
   public Consumer<Token> before(Consumer<Token> next) {
     return token -> {
       List<String> readings =

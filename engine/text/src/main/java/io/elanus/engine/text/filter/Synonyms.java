@@ -1,6 +1,7 @@
 package io.elanus.engine.text.filter;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.token.Token;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -18,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class Synonyms implements TokenFilter {
-  private final Map<String, Set<String>> terms = new HashMap<>();
+  /// The rules of a term. They share their lists; merging them would take quadratic memory.
+  private final Map<String, List<List<String>>> terms = new HashMap<>();
+
   private final boolean expand;
 
   /// Error 1100 for a rule that can't be read.
@@ -29,25 +32,43 @@ public final class Synonyms implements TokenFilter {
 
   private void add(Rule rule) {
     if (rule.right == null) {
-      List<String> group = rule.left;
+      List<String> group = rule.left.stream().distinct().toList();
       group.forEach(term -> add(term, expand ? group : group.subList(0, 1)));
     } else {
-      rule.left.forEach(term -> add(term, rule.right));
+      List<String> targets = rule.right.stream().distinct().toList();
+      rule.left.stream().distinct().forEach(term -> add(term, targets));
     }
   }
 
   private void add(String term, List<String> synonyms) {
-    Set<String> known = terms.computeIfAbsent(term, _ -> new TreeSet<>());
-    known.addAll(synonyms);
-    if (expand) {
-      known.add(term);
+    terms.computeIfAbsent(term, _ -> new ArrayList<>(1)).add(synonyms);
+  }
+
+  private Set<String> synonymsOf(String term) {
+    List<List<String>> rules = terms.get(term);
+    if (rules == null) {
+      return Set.of();
     }
+    Set<String> synonyms = new TreeSet<>();
+    for (List<String> rule : rules) {
+      WorkScope.checkCancelled();
+      synonyms.addAll(rule);
+    }
+    if (expand) {
+      synonyms.add(term);
+    }
+    return synonyms;
+  }
+
+  @Override
+  public boolean canExpand() {
+    return true;
   }
 
   @Override
   public Consumer<Token> before(Consumer<Token> next) {
     return token -> {
-      Set<String> synonyms = terms.getOrDefault(token.term(), Set.of());
+      Set<String> synonyms = synonymsOf(token.term());
       if (synonyms.isEmpty()) {
         next.accept(token);
       }

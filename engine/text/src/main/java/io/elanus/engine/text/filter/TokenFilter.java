@@ -13,6 +13,11 @@ public interface TokenFilter {
   /// Where the tokens of one text go in; what is left of them goes to `next`.
   Consumer<Token> before(Consumer<Token> next);
 
+  /// Returns whether one token can become many, or a much longer one.
+  default boolean canExpand() {
+    return false;
+  }
+
   static TokenFilter keeping(Predicate<String> kept) {
     return next ->
         token -> {

@@ -5,9 +5,12 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.Columns;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.engine.text.analyzer.Analyzer;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +27,9 @@ public final class TextFunctions {
 
   private final List<TextFunction> functions;
 
+  /// The analyzers of text indexes that may reject a text.
+  private final Map<FieldId, Analyzer> expanding = new TreeMap<>();
+
   /// Of a checked schema.
   public TextFunctions(CollectionSchema schema) {
     this.functions =
@@ -31,6 +37,14 @@ public final class TextFunctions {
             .filter(f -> f.type() != FunctionType.TEXT_EMBEDDING) // Services of models run these.
             .<TextFunction>map(f -> function(f, schema))
             .toList();
+    for (FieldSchema field : schema.fields()) {
+      if (field.type() == DataType.VARCHAR && FieldAnalyzer.isMatched(field)) {
+        Analyzer analyzer = FieldAnalyzer.of(field).byDefault();
+        if (analyzer.canExpand()) {
+          expanding.put(field.id(), analyzer);
+        }
+      }
+    }
   }
 
   private static TextFunction function(FunctionSchema function, CollectionSchema schema) {
@@ -43,7 +57,7 @@ public final class TextFunctions {
   }
 
   public boolean isEmpty() {
-    return functions.isEmpty();
+    return functions.isEmpty() && expanding.isEmpty();
   }
 
   /// The function that fills a field; null when none does.
@@ -66,6 +80,7 @@ public final class TextFunctions {
   /// @param reserve receives the additional heap bytes needed after every few rows, and may throw
   ///   to stop the computation
   public ColumnBatch complete(ColumnBatch rows, LongConsumer reserve) {
+    expanding.forEach((field, analyzer) -> checkExpansion(rows.column(field), analyzer));
     if (functions.isEmpty()) {
       return rows;
     }
@@ -76,6 +91,14 @@ public final class TextFunctions {
       }
     }
     return new ColumnBatch(rows.rows(), columns);
+  }
+
+  private static void checkExpansion(@Nullable Column texts, Analyzer analyzer) {
+    for (int row = 0; texts != null && row < texts.rows(); row++) {
+      if (!texts.isNull(row)) {
+        analyzer.tokenize(texts.textAt(row), _ -> {});
+      }
+    }
   }
 
   private static Column applyInSteps(

@@ -47,7 +47,7 @@ final class TermBlock {
     if (openBytes() > MAX_OPEN_BYTES) {
       endRun();
     }
-    analyzer.tokenize(
+    analyzer.tokenizeStored(
         text,
         token -> {
           open.computeIfAbsent(TermQuery.hash(token.term()), t -> new Places())

@@ -27,6 +27,11 @@ public final class LanguageTokenizer implements Tokenizer {
   }
 
   @Override
+  public boolean canExpand() {
+    return analyzers.values().stream().anyMatch(Tokenizer::canExpand);
+  }
+
+  @Override
   public void tokenize(String text, Consumer<Token> out) {
     String language = identifier.apply(text);
     Tokenizer analyzer = analyzers.get(names.getOrDefault(language, language));

@@ -8,4 +8,9 @@ import java.util.function.Consumer;
 @FunctionalInterface
 public interface Tokenizer {
   void tokenize(String text, Consumer<Token> out);
+
+  /// Returns whether the size of the tokens can be out of proportion to the text.
+  default boolean canExpand() {
+    return false;
+  }
 }

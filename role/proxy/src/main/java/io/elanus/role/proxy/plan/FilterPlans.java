@@ -3,6 +3,7 @@ package io.elanus.role.proxy.plan;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.parse.FilterWeight;
 import io.elanus.engine.expr.parse.Filters;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FilterText;
@@ -18,13 +19,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: by the cache.
 public final class FilterPlans {
-  private static final int MAX_PLANS = 256;
+  private static final int CACHE_CHARS = 16 * 1024;
+  private static final int ENTRY_CHARS = 64;
   private static final int MAX_CACHED_CHARS = 4096;
 
   private final CollectionSchema schema;
   private final ZoneId zone;
   private final Cache<String, FilterPlan> plans =
-      Caffeine.newBuilder().maximumSize(MAX_PLANS).executor(Runnable::run).build();
+      Caffeine.newBuilder()
+          .maximumWeight(CACHE_CHARS)
+          .weigher((String filter, FilterPlan _) -> ENTRY_CHARS + filter.length())
+          .executor(Runnable::run)
+          .build();
 
   /// `zone` is that of timestamps without an offset.
   public FilterPlans(CollectionSchema schema, ZoneId zone) {
@@ -46,7 +52,7 @@ public final class FilterPlans {
       Map<String, Value> values = Templates.values(templates);
       return plan(parse(filter, values), Templates.fill(filter, values));
     }
-    if (filter.length() > MAX_CACHED_CHARS) {
+    if (filter.length() > MAX_CACHED_CHARS || FilterWeight.mayHaveRegex(filter)) {
       return plan(parse(filter, Map.of()), filter);
     }
     @Nullable FilterPlan known = plans.getIfPresent(filter);

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.Analyzers;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
@@ -11,24 +12,26 @@ import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.service.CallContext;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /// RunAnalyzer: shows what an analyzer makes of texts. The first text of a kind may load a
 /// dictionary, so this never runs on the caller's thread.
 ///
 /// Thread-safe.
 final class AnalyzerTask {
-  /// Of a request, and so characters of one of its texts: a token takes some hundred times the
-  /// memory of its one letter.
-  private static final int MAX_TOKENS = 1 << 20;
+  /// The heap per character of the parameters, as dictionaries, and of typical texts, as tokens.
+  private static final long CHAR_BYTES = 48;
 
   private final Parts parts;
+  private final ReadSteps steps;
 
-  AnalyzerTask(Parts parts) {
+  AnalyzerTask(Parts parts, ReadSteps steps) {
     this.parts = parts;
+    this.steps = steps;
   }
 
   CompletableFuture<List<List<Token>>> run(CallContext context, AnalyzerRequest request) {
@@ -36,19 +39,22 @@ final class AnalyzerTask {
     if (texts == 0) {
       return CompletableFuture.completedFuture(List.of());
     }
-    if (texts > MAX_TOKENS) {
-      throw tooLarge("texts");
-    }
-    if (request.texts().stream().anyMatch(text -> text.length() > MAX_TOKENS)) {
-      throw tooLarge("characters in a text");
-    }
+
     if (request.collection().isEmpty()) {
-      return parts
-          .files()
-          .contents(context, Analyzers.of(request.params()).files())
+      long paramBytes = CHAR_BYTES * request.params().length();
+      return steps
+          .analyze(
+              context,
+              paramBytes,
+              () -> {
+                WorkScope.reserve(paramBytes);
+                return Analyzers.of(request.params()).files();
+              })
+          .thenCompose(uses -> parts.files().contents(context, uses))
           .thenCompose(files ->
               analyse(
-                  Collections.nCopies(texts, Analyzers.of(request.params(), files)),
+                  context,
+                  () -> Collections.nCopies(texts, Analyzers.of(request.params(), files)),
                   request.texts()));
     }
     if (!request.params().isEmpty()) {
@@ -60,15 +66,11 @@ final class AnalyzerTask {
         .collection(context, request.database(), request.collection())
         .thenCompose(collection ->
             analyse(
-                FieldAnalyzer.of(field(collection, request.field()))
-                    .forTexts(texts, request.analyzerNames()),
+                context,
+                () ->
+                    FieldAnalyzer.of(field(collection, request.field()))
+                        .forTexts(texts, request.analyzerNames()),
                 request.texts()));
-  }
-
-  private static DbException tooLarge(String what) {
-    return DbException.of(
-        ErrorCode.PARAMETER_TOO_LARGE,
-        "an analysis may have " + MAX_TOKENS + " " + what + "; send the texts in parts");
   }
 
   private static FieldSchema field(CachedCollection collection, String name) {
@@ -83,21 +85,16 @@ final class AnalyzerTask {
   }
 
   private CompletableFuture<List<List<Token>>> analyse(
-      List<Analyzer> analyzers, List<String> texts) {
-    return CompletableFuture.supplyAsync(
+      CallContext context, Supplier<List<Analyzer>> factory, List<String> texts) {
+    return steps.analyze(
+        context,
+        CHAR_BYTES * texts.stream().mapToLong(String::length).sum(),
         () -> {
-          List<List<Token>> results = new ArrayList<>(texts.size());
-          long tokens = 0;
-          for (int i = 0; i < texts.size(); i++) {
-            List<Token> result = analyzers.get(i).tokensByBytes(texts.get(i));
-            tokens += result.size();
-            if (tokens > MAX_TOKENS) {
-              throw tooLarge("tokens");
-            }
-            results.add(result);
-          }
-          return results;
-        },
-        parts.heavyWork());
+          List<Analyzer> analyzers = factory.get();
+          WorkScope.reserve(CHAR_BYTES * texts.size());
+          return IntStream.range(0, texts.size())
+              .mapToObj(i -> analyzers.get(i).tokensByBytes(texts.get(i)))
+              .toList();
+        });
   }
 }

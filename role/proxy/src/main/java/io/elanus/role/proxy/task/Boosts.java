@@ -50,6 +50,15 @@ final class Boosts {
     return mode.equals("sum");
   }
 
+  /// Returns a modifiable list of the filters that the functions name.
+  static List<String> filters(FunctionScore score) {
+    List<String> filters = new ArrayList<>();
+    score
+        .functions()
+        .forEach(function -> filters.add(function.params().getOrDefault("filter", "")));
+    return filters;
+  }
+
   private static ReadRequest.Boost boost(
       Map<String, String> params,
       CachedCollection collection,

@@ -13,6 +13,7 @@ import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Deletes rows. A filter that only names keys goes straight to the log, loaded or not; any other
@@ -40,7 +41,21 @@ final class DeleteTask {
 
   private CompletableFuture<WriteReply> delete(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Delete request) {
-    FilterPlan filter = collection.filters().forDelete(request.expression(), request.templates());
+    return reads
+        .steps()
+        .plan(
+            write.context(),
+            collection,
+            List.of(request.expression()),
+            () -> collection.filters().forDelete(request.expression(), request.templates()))
+        .thenCompose(filter -> delete(write, collection, request, filter));
+  }
+
+  private CompletableFuture<WriteReply> delete(
+      WalWriter.Write write,
+      CachedCollection collection,
+      WriteRequest.Delete request,
+      FilterPlan filter) {
     PartitionId partition = Message.Delete.ALL_PARTITIONS;
     if (!request.partition().isEmpty()) {
       partition = InsertTask.partition(collection, request.partition());

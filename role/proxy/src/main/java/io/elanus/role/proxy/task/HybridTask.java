@@ -75,7 +75,21 @@ final class HybridTask {
       CallContext context, CachedCollection collection, HybridSearchRequest request) {
     OutputPlan outputs = SearchPlan.outputs(collection, request.target());
     Rank rank = rank(collection, request);
-    List<SearchPlan> searches = plans(collection, request, rank);
+    List<String> filters = Boosts.filters(request.functionScore());
+    request.searches().forEach(one -> filters.add(one.target().filter()));
+    return reads
+        .steps()
+        .plan(context, collection, filters, () -> plans(collection, request, rank))
+        .thenCompose(searches -> read(context, collection, request, outputs, rank, searches));
+  }
+
+  private CompletableFuture<SearchReply> read(
+      CallContext context,
+      CachedCollection collection,
+      HybridSearchRequest request,
+      OutputPlan outputs,
+      Rank rank,
+      List<SearchPlan> searches) {
     List<FieldId> ranking = SearchTask.rankingFields(rank.scorer(), rank.order());
     long perShard = searches.stream().mapToLong(plan -> plan.hits(plan.window().depth())).sum();
     var counts =

@@ -59,7 +59,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
 
   private final ProxyServices services;
   private final Parts parts;
-  private final ReduceSteps reduceSteps;
+  private final ReadSteps readSteps;
   private final Retry retry;
   private final ProxyMetrics metrics;
   private final UserAccess access;
@@ -102,8 +102,8 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             heavyWork);
     this.fileReading = TextFiles.from(parts.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
-    this.reduceSteps = new ReduceSteps(threads, config.requests().maxOutputBytes());
-    ShardReads reads = new ShardReads(parts, reduceSteps);
+    this.readSteps = new ReadSteps(threads, config.requests().maxOutputBytes());
+    ShardReads reads = new ShardReads(parts, readSteps);
     SearchPlan.Maker plans =
         new SearchPlan.Maker(
             config, new SearchParamTexts(), surroundings.rng().split("proxy/search-iterator"));
@@ -117,7 +117,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     this.search = new SearchTask(parts, reads, plans);
     this.hybrid = new HybridTask(parts, reads, search, plans);
     this.query = new QueryTask(parts, reads);
-    this.analyzers = new AnalyzerTask(parts);
+    this.analyzers = new AnalyzerTask(parts, readSteps);
     this.lookUps = new LookUps(parts);
     this.grants = new GrantLookUp(parts);
     this.quotas =
@@ -662,7 +662,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     quotas.close();
     fileReading.close();
     parts.heavyWork().close();
-    reduceSteps.close();
+    readSteps.close();
     access.close();
   }
 }

@@ -63,19 +63,29 @@ final class QueryTask {
     Names.collection(request.target().collection());
     return parts
         .collection(context, request.target().database(), request.target().collection())
-        .thenCompose(collection -> {
-          Plan plan = plan(collection, request);
-          return reads
-              .guarantee(context, collection, request.consistency(), plan.page().iterating())
-              .thenCompose(guarantee -> {
-                TablePlan table = plan.table();
-                if (table != null) {
-                  return table(context, collection, plan, table, guarantee, request);
-                }
-                return plan.counting()
-                    ? count(context, collection, plan, guarantee)
-                    : rows(context, collection, plan, guarantee, request);
-              });
+        .thenCompose(collection ->
+            reads
+                .steps()
+                .plan(
+                    context,
+                    collection,
+                    List.of(request.target().filter()),
+                    () -> plan(collection, request))
+                .thenCompose(plan -> read(context, collection, plan, request)));
+  }
+
+  private CompletableFuture<QueryReply> read(
+      CallContext context, CachedCollection collection, Plan plan, QueryRequest request) {
+    return reads
+        .guarantee(context, collection, request.consistency(), plan.page().iterating())
+        .thenCompose(guarantee -> {
+          TablePlan table = plan.table();
+          if (table != null) {
+            return table(context, collection, plan, table, guarantee, request);
+          }
+          return plan.counting()
+              ? count(context, collection, plan, guarantee)
+              : rows(context, collection, plan, guarantee, request);
         });
   }
 

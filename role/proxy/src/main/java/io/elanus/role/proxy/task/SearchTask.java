@@ -67,7 +67,7 @@ final class SearchTask {
     this.weights = new TermWeights(reads);
   }
 
-  ReduceSteps steps() {
+  ReadSteps steps() {
     return reads.steps();
   }
 
@@ -121,12 +121,33 @@ final class SearchTask {
     }
     OutputPlan outputs = SearchPlan.outputs(collection, request.target());
     FunctionScore functions = request.functionScore();
-    Highlights highlights = Highlights.read(collection, request);
-    SearchPlan plan =
-        plans
-            .make(collection, request)
-            .boosted(Boosts.read(functions, collection, request.target().templates()));
-    Fusion.Scorer scorer = Rerankers.ofFunctions(functions, collection.schema(), 1);
+    List<String> filters = Boosts.filters(functions);
+    filters.add(request.target().filter());
+    record Planned(Highlights highlights, SearchPlan plan) {}
+    return reads
+        .steps()
+        .plan(
+            context,
+            collection,
+            filters,
+            () ->
+                new Planned(
+                    Highlights.read(collection, request),
+                    plans
+                        .make(collection, request)
+                        .boosted(Boosts.read(functions, collection, request.target().templates()))))
+        .thenCompose(planned ->
+            execute(context, collection, request, outputs, planned.highlights(), planned.plan()));
+  }
+
+  private CompletableFuture<SearchReply> execute(
+      CallContext context,
+      CachedCollection collection,
+      SearchRequest request,
+      OutputPlan outputs,
+      Highlights highlights,
+      SearchPlan plan) {
+    Fusion.Scorer scorer = Rerankers.ofFunctions(request.functionScore(), collection.schema(), 1);
     if (scorer != null && plan.options().iterating()) {
       throw DbException.invalid("rerank functions are not supported in a search iterator");
     }
@@ -210,11 +231,18 @@ final class SearchTask {
       CallContext context, CachedCollection collection, SearchRequest request) {
     int nq = request.queries().values().size();
     BucketPlan buckets = Objects.requireNonNull(BucketPlan.read(request, collection.schema(), nq));
-    SearchPlan plan = plans.make(collection, request);
     return reads
-        .guarantee(context, collection, request.consistency(), false)
-        .thenCompose(
-            guarantee -> bucketed.run(context, collection, request, plan, buckets, guarantee));
+        .steps()
+        .plan(
+            context,
+            collection,
+            List.of(request.target().filter()),
+            () -> plans.make(collection, request))
+        .thenCompose(plan ->
+            reads
+                .guarantee(context, collection, request.consistency(), false)
+                .thenCompose(guarantee ->
+                    bucketed.run(context, collection, request, plan, buckets, guarantee)));
   }
 
   /// The page of `plan` out of all its hits, by another score or in another order.

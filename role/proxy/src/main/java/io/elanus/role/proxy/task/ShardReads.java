@@ -35,14 +35,14 @@ import java.util.function.Predicate;
 final class ShardReads {
   private final Parts parts;
 
-  private final ReduceSteps steps;
+  private final ReadSteps steps;
 
-  ShardReads(Parts parts, ReduceSteps steps) {
+  ShardReads(Parts parts, ReadSteps steps) {
     this.parts = parts;
     this.steps = steps;
   }
 
-  ReduceSteps steps() {
+  ReadSteps steps() {
     return steps;
   }
 

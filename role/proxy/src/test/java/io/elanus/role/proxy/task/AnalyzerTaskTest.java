@@ -3,6 +3,8 @@ package io.elanus.role.proxy.task;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.wire.service.CallContext;
@@ -18,7 +20,9 @@ class AnalyzerTaskTest {
         cluster
             .proxy()
             .runAnalyzer(
-                CallContext.background("test"),
+                CallContext.background("test")
+                    .reservingIn(
+                        new MemoryBudget(96 << 20, 0).pool(MemoryUse.REQUESTS).open("the request")),
                 new AnalyzerRequest("", "default", "", "", List.of(), texts)));
   }
 
@@ -27,10 +31,10 @@ class AnalyzerTaskTest {
     assertThat(tokens(List.of("a b c")).getFirst()).hasSize(3);
     assertThat(tokens(Collections.nCopies(3, "a".repeat(1 << 20)))).hasSize(3);
     assertThatThrownBy(() -> tokens(List.of("a ".repeat(1 << 20))))
-        .hasMessageContaining("1048576 characters in a text");
+        .hasMessageContaining(MemoryBudget.SETTING);
     assertThatThrownBy(() -> tokens(Collections.nCopies(3, "a ".repeat(1 << 19))))
-        .hasMessageContaining("1048576 tokens");
+        .hasMessageContaining(MemoryBudget.SETTING);
     assertThatThrownBy(() -> tokens(Collections.nCopies(1 << 21, "")))
-        .hasMessageContaining("1048576 texts");
+        .hasMessageContaining(MemoryBudget.SETTING);
   }
 }

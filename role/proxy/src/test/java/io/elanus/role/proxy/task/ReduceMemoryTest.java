@@ -14,13 +14,16 @@ import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -60,6 +63,31 @@ class ReduceMemoryTest {
       } else {
         cluster.threads.await(
             proxy.query(context, new QueryRequest(TARGET, Map.of("limit", limit), STRONG)));
+      }
+    }
+  }
+
+  @Test
+  void rejectsFiltersThatExpandBeyondTheBudget() {
+    Map<String, TemplateArgument> templates =
+        Map.of(
+            "ids",
+            new TemplateArgument.Many(Collections.nCopies(1000, new TemplateArgument.Whole(1))));
+    try (ProxyNode proxy = cluster.proxy()) {
+      for (String filter :
+          List.of(
+              "id in " + Collections.nCopies(100_000, 1),
+              "id in {ids} or ".repeat(100) + "id == 1")) {
+        CallContext context =
+            CallContext.background("test")
+                .reservingIn(
+                    new MemoryBudget(4 << 20, 0).pool(MemoryUse.REQUESTS).open("the request"));
+        ReadTarget target = new ReadTarget("default", "c", List.of(), filter, templates, List.of());
+
+        assertThatThrownBy(() ->
+                cluster.threads.await(
+                    proxy.query(context, new QueryRequest(target, Map.of(), STRONG))))
+            .hasMessageContaining(MemoryBudget.SETTING);
       }
     }
   }

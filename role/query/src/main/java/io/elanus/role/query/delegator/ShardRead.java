@@ -182,8 +182,10 @@ abstract class ShardRead implements WaitQueue.Waiter {
     try {
       ShardSchema schema = view().schema();
       filter = RowExpiry.alive(request.filter(), schema.schema(), schema.expiryField(), readTs);
-      SegmentFilter compiled =
-          shard.deps().filters().get(schema.collection(), schema.schema(), filter);
+      SegmentFilter compiled;
+      try (var _ = execution.enter()) {
+        compiled = shard.deps().filters().get(schema.collection(), schema.schema(), filter);
+      }
       SegmentWork prepared = prepare(targets(compiled), compiled);
 
       askOthers();

@@ -4,6 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.parse.FilterWeight;
 import io.elanus.engine.segment.SegmentFilter;
 import org.jspecify.annotations.Nullable;
 
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: by the cache.
 public final class FilterCache {
-  private static final int SHORT_CHARS = 256;
+  private static final int SHORT_CHARS = 64;
 
   private record Key(CollectionId collection, int schemaVersion, String text) {}
 
@@ -21,7 +22,7 @@ public final class FilterCache {
 
   private final Cache<Key, Compiled> cache;
 
-  /// Room for `size` filters of less than 256 characters.
+  /// Room for `size` filters of less than 64 characters.
   public FilterCache(int size) {
     this.cache =
         Caffeine.newBuilder()
@@ -36,6 +37,9 @@ public final class FilterCache {
       CollectionId collection, CollectionSchema schema, String text) {
     if (text.isEmpty()) {
       return null;
+    }
+    if (FilterWeight.mayHaveRegex(text)) {
+      return SegmentFilter.compile(text, schema);
     }
     Key key = new Key(collection, schema.version(), text);
     Compiled known = cache.getIfPresent(key);

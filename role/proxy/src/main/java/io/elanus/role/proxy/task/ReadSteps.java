@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
+import io.elanus.engine.expr.parse.FilterWeight;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.Ranked;
@@ -12,11 +13,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Runs the proxy's own work on the results of shards: cancellable, within the request's memory,
-/// and off the network threads unless it is small.
+/// Runs the proxy's own work on a read, before and after the shards: cancellable, within the
+/// request's memory, and off the network threads unless it is small.
 ///
 /// Thread-safe.
-final class ReduceSteps implements AutoCloseable {
+final class ReadSteps implements AutoCloseable {
   private static final int QUEUE = 4096;
   private static final long INLINE_BYTES = 256 << 10;
 
@@ -26,10 +27,32 @@ final class ReduceSteps implements AutoCloseable {
   private final FairPool pool;
   private final long maxOutputBytes;
 
-  ReduceSteps(Threads threads, long maxOutputBytes) {
+  ReadSteps(Threads threads, long maxOutputBytes) {
     this.pool =
         new FairPool(threads, "proxy/reduce", Runtime.getRuntime().availableProcessors(), QUEUE);
     this.maxOutputBytes = maxOutputBytes;
+  }
+
+  /// Runs a step that parses `filters` and plans a request.
+  <T> CompletableFuture<T> plan(
+      CallContext context, CachedCollection collection, List<String> filters, Supplier<T> step) {
+    long bytes = 0;
+    boolean mayBeSlow = false;
+    for (String filter : filters) {
+      bytes += FilterWeight.of(filter);
+      mayBeSlow |= FilterWeight.mayHaveRegex(filter);
+    }
+    return run(context, collection.id(), bytes, !mayBeSlow && bytes <= INLINE_BYTES, step);
+  }
+
+  /// Runs a step that builds or applies an analyzer outside any collection.
+  <T> CompletableFuture<T> analyze(CallContext context, long expectedBytes, Supplier<T> step) {
+    return run(
+        context,
+        AnalyzerTask.class,
+        Math.min(expectedBytes, context.memory().pool().guaranteedBytes()),
+        false,
+        step);
   }
 
   /// Runs a step that merges or reorders `rows` rows without reading their fields.
@@ -79,11 +102,15 @@ final class ReduceSteps implements AutoCloseable {
       long expectedBytes,
       long readBytes,
       Supplier<T> step) {
-    Execution execution = context.execution(pool, collection.id());
+    return run(
+        context, collection.id(), expectedBytes, expectedBytes + readBytes <= INLINE_BYTES, step);
+  }
+
+  private <T> CompletableFuture<T> run(
+      CallContext context, Object lane, long expectedBytes, boolean inline, Supplier<T> step) {
+    Execution execution = context.execution(pool, lane);
     CompletableFuture<T> result =
-        expectedBytes + readBytes <= INLINE_BYTES
-            ? execution.run(expectedBytes, step)
-            : execution.submit(expectedBytes, step);
+        inline ? execution.run(expectedBytes, step) : execution.submit(expectedBytes, step);
     return execution.finishAfter(result, _ -> execution.usedBytes());
   }
 

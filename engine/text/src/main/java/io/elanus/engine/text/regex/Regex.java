@@ -1,0 +1,69 @@
+package io.elanus.engine.text.regex;
+
+import com.google.re2j.Pattern;
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/// A regular expression in RE2 syntax whose compiled size is bounded and whose matching can be
+/// cancelled through the current [WorkScope].
+///
+/// Immutable.
+///
+/// @param sizeBytes the estimated heap of the compiled program and of one matcher
+public record Regex(Pattern pattern, long sizeBytes) {
+  /// Matching a longer value can take long enough to need cancellation.
+  private static final int SHORT_VALUE_BYTES = 256;
+
+  /// Reserves the program's memory and compiles it.
+  ///
+  /// @param flags those of [Pattern], except `CASE_INSENSITIVE`
+  /// @throws com.google.re2j.PatternSyntaxException if the expression is malformed or too large
+  public static Regex compile(String expression, int flags) {
+    long sizeBytes = ProgramSize.estimateBytes(expression);
+    WorkScope.reserve(sizeBytes);
+    return new Regex(Pattern.compile(expression, flags), sizeBytes);
+  }
+
+  /// Returns whether the expression matches anywhere in `text`.
+  public boolean find(String text) {
+    return pattern.matcher(new CancellableText(text, WorkScope.cancellation())).find();
+  }
+
+  /// Returns whether the expression matches anywhere in a range of UTF-8 bytes.
+  public boolean find(byte[] value, int from, int to) {
+    // On bytes, the library mistakes a position after a non-ASCII byte for the start of the text.
+    boolean asBytes = to - from <= SHORT_VALUE_BYTES;
+    for (int i = from; asBytes && i < to; i++) {
+      asBytes = value[i] >= 0;
+    }
+    return asBytes
+        ? pattern.matcher(Arrays.copyOfRange(value, from, to)).find()
+        : find(new String(value, from, to - from, StandardCharsets.UTF_8));
+  }
+
+  /// Polls for cancellation as the matcher reads it; the library has no other hook.
+  private record CancellableText(String text, Cancellation cancellation) implements CharSequence {
+    @Override
+    public int length() {
+      return text.length();
+    }
+
+    @Override
+    public char charAt(int index) {
+      cancellation.check();
+      return text.charAt(index);
+    }
+
+    @Override
+    public CharSequence subSequence(int start, int end) {
+      return text.substring(start, end);
+    }
+
+    @Override
+    public String toString() {
+      return text;
+    }
+  }
+}
