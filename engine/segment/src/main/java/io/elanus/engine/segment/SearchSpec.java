@@ -85,7 +85,7 @@ public final class SearchSpec {
         elementFilter);
   }
 
-  /// Returns this search with exact results, whatever index a segment has.
+  /// Returns this search with exact results and reproducible scores, whatever index a segment has.
   public SearchSpec exhaustive() {
     Depth exact = new Depth(depth.k, depth.askedK, depth.minWidth, true);
     return new SearchSpec(field, metric, queries, exact, params, listed, elementFilter);
@@ -171,6 +171,9 @@ public final class SearchSpec {
         IndexParams.parseSearch(type, metric, depth.askedK, depth.minWidth, this.params);
     if (params.ef() > 0 && params.ef() < depth.k) {
       params = params.withEf(depth.k);
+    }
+    if (depth.exhaustive) {
+      params = params.withReproducibleScores();
     }
     parsed = new Parsed(type, params, parsed);
     return params;

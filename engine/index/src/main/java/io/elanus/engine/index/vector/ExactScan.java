@@ -1,6 +1,7 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
 import org.jspecify.annotations.Nullable;
 
@@ -54,6 +55,14 @@ final class ExactScan {
       SearchParams params,
       @Nullable RowSet filter,
       Scratch scratch) {
+    if (params.reproducible() && rows.column().type() != DataType.BINARY_VECTOR) {
+      QueryBatch queries = scratch.queries;
+      for (int q = 0; q < queries.count(); q++) {
+        new ReproducibleScan(rows, params, queries.address(q))
+            .scan(firstRow, filter, queries.out(q));
+      }
+      return;
+    }
     ExactScan scan = new ExactScan(rows, firstRow, params, scratch);
     if (filter == null || filter.isFull()) {
       scan.scanAll();

@@ -14,6 +14,8 @@ import io.elanus.base.schema.MetricType;
 /// | smaller is better | `rangeFilter <= score < radius` |
 /// | larger is better | `radius < score <= rangeFilter` |
 ///
+/// With `reproducible`, a scan gives a row the same score in every process and at any time.
+///
 /// Immutable.
 public record SearchParams(
     int ef,
@@ -22,9 +24,21 @@ public record SearchParams(
     float rangeFilter,
     float refineK,
     SparseParams sparse,
-    BandParams bands) {
+    BandParams bands,
+    boolean reproducible) {
   /// Everything by default, no range.
   public static final SearchParams DEFAULT = new SearchParams(0, 0, Float.NaN, Float.NaN);
+
+  public SearchParams(
+      int ef,
+      int nprobe,
+      float radius,
+      float rangeFilter,
+      float refineK,
+      SparseParams sparse,
+      BandParams bands) {
+    this(ef, nprobe, radius, rangeFilter, refineK, sparse, bands, false);
+  }
 
   /// For dense vectors.
   public SearchParams(int ef, int nprobe, float radius, float rangeFilter) {
@@ -45,15 +59,22 @@ public record SearchParams(
   }
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
-    return new SearchParams(ef, nprobe, newRadius, newRangeFilter, refineK, sparse, bands);
+    return new SearchParams(
+        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, bands, reproducible);
   }
 
   public SearchParams withEf(int newEf) {
-    return new SearchParams(newEf, nprobe, radius, rangeFilter, refineK, sparse, bands);
+    return new SearchParams(
+        newEf, nprobe, radius, rangeFilter, refineK, sparse, bands, reproducible);
   }
 
   public SearchParams withRefineK(float newRefineK) {
-    return new SearchParams(ef, nprobe, radius, rangeFilter, newRefineK, sparse, bands);
+    return new SearchParams(
+        ef, nprobe, radius, rangeFilter, newRefineK, sparse, bands, reproducible);
+  }
+
+  public SearchParams withReproducibleScores() {
+    return new SearchParams(ef, nprobe, radius, rangeFilter, refineK, sparse, bands, true);
   }
 
   public boolean isRange() {
