@@ -598,7 +598,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             admitted(
                 context,
                 read(RateClass.DQL_SEARCH, request.target(), queries(request)),
-                () -> retry.whileOutdated(() -> search.run(context, request))));
+                () -> retry.read(context, () -> search.run(context, request))));
   }
 
   @Override
@@ -615,7 +615,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
                     RateClass.DQL_SEARCH,
                     request.target(),
                     request.searches().stream().mapToInt(ProxyNode::queries).sum()),
-                () -> retry.whileOutdated(() -> hybrid.run(context, request))));
+                () -> retry.read(context, () -> hybrid.run(context, request))));
   }
 
   @Override
@@ -628,7 +628,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             admitted(
                 context,
                 read(RateClass.DQL_QUERY, request.target(), 1),
-                () -> retry.whileOutdated(() -> query.run(context, request))));
+                () -> retry.read(context, () -> query.run(context, request))));
   }
 
   @Override

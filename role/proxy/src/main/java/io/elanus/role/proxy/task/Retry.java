@@ -3,12 +3,14 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -20,6 +22,12 @@ final class Retry {
   private static final int FIRST_PAUSE_MS = 5;
   private static final int MAX_PAUSE_MS = 500;
   private static final int MAX_OUTDATED = 4;
+  private static final int MAX_MEMORY_RETRIES = 10;
+
+  /// A read is not repeated this close to its deadline, so that the client gets the retriable
+  /// error.
+  private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(2);
+
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration LOADING_PATIENCE = Duration.ofSeconds(10);
 
@@ -73,6 +81,29 @@ final class Retry {
     long giveUpNanos = threads.clock().nanoTime() + PATIENCE.toNanos();
     attempt(context, passing, call, result, FIRST_PAUSE_MS, giveUpNanos);
     return result;
+  }
+
+  /// Runs a client's read as [#whileOutdated] does, and again when it had to give its memory up to
+  /// other requests halfway. A failed attempt releases everything that it reserved.
+  <T> CompletableFuture<T> read(CallContext context, Supplier<CompletableFuture<T>> read) {
+    Reservation memory = context.memory();
+    long baseline = memory.bytes();
+    AtomicInteger retries = new AtomicInteger();
+    Supplier<CompletableFuture<T>> attempt =
+        () ->
+            read.get()
+                .whenComplete((_, failure) -> {
+                  if (failure != null) {
+                    memory.shrink(Math.max(0, memory.bytes() - baseline));
+                  }
+                });
+    return whilePassing(
+        context,
+        error ->
+            error.code() == ErrorCode.RATE_LIMIT
+                && retries.incrementAndGet() <= MAX_MEMORY_RETRIES
+                && context.deadline().left(threads.clock()).compareTo(MEMORY_RETRY_MARGIN) > 0,
+        () -> whileOutdated(attempt));
   }
 
   /// Runs a read anew, with a fresh timestamp, when a compaction overtook the one that it had. A

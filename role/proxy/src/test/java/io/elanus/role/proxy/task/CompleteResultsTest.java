@@ -7,6 +7,8 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
@@ -24,6 +26,7 @@ import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -199,5 +202,16 @@ class CompleteResultsTest {
 
     assertThatThrownBy(() -> cluster.threads.await(reply))
         .hasMessageContaining(MemoryBudget.SETTING);
+  }
+
+  @Test
+  void readThatLostItsMemoryIsRepeated() {
+    cluster.readFailures.add(DbException.of(ErrorCode.RATE_LIMIT));
+
+    SearchReply hits =
+        cluster.threads.await(
+            proxy.search(CONTEXT, search(Map.of("topk", "3"))), Duration.ofSeconds(1));
+
+    assertRows(hits.fields().columns(), 0, 3);
   }
 }
