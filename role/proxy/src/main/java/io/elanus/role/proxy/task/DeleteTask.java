@@ -22,6 +22,8 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 final class DeleteTask {
+  private static final int MAX_PASSES = 8;
+
   private final Parts parts;
   private final ShardReads reads;
   private final WalWriter writer;
@@ -64,10 +66,32 @@ final class DeleteTask {
     if (lookup != null && lookup.isWhole()) {
       return append(write, collection, partition, lookup.keys());
     }
+    return deleteMatches(write, collection, partition, filter.text(), 1, 0);
+  }
+
+  /// With automatic ids an update gives its row a new key, so a row that was skipped may still
+  /// match. Another pass finds it. Concurrent deletes cause skips too, so reaching the limit is not
+  /// an error.
+  private CompletableFuture<WriteReply> deleteMatches(
+      WalWriter.Write write,
+      CachedCollection collection,
+      PartitionId partition,
+      String filter,
+      int pass,
+      int deletedBefore) {
     FilteredDelete delete = new FilteredDelete(parts, reads, write);
     return delete
-        .run(collection, partition, filter.text())
-        .thenApply(tick -> reply(collection, delete.deleted(), tick));
+        .run(collection, partition, filter)
+        .thenCompose(tick -> {
+          int deleted = deletedBefore + delete.deleted();
+          if (!collection.primaryKey().isAutoId() || !delete.skippedKeys() || pass == MAX_PASSES) {
+            return CompletableFuture.completedFuture(reply(collection, deleted, tick));
+          }
+          WalWriter.Write next = writer.begin(write.context());
+          return next.make(
+              _ -> false,
+              () -> deleteMatches(next, collection, partition, filter, pass + 1, deleted));
+        });
   }
 
   private CompletableFuture<WriteReply> append(

@@ -32,6 +32,8 @@ final class FilteredDelete {
   /// The keys of each shard's latest attempt, in ascending order.
   private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
 
+  private volatile boolean skippedKeys;
+
   FilteredDelete(Parts parts, ShardReads reads, WalWriter.Write write) {
     this.parts = parts;
     this.reads = reads;
@@ -64,6 +66,11 @@ final class FilteredDelete {
     return matched.values().stream().mapToInt(PrimaryKeys::size).sum();
   }
 
+  /// Returns whether a key that matched at first no longer did in a retry.
+  boolean skippedKeys() {
+    return skippedKeys;
+  }
+
   private Map<VChannel, List<Message>> messages(
       CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
     List<VChannel> channels = collection.meta().vchannels();
@@ -74,9 +81,12 @@ final class FilteredDelete {
       PrimaryKeys keys =
           found.take(
               IntStream.range(0, buckets.length).filter(i -> buckets[i] == bucket).toArray());
-      messages.putAll(
-          RowRouter.deletes(
-              collection, partition, matched.merge(shard, keys, FilteredDelete::intersection)));
+      int before = matched.getOrDefault(shard, keys).size();
+      PrimaryKeys remaining = matched.merge(shard, keys, FilteredDelete::intersection);
+      if (remaining.size() < before) {
+        skippedKeys = true;
+      }
+      messages.putAll(RowRouter.deletes(collection, partition, remaining));
     }
     return messages;
   }

@@ -177,6 +177,10 @@ final class ReadModifyWriteTest {
 
   private WriteReply deleteAfterConflict(PrimaryKeys before, PrimaryKeys after) {
     cluster.meta = FakeCluster.collection(0, 1);
+    return deleteWithOneConflict(before, after);
+  }
+
+  private WriteReply deleteWithOneConflict(PrimaryKeys before, PrimaryKeys after) {
     cluster.reader =
         read -> {
           PrimaryKeys keys = cluster.reads.size() == 1 ? before : after;
@@ -199,6 +203,22 @@ final class ReadModifyWriteTest {
         .extracting(Message.Delete::keys)
         .containsExactly(PrimaryKeys.of(2L, 4L));
     assertThat(cluster.appends.getFirst().precondition()).isNotNull();
+  }
+
+  @Test
+  void aDeleteByFilterFollowsARowToItsNewAutomaticId() {
+    cluster.meta =
+        FakeCluster.collection(
+            0,
+            1,
+            List.of(
+                FakeCluster.key(DataType.INT64, true), FakeCluster.vector(), FakeCluster.number()));
+
+    assertThat(deleteWithOneConflict(PrimaryKeys.of(1L), PrimaryKeys.of(9L)).deleted())
+        .isEqualTo(1);
+    assertThat(cluster.bodies(Message.Delete.class))
+        .extracting(Message.Delete::keys)
+        .containsExactly(PrimaryKeys.of(9L));
   }
 
   @Test
