@@ -47,7 +47,14 @@ public sealed interface ReadRequest {
 
   /// The read waits until ServiceTime ≥ `guaranteeTs`; it reads at `readTs`, or, when that is null,
   /// at max(guarantee, ServiceTime) of the shard (rule C-05).
-  record Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs) {}
+  ///
+  /// @param iterating whether this is a page of an iterator, which must fail rather than miss the
+  ///   rows of a partition that was released or dropped after `readTs`
+  record Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs, boolean iterating) {
+    public Guarantee(HybridTs guaranteeTs, @Nullable HybridTs readTs) {
+      this(guaranteeTs, readTs, false);
+    }
+  }
 
   /// Vector search: the best `k` for each row of `queries`, a column of the field's type. `params`
   /// are the index search parameters plus `radius`, `range_filter`. `grouping` is null when hits

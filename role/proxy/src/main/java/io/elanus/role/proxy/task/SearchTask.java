@@ -321,8 +321,7 @@ final class SearchTask {
           }
           SearchPlan ties =
               plan.paged(iterator.allAt(scores[0]), Math.max(FIRST_TIES, 2 * scores.length));
-          ReadRequest.Guarantee same = new ReadRequest.Guarantee(merged.readTs(), merged.readTs());
-          return allTies(context, collection, ties, outputs, same);
+          return allTies(context, collection, ties, outputs, guarantee);
         });
   }
 

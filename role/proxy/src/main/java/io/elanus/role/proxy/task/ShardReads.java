@@ -71,7 +71,8 @@ final class ShardReads {
                     context,
                     new DataCoordService.PinReads(
                         collection.id(), Objects.requireNonNull(at.readTs()))))
-        .thenCompose(_ -> resolve(context, collection, asked, true));
+        .thenCompose(_ -> resolve(context, collection, asked, true))
+        .thenApply(at -> new ReadRequest.Guarantee(at.guaranteeTs(), at.readTs(), true));
   }
 
   private CompletableFuture<ReadRequest.Guarantee> resolve(

@@ -36,6 +36,7 @@ final class IteratorSnapshotTest {
     HybridTs snapshot = page(0);
     assertThat(page(snapshot.value())).isEqualTo(snapshot);
 
+    assertThat(cluster.reads).allMatch(read -> read.guarantee().iterating());
     assertThat(cluster.pinned).hasSize(2).endsWith(snapshot);
     assertThat(cluster.pinned.getFirst()).isLessThan(snapshot);
   }

@@ -66,6 +66,10 @@ final class ShardDelegator implements WalTail.Listener {
   private volatile HybridTs serviceTime = HybridTs.ZERO;
   private volatile @Nullable ShardView view;
 
+  /// Snapshots before this tick may have included a partition that is no longer served. Written
+  /// before the view without it is published.
+  private volatile HybridTs partitionRemovedAt = HybridTs.ZERO;
+
   private record PendingUpdate(
       UpdateView request, CompletableFuture<CompletableFuture<Void>> answer) {}
 
@@ -95,6 +99,10 @@ final class ShardDelegator implements WalTail.Listener {
                 request.recovery().collection(), request.load(), request.indexes(), List.of())
             .truncated(request.recovery().checkpoint().truncatedTo());
     this.queryView = request.view();
+    if (!request.load().wholeCollection()) {
+      // An earlier load may have included more partitions.
+      this.partitionRemovedAt = request.load().createdTs();
+    }
     this.catchUpTo = HybridTs.of(deps.threads().clock().wallMs(), 0);
   }
 
@@ -104,6 +112,10 @@ final class ShardDelegator implements WalTail.Listener {
 
   HybridTs serviceTime() {
     return serviceTime;
+  }
+
+  HybridTs partitionRemovedAt() {
+    return partitionRemovedAt;
   }
 
   DelegatorDeps deps() {
@@ -204,6 +216,9 @@ final class ShardDelegator implements WalTail.Listener {
         yield false;
       }
       case Message.DropPartition drop -> {
+        if (schema.isLoaded(drop.partitionId())) {
+          partitionRemovedAt = HybridTs.max(partitionRemovedAt, message.timeTick());
+        }
         growing.dropPartition(drop.partitionId());
         activeReads.cancelOf(drop.partitionId()::equals);
         yield true;
@@ -394,6 +409,9 @@ final class ShardDelegator implements WalTail.Listener {
     ShardSchema previous = schema;
     schema = schema.loaded(update.request.load(), update.request.indexes());
     activeReads.cancelOf(partition -> previous.isLoaded(partition) && !schema.isLoaded(partition));
+    if (schema.releasesPartitionOf(previous)) {
+      partitionRemovedAt = HybridTs.max(partitionRemovedAt, serviceTime.plus(1));
+    }
     deletes.trim(queryView.deltaTick());
     ShardView before = view;
     // Growing copies leave the set before the new view is made, and live on in older views.

@@ -180,6 +180,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
       return;
     }
     try {
+      checkPartitionsOfIterator();
       ShardSchema schema = view().schema();
       filter = RowExpiry.alive(request.filter(), schema.schema(), schema.expiryField(), readTs);
       SegmentFilter compiled;
@@ -220,6 +221,17 @@ abstract class ShardRead implements WaitQueue.Waiter {
                 + "; an iterator's snapshot expires after elanus.iterator.idleTimeout"
                 + " without a page, start a new iterator");
       }
+    }
+  }
+
+  /// Partitions that a request names are checked by the proxy.
+  private void checkPartitionsOfIterator() {
+    if (request.guarantee().iterating()
+        && scope().partitions().isEmpty()
+        && shard.partitionRemovedAt().isAfter(readTs)) {
+      throw DbException.described(
+          ErrorCode.INCONSISTENT_REQUERY,
+          "a partition was released or dropped after the iterator started; start a new iterator");
     }
   }
 

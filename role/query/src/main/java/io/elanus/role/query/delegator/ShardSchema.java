@@ -13,6 +13,7 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// What a read needs to know of the shard's collection. `truncations` are the ticks at which all
@@ -81,6 +82,12 @@ record ShardSchema(
 
   boolean isLoaded(PartitionId partition) {
     return load.wholeCollection() || load.partitions().contains(partition);
+  }
+
+  /// Returns whether `previous` loads a partition that this does not.
+  boolean releasesPartitionOf(ShardSchema previous) {
+    return !load.wholeCollection()
+        && !Set.copyOf(load.partitions()).containsAll(previous.load.partitions());
   }
 
   /// The index that is defined on a field; null when none is.

@@ -1,0 +1,80 @@
+package io.elanus.role.query.delegator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService.UpdateView;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// An iterator fails rather than continue without a partition of its snapshot.
+class IteratorPartitionsTest {
+  private static final PartitionId OTHER = new PartitionId(71);
+
+  private final TestThreads threads = new TestThreads();
+  private final TestShard shard = new TestShard(threads);
+
+  @BeforeEach
+  void watch() {
+    threads.await(shard.watch(new MessageId(0)));
+  }
+
+  private HybridTs insert(long key) {
+    HybridTs tick = shard.insert(1, new TestShard.Row(key, 0, 0));
+    threads.pump();
+    return tick;
+  }
+
+  private void load(PartitionId... partitions) {
+    shard.version++;
+    var load = TestShard.load().withPartitions(false, List.of(partitions));
+    threads.await(
+        shard.delegators.updateView(
+            CallContext.background("load"),
+            new UpdateView(TestShard.VCHANNEL, load, List.of(), shard.view())));
+  }
+
+  private List<String> read(HybridTs at, boolean iterating, PartitionId... partitions) {
+    var scope =
+        new ReadRequest.Scope(TestShard.VCHANNEL, TestShard.COLLECTION, List.of(partitions), false);
+    var query =
+        new ReadRequest.Query(
+            scope, new ReadRequest.Guarantee(at, at, iterating), "", List.of(TestShard.TAG), -1);
+    return TestShard.rowsOf(
+        threads.await(shard.delegators.read(CallContext.background("read"), query)));
+  }
+
+  @Test
+  void releaseEndsOnlyOlderIteratorsOverAllPartitions() {
+    load(TestShard.PARTITION, OTHER);
+    HybridTs snapshot = insert(1);
+    assertThat(read(snapshot, true)).hasSize(1);
+    load(TestShard.PARTITION);
+
+    assertThatThrownBy(() -> read(snapshot, true)).hasMessageContaining("released or dropped");
+    assertThat(read(snapshot, true, TestShard.PARTITION)).hasSize(1);
+    assertThat(read(snapshot, false)).hasSize(1);
+    assertThat(read(insert(2), true)).hasSize(2);
+  }
+
+  @Test
+  void onlyTheDropOfALoadedPartitionEndsAnIterator() {
+    load(TestShard.PARTITION);
+    HybridTs snapshot = insert(1);
+    shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, OTHER));
+    load(TestShard.PARTITION);
+    assertThat(read(snapshot, true)).hasSize(1);
+
+    shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, TestShard.PARTITION));
+    threads.pump();
+    assertThatThrownBy(() -> read(snapshot, true)).hasMessageContaining("released or dropped");
+  }
+}
