@@ -31,23 +31,23 @@ enum Mutation {
   /// Now and then an acknowledged batch is not in the log.
   LOG_LOSES_A_BATCH("W-10", 1),
   /// A batch is written twice, as by a retry that isn't idempotent.
-  LOG_WRITES_TWICE("W-04", 5),
+  LOG_WRITES_TWICE("W-04", 16),
   /// What was appended later comes first.
   LOG_SWAPS_BATCHES("W-04", 2),
   /// Who owned a channel before can still append to it.
   OLD_OWNERS_ARE_NOT_FENCED("W-01", 7),
   /// A channel takes a client's write that comes again for a new one.
-  WRITES_ARE_NOT_KNOWN_AGAIN("W-12", 11),
+  WRITES_ARE_NOT_KNOWN_AGAIN("W-12", 23),
   /// A channel applies a partial update without validating what it was based on.
   PRECONDITIONS_ARE_IGNORED("W-13", 1),
   /// The bound of granted timestamps isn't stored, nor is that of ids.
   TIMESTAMP_BOUND_IS_NOT_STORED("T-02", 18),
   /// A broadcast is appended before its task is stored.
-  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 18),
+  BROADCASTS_ARE_NOT_STORED_FIRST("B-11", 42),
   /// A new coordinator doesn't know the keys of finished broadcasts.
   TOMBSTONES_ARE_NOT_INDEXED("B-26", 3),
   /// A deposed coordinator's writes are taken.
-  TERM_IS_NOT_COMPARED("B-33", 20),
+  TERM_IS_NOT_COMPARED("B-33", 5),
   /// Processes that are gone stay members; nobody takes over.
   LEASES_NEVER_END("R-20", 1),
   /// Nobody hears that a channel has moved.
@@ -69,7 +69,7 @@ enum Mutation {
   /// Growing data is released before its sealed copy is served.
   GROWING_IS_RELEASED_EARLY("C-06", 1),
   /// A shard's checkpoint is beyond what was stored.
-  CHECKPOINTS_RUN_AHEAD("W-10", 1),
+  CHECKPOINTS_RUN_AHEAD("W-10", 4),
   /// Stored objects vanish, and acknowledged rows with them.
   OBJECTS_ARE_LOST("P-01", 1);
 
