@@ -188,7 +188,7 @@ public final class ClusterProcess implements AutoCloseable {
                     routes,
                     leadership,
                     settings.coord().coord()),
-                settings.coord().parts()));
+                settings.coord().parts().within(host.memory())));
     lead(TsoService.class, built.tso());
     lead(CatalogService.class, built.catalog());
     lead(DataCoordService.class, built.dataCoord());

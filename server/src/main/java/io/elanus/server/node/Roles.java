@@ -84,7 +84,7 @@ public final class Roles implements AutoCloseable {
                     streamingLinks, delegatorLinks, queryLinks, dataLinks, proxyLinks),
                 wal,
                 settings.coord().coord()),
-            settings.coord().parts());
+            settings.coord().parts().within(host.memory()));
     // Nobody else has any business with a standalone process's metadata.
     coordinator.lost().whenComplete((_, why) -> host.faults().onFault("coord", why));
     streaming = streamingNode(host, engines, coordinator, settings);

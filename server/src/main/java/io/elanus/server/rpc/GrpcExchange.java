@@ -8,6 +8,7 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
 import io.grpc.Contexts;
 import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.InternalMetadata;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
@@ -34,8 +35,11 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// A message starts with a compression flag and a 32-bit length.
   private static final int PREFIX_BYTES = 5;
 
-  /// The estimated size of a call's headers, context and futures.
+  /// The estimated size of a call's context and futures.
   private static final int CALL_BYTES = 4096;
+
+  /// The objects around the name or the value of a header.
+  private static final int HEADER_PART_BYTES = 32;
 
   /// Larger messages are parsed and started off the event loop.
   private static final int INLINE_BYTES = 64 * 1024;
@@ -79,7 +83,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     scope.watch(() -> 0);
     encoding = headers.get(ENCODING);
     try {
-      scope.heap().grow(CALL_BYTES);
+      scope.heap().grow(CALL_BYTES + heapBytes(headers));
     } catch (DbException e) {
       reject(e);
       return service;
@@ -106,6 +110,14 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
         afterDispatch(service::onComplete);
       }
     };
+  }
+
+  private static long heapBytes(Metadata headers) {
+    long bytes = 0;
+    for (byte[] part : InternalMetadata.serialize(headers)) {
+      bytes += HEADER_PART_BYTES + part.length;
+    }
+    return bytes;
   }
 
   /// Listeners expect their events one after another.

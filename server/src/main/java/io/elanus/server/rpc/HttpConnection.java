@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -47,7 +48,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   static void install(ChannelPipeline pipeline, Shared shared) {
     pipeline.addLast(new IdleStateHandler(0, 0, IDLE_S));
-    pipeline.addLast(new HttpServerCodec());
+    pipeline.addLast(
+        new HttpServerCodec(
+            new HttpDecoderConfig()
+                .setHeadersFactory(new BoundedHeaders())
+                .setTrailersFactory(new BoundedHeaders())));
     pipeline.addLast(new HttpServerKeepAliveHandler());
     pipeline.addLast(new HttpConnection(shared));
   }

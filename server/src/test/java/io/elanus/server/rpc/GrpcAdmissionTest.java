@@ -178,4 +178,17 @@ class GrpcAdmissionTest {
     }
     assertThat(stub.query(query(7)).get().getSessionTs()).isEqualTo(7);
   }
+
+  @Test
+  void reservesTheHeadersOfACall() throws Exception {
+    Metadata headers = new Metadata();
+    headers.put(Metadata.Key.of("padding", Metadata.ASCII_STRING_MARSHALLER), "x".repeat(7000));
+    ClientCall<QueryRequest, QueryResults> call =
+        channel.newCall(MilvusServiceGrpc.getQueryMethod(), CallOptions.DEFAULT);
+    call.start(new ClientCall.Listener<>() {}, headers);
+    call.sendMessage(query(0));
+    stub.query(query(0)).get(); // Flushes the connection.
+
+    await(() -> requests.reservedBytes() > 10_000);
+  }
 }

@@ -254,4 +254,10 @@ class HttpConnectionTest {
     assertThat(answered(connection)).contains("chunked").endsWith("1\r\na\r\n1\r\nb\r\n0\r\n\r\n");
     assertThat(port.calls).hasSize(2);
   }
+
+  @Test
+  void rejectsTooManyHeaders() throws IOException {
+    assertThat(answerTo("GET / HTTP/1.1\r\nConnection: close\r\n" + "a:b\r\n".repeat(200) + "\r\n"))
+        .contains(" 400 ", "headers");
+  }
 }

@@ -4,6 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
 import io.elanus.role.coord.balance.ChannelAssigner;
 import io.elanus.role.coord.balance.ChannelView;
 import io.elanus.role.coord.broadcast.AckCallbacks;
@@ -70,9 +72,20 @@ public final class Coordinator implements AutoCloseable {
   }
 
   /// Settings of the parts.
-  public record Parts(SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
+  public record Parts(
+      SegmentsConfig segments, LoadConfig loads, ImportConfig imports, long maxCatalogBytes) {
     public static final Parts DEFAULT =
         new Parts(SegmentsConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
+
+    /// Creates settings without a limit on the catalog's size.
+    public Parts(SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
+      this(segments, loads, imports, Long.MAX_VALUE);
+    }
+
+    /// Returns these settings with the catalog limited to what `budget` leaves room for.
+    public Parts within(MemoryBudget budget) {
+      return new Parts(segments, loads, imports, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
+    }
   }
 
   public Coordinator(CoordinatorDeps deps, Parts parts) {
@@ -115,7 +128,8 @@ public final class Coordinator implements AutoCloseable {
     imports.register(callbacks);
     schema.register(callbacks, broadcaster.executor(), imports);
     callbacks.checkComplete();
-    this.catalogService = schema.service(broadcaster, tso, segments, loads, imports);
+    this.catalogService =
+        schema.service(broadcaster, tso, segments, loads, imports, parts.maxCatalogBytes());
     schema.listen(segments);
     schema.listen(loads);
     schema.listen(imports);

@@ -132,13 +132,18 @@ final class SoakClient implements AutoCloseable {
 
   /// Sends a query without its last `withheldBytes`, and leaves the response unread.
   Socket stall(String collection, String members, int withheldBytes) throws IOException {
+    return stall("entities/query", collection, members, withheldBytes);
+  }
+
+  Socket stall(String route, String collection, String members, int withheldBytes)
+      throws IOException {
     String body = body(collection, members);
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket
         .getOutputStream()
         .write(
-            "POST /v2/vectordb/entities/query HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n%s"
-                .formatted(body.length() + withheldBytes, body)
+            "POST /v2/vectordb/%s HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n%s"
+                .formatted(route, body.length() + withheldBytes, body)
                 .getBytes(UTF_8));
     return socket;
   }

@@ -8,6 +8,9 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.WellKnownText;
 import io.elanus.base.time.TimestampText;
+import io.elanus.base.work.WorkScope;
+import java.io.IOException;
+import java.io.StringWriter;
 import java.time.DateTimeException;
 import java.time.ZoneId;
 import org.locationtech.jts.geom.Geometry;
@@ -115,9 +118,20 @@ public final class ClientTexts {
   private static String wellKnownText(byte[] binary) {
     WKTWriter writer = new WKTWriter(MAX_DIMENSIONS);
     writer.setPrecisionModel(ALL_DIGITS);
-    try {
-      return writer.write(new WKBReader().read(binary));
-    } catch (ParseException e) {
+    // A coordinate can take hundreds of digits.
+    StringWriter text =
+        new StringWriter() {
+          @Override
+          public void write(String part) {
+            WorkScope.reserve(3L * part.length());
+            super.write(part);
+          }
+        };
+    try (var _ = WorkScope.temporary()) {
+      WorkScope.reserve(WellKnownText.BINARY_EXPANSION * binary.length);
+      writer.write(new WKBReader().read(binary), text);
+      return text.toString();
+    } catch (ParseException | IOException e) {
       throw DbException.described(ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
           .causedBy(e);
     }

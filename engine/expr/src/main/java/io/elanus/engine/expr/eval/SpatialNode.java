@@ -2,6 +2,8 @@ package io.elanus.engine.expr.eval;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.WellKnownText;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.Shapes;
@@ -61,13 +63,13 @@ final class SpatialNode extends TextNodes.RowTest {
     Geometry shape = Shapes.read(what.wkt());
     PreparedGeometry prepared = PreparedGeometryFactory.prepare(shape);
     return switch (what.function()) {
-      case "st_equals" -> shape::equalsTopo;
-      case "st_touches" -> prepared::touches;
-      case "st_overlaps" -> prepared::overlaps;
-      case "st_crosses" -> prepared::crosses;
-      case "st_contains" -> prepared::within;
+      case "st_equals" -> new ShapeRelation(shape, shape::equalsTopo);
+      case "st_touches" -> new ShapeRelation(shape, prepared::touches);
+      case "st_overlaps" -> new ShapeRelation(shape, prepared::overlaps);
+      case "st_crosses" -> new ShapeRelation(shape, prepared::crosses);
+      case "st_contains" -> new ShapeRelation(shape, prepared::within);
       case "st_intersects" -> prepared::intersects;
-      case "st_within" -> prepared::contains;
+      case "st_within" -> new ShapeRelation(shape, prepared::contains);
       case "st_dwithin" -> value -> metres(value, (Point) shape) <= what.distance();
       default -> throw new IllegalStateException("no spatial function " + what.function());
     };
@@ -75,9 +77,9 @@ final class SpatialNode extends TextNodes.RowTest {
 
   @Override
   boolean test(byte[] bytes, int from, int to) {
-    Geometry value = read(Arrays.copyOfRange(bytes, from, to));
-    try {
-      return test.test(value);
+    try (var _ = WorkScope.temporary()) {
+      WorkScope.reserve(WellKnownText.BINARY_EXPANSION * (to - from));
+      return test.test(read(Arrays.copyOfRange(bytes, from, to)));
     } catch (IllegalArgumentException | TopologyException e) {
       return false; // Collections cross nothing, and areas that overlap themselves have no inside.
     }

@@ -9,6 +9,7 @@ import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /// A tokenizer and what follows it.
 ///
@@ -50,14 +51,27 @@ public final class Analyzer implements Tokenizer {
   /// @throws DbException `PARAMETER_TOO_LARGE` if a filter expands the text out of proportion
   @Override
   public void tokenize(String text, Consumer<Token> out) {
+    long workingBytes = (long) WORKING_BYTES * text.length();
+    WorkScope.reserve(workingBytes);
+    tokenizeReserved(text, out);
+    WorkScope.release(workingBytes);
+  }
+
+  /// Like [#tokenize], for a caller that has reserved the working memory.
+  void tokenizeReserved(String text, Consumer<Token> out) {
     Consumer<Token> first = out;
     for (TokenFilter filter : filters.reversed()) {
       first = filter.before(filter.canExpand() ? bounded(text, first) : first);
     }
-    long workingBytes = (long) WORKING_BYTES * text.length();
-    WorkScope.reserve(workingBytes);
     tokenizer.tokenize(text, first);
-    WorkScope.release(workingBytes);
+  }
+
+  /// Returns an equivalent analyzer whose memory can be reclaimed, unless rebuilding it would read
+  /// files.
+  Analyzer reclaimable(Supplier<Analyzer> factory) {
+    return files.isEmpty()
+        ? new Analyzer(new ReclaimableAnalyzer(this, factory), List.of(), files)
+        : this;
   }
 
   /// Like [#tokenize], but stops at the expansion limit instead of failing. Writes reject such

@@ -1,6 +1,7 @@
 package io.elanus.engine.text.analyzer;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.filter.Stemmer;
 import io.elanus.engine.text.filter.StopWords;
 import io.elanus.engine.text.filter.Terms;
@@ -35,11 +36,12 @@ public final class Analyzers {
   }
 
   static Analyzer of(Params params, FileParams files) {
+    WorkScope.checkCancelled();
     if (params.values().isEmpty()) {
-      return builtIn("standard", params);
+      return builtIn("standard", params, files);
     }
     if (params.has("type")) {
-      return builtIn(params.text("type", "analyzer type should be string"), params);
+      return builtIn(params.text("type", "analyzer type should be string"), params, files);
     }
     if (!params.has("tokenizer")) {
       throw DbException.invalid("tokenizer name or type must be set");
@@ -59,6 +61,7 @@ public final class Analyzers {
         throw DbException.outOfRange(
             "number of filters of an analyzer", list.size(), 0, MAX_FILTERS);
       }
+      files.addFilters(list.size());
       for (Object filter : list) {
         filters.add(Filters.of(filter, files));
       }
@@ -66,22 +69,22 @@ public final class Analyzers {
     return new Analyzer(tokenizer, filters, files.uses());
   }
 
-  private static Analyzer builtIn(String type, Params params) {
+  private static Analyzer builtIn(String type, Params params, FileParams files) {
     TokenFilter lowerCase = TokenFilter.changing(Terms::lowerCase);
     return switch (type) {
-      case "standard" -> analyzer(RunTokenizer.STANDARD, lowerCase, stopWords(params));
+      case "standard" -> analyzer(RunTokenizer.STANDARD, lowerCase, stopWords(params, files));
       case "english" ->
           analyzer(
               RunTokenizer.STANDARD,
               lowerCase,
               Objects.requireNonNull(Stemmer.of("english")),
               Filters.without(StopWords.english()),
-              stopWords(params));
+              stopWords(params, files));
       case "chinese" ->
           analyzer(
               new JiebaTokenizer(JiebaTokenizer.Dictionaries.STANDARD, true, true),
               TokenFilter.keeping(Terms::hasHanOrAlphanumeric),
-              stopWords(params));
+              stopWords(params, files));
       default -> throw DbException.invalid("unknown build-in analyzer type: " + type);
     };
   }
@@ -96,9 +99,9 @@ public final class Analyzers {
     return new Analyzer(tokenizer, used, List.of());
   }
 
-  private static @Nullable TokenFilter stopWords(Params params) {
+  private static @Nullable TokenFilter stopWords(Params params, FileParams files) {
     return params.has("stop_words")
-        ? Filters.without(StopWords.expand(params.texts("stop_words", "filter stop_words")))
+        ? Filters.without(files.stopWords(params.texts("stop_words", "filter stop_words")))
         : null;
   }
 }

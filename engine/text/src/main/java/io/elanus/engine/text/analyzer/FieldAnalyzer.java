@@ -24,6 +24,9 @@ public final class FieldAnalyzer {
   public static final String MULTI_PARAMS = "multi_analyzer_params";
   private static final String DEFAULT = "default";
 
+  /// The catalog cannot store more, so longer parameters are rejected before they are built.
+  private static final int MAX_PARAM_CHARS = 1 << 20;
+
   /// Shared by their parameters: a filter may need the same analyzer for thousands of clauses.
   private static final Cache<Map<String, String>, FieldAnalyzer> IN_USE =
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
@@ -58,8 +61,15 @@ public final class FieldAnalyzer {
 
   private static FieldAnalyzer build(FieldSchema field) {
     String several = field.typeParams().get(MULTI_PARAMS);
+    String json = several == null ? field.typeParams().getOrDefault(PARAMS, "") : several;
+    if (json.length() > MAX_PARAM_CHARS) {
+      throw DbException.described(
+          ErrorCode.PARAMETER_TOO_LARGE,
+          "analyzer params of %d characters, the limit is %d; use a file resource"
+              .formatted(json.length(), MAX_PARAM_CHARS));
+    }
     if (several == null) {
-      Analyzer analyzer = Analyzers.of(field.typeParams().getOrDefault(PARAMS, ""), field.files());
+      Analyzer analyzer = Analyzers.of(json, field.files()).reclaimable(() -> Analyzers.of(json));
       return new FieldAnalyzer(null, Map.of(DEFAULT, analyzer), Map.of());
     }
     Params params = Params.parse(several);
@@ -69,7 +79,13 @@ public final class FieldAnalyzer {
     Map<String, Analyzer> analyzers = new TreeMap<>();
     for (String name : given.values().keySet()) {
       String message = "params of analyzer " + name + " must be a json map";
-      analyzers.put(name, Analyzers.of(given.object(name, message), files));
+      analyzers.put(
+          name,
+          Analyzers.of(given.object(name, message), files)
+              .reclaimable(() ->
+                  Analyzers.of(
+                      Params.parse(json).object("analyzers", message).object(name, message),
+                      new FileParams(Map.of()))));
     }
     if (!analyzers.containsKey(DEFAULT)) {
       throw DbException.invalid("multi analyzer must have default analyzer");

@@ -3,6 +3,7 @@ package io.elanus.engine.text.analyzer;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.text.file.TextFiles;
+import io.elanus.engine.text.filter.StopWords;
 import io.elanus.engine.text.filter.TokenFilter;
 import io.elanus.engine.text.regex.Regex;
 import io.elanus.engine.text.token.Token;
@@ -11,21 +12,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Tracks the files and the regular expressions in the parameters of an analyzer. The files are
-/// read by the first text, so an analyzer is made without waiting, also of files that aren't there.
+/// Tracks the files and the total size of the parameters of an analyzer. The files are read by the
+/// first text, so an analyzer is made without waiting, also of files that aren't there.
 ///
 /// Confined to the caller.
 final class FileParams {
   private static final int MAX_REGEX_BYTES = 4 << 20;
+  private static final int MAX_FILTERS = 512;
+  private static final int MAX_BUILT_IN_STOP_WORDS = 50_000;
 
   private final Map<String, String> paths;
   private final List<FileUse> uses = new ArrayList<>();
   private long regexBytes;
+  private int filters;
+  private int builtInStopWords;
 
   /// @param paths where the contents of file resources lie, by name
   FileParams(Map<String, String> paths) {
@@ -42,6 +48,30 @@ final class FileParams {
           0,
           MAX_REGEX_BYTES);
     }
+  }
+
+  /// Counts filters across nested analyzers, whose stack depths add up.
+  void addFilters(int count) {
+    filters += count;
+    if (filters > MAX_FILTERS) {
+      throw DbException.outOfRange(
+          "number of filters of all sub analyzers", filters, 0, MAX_FILTERS);
+    }
+  }
+
+  /// Expands the names of stop word lists. The total is bounded because a few bytes name hundreds
+  /// of words.
+  Set<String> stopWords(List<String> given) {
+    Set<String> words = StopWords.expand(given);
+    builtInStopWords += Math.max(0, words.size() - given.size());
+    if (builtInStopWords > MAX_BUILT_IN_STOP_WORDS) {
+      throw DbException.outOfRange(
+          "number of built-in stop words of an analyzer",
+          builtInStopWords,
+          0,
+          MAX_BUILT_IN_STOP_WORDS);
+    }
+    return words;
   }
 
   /// The files that were named so far.

@@ -5,7 +5,6 @@ import io.elanus.base.error.DbException;
 import io.elanus.engine.text.filter.Compounds;
 import io.elanus.engine.text.filter.Pinyin;
 import io.elanus.engine.text.filter.Stemmer;
-import io.elanus.engine.text.filter.StopWords;
 import io.elanus.engine.text.filter.Synonyms;
 import io.elanus.engine.text.filter.Terms;
 import io.elanus.engine.text.filter.TokenFilter;
@@ -80,7 +79,7 @@ final class Filters {
     if (!hasFile && !params.has("stop_words")) {
       throw DbException.invalid("stop filter stop_words can't be empty");
     }
-    Set<String> words = StopWords.expand(given(params, "stop_words", "stop_words filter"));
+    Set<String> words = files.stopWords(given(params, "stop_words", "stop_words filter"));
     return hasFile
         ? files.filter(
             params,

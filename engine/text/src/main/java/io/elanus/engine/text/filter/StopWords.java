@@ -40,7 +40,7 @@ public final class StopWords {
   /// The words with the names of lists (`_german_`) replaced by what is in these lists.
   public static Set<String> expand(Collection<String> words) {
     Set<String> all = new TreeSet<>();
-    for (String word : words) {
+    for (String word : new TreeSet<>(words)) {
       String list = word.length() > 2 ? word.substring(1, word.length() - 1) : "";
       if (word.equals("_english_")) {
         all.addAll(english());

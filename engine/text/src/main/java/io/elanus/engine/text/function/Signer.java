@@ -1,5 +1,7 @@
 package io.elanus.engine.text.function;
 
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -22,6 +24,7 @@ final class Signer {
   private final long[] factors;
   private final long[] offsets;
   private final MessageDigest sha1;
+  private final Cancellation cancellation = WorkScope.cancellation();
 
   /// The terms of a text one after another, and where each ends.
   private byte[] terms = new byte[256];
@@ -48,6 +51,7 @@ final class Signer {
     int shingles = params.ofBytes() ? hashBytes(text) : hashTerms(text);
     ByteBuffer out = ByteBuffer.allocate(4 * factors.length).order(ByteOrder.LITTLE_ENDIAN);
     for (int i = 0; i < factors.length; i++) {
+      cancellation.check();
       out.putInt(least(factors[i], offsets[i], shingles));
     }
     return out.array();
@@ -94,9 +98,11 @@ final class Signer {
     int from = count == 0 ? 0 : ends[count - 1];
     int end = from + term.length;
     if (end > terms.length) {
+      WorkScope.reserve(2L * end);
       terms = Arrays.copyOf(terms, Math.max(end, 2 * terms.length));
     }
     if (count == ends.length) {
+      WorkScope.reserve(2L * Integer.BYTES * count);
       ends = Arrays.copyOf(ends, 2 * count);
     }
     System.arraycopy(term, 0, terms, from, term.length);
@@ -105,11 +111,14 @@ final class Signer {
 
   private void ensureHashes(int shingles) {
     if (shingles > hashes.length) {
-      hashes = new long[Math.max(shingles, 2 * hashes.length)];
+      int capacity = Math.max(shingles, 2 * hashes.length);
+      WorkScope.reserve((long) Long.BYTES * (capacity - hashes.length));
+      hashes = new long[capacity];
     }
   }
 
   private long hash(byte[] bytes, int from, int length) {
+    cancellation.check();
     if (!params.isSha1()) {
       return Xxh3.hash(bytes, from, length) & 0xFFFFFFFFL;
     }

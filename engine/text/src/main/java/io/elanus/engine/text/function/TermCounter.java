@@ -1,5 +1,6 @@
 package io.elanus.engine.text.function;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.TermId;
 import java.nio.ByteBuffer;
@@ -36,6 +37,8 @@ final class TermCounter {
   /// With the highest bit turned, unsigned numbers are sorted as signed ones.
   private void add(int term) {
     if (count == terms.length) {
+      // Also covers the row, which has an entry per term until duplicates are merged.
+      WorkScope.reserve((long) (Integer.BYTES + ENTRY_BYTES) * count);
       terms = Arrays.copyOf(terms, 2 * count);
     }
     terms[count++] = term ^ Integer.MIN_VALUE;

@@ -1,5 +1,6 @@
 package io.elanus.engine.text.morph;
 
+import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.token.Token;
 import io.elanus.engine.text.token.Tokenizer;
 import java.io.IOException;
@@ -27,6 +28,9 @@ public final class MorphTokenizer implements Tokenizer {
     KOREAN
   }
 
+  /// The heap of a word with its token, term and tag.
+  private static final long WORD_BYTES = 176;
+
   private final Language language;
   private final List<MorphFilter> filters;
 
@@ -38,12 +42,15 @@ public final class MorphTokenizer implements Tokenizer {
   @Override
   public void tokenize(String text, Consumer<Token> out) {
     List<Morpheme> words = words(text);
+    long reservedBytes = WORD_BYTES * words.size();
     for (MorphFilter filter : filters) {
+      WorkScope.checkCancelled();
       words = filter.apply(words);
     }
     for (Morpheme word : words) {
       out.accept(word.token());
     }
+    WorkScope.release(reservedBytes);
   }
 
   private org.apache.lucene.analysis.Tokenizer open() {
@@ -67,6 +74,7 @@ public final class MorphTokenizer implements Tokenizer {
       var offsets = stream.getAttribute(OffsetAttribute.class);
       stream.reset();
       while (stream.incrementToken()) {
+        WorkScope.reserve(WORD_BYTES);
         Token token =
             new Token(term.toString(), offsets.startOffset(), offsets.endOffset(), words.size(), 1);
         words.add(new Morpheme(token, tag(stream)));

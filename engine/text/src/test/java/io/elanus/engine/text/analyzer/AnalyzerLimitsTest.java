@@ -55,4 +55,22 @@ class AnalyzerLimitsTest {
 
     assertThat(Analyzers.of(params.replace('\'', '"')).tokens("a-b")).hasSize(2);
   }
+
+  @Test
+  void boundsTheTotalOfSubAnalyzers() {
+    assertThatThrownBy(() -> withSubAnalyzers("{'type':'standard','stop_words':['_german_']}"))
+        .hasMessageContaining("stop words");
+    assertThatThrownBy(() -> withSubAnalyzers("{'tokenizer':'standard','filter':['lowercase']}"))
+        .hasMessageContaining("filters");
+  }
+
+  private static Analyzer withSubAnalyzers(String each) {
+    String named =
+        IntStream.range(0, 600)
+            .mapToObj(i -> ",'a" + i + "':" + each)
+            .collect(Collectors.joining());
+    return Analyzers.of(
+        ("{'tokenizer':{'type':'language_identifier','analyzers':{'default':{}" + named + "}}}")
+            .replace('\'', '"'));
+  }
 }

@@ -72,6 +72,7 @@ public final class Catalog implements CatalogView {
   // Sizes of concurrent maps take a walk over them, so those that limits ask for are kept.
   private final ConcurrentSkipListMap<DatabaseId, Integer> sizes = new ConcurrentSkipListMap<>();
   private final AccessCatalog access = new AccessCatalog();
+  private final CatalogSize size = new CatalogSize();
   private volatile ReplicateConfig replication = ReplicateConfig.NONE;
 
   /// Replaced as a whole: what one group loses the other has at the same moment.
@@ -139,6 +140,10 @@ public final class Catalog implements CatalogView {
   }
 
   // Reads.
+
+  CatalogSize size() {
+    return size;
+  }
 
   @Nullable DatabaseMeta database(String name) {
     return databases.get(name);
@@ -353,11 +358,12 @@ public final class Catalog implements CatalogView {
   }
 
   void putDatabase(DatabaseMeta meta) {
-    databases.put(meta.name(), meta);
+    size.add(meta);
+    size.remove(databases.put(meta.name(), meta));
   }
 
   void removeDatabase(String name) {
-    databases.remove(name);
+    size.remove(databases.remove(name));
   }
 
   private static long capacityOf(CollectionMeta meta) {
@@ -371,6 +377,7 @@ public final class Catalog implements CatalogView {
       uncount(before);
     }
     count++;
+    size.add(meta);
     capacity += capacityOf(meta);
     sizes.merge(meta.owner().databaseId(), 1, Integer::sum);
     Name name = nameOf(meta);
@@ -383,6 +390,7 @@ public final class Catalog implements CatalogView {
   @SuppressWarnings("NonAtomicVolatileUpdate") // One writer: the broadcaster's loop.
   private void uncount(CollectionMeta meta) {
     count--;
+    size.remove(meta);
     capacity -= capacityOf(meta);
     sizes.merge(meta.owner().databaseId(), -1, Integer::sum);
   }
@@ -397,6 +405,8 @@ public final class Catalog implements CatalogView {
       uncount(before);
       names.remove(nameOf(before), id);
     }
+    indexes(id).forEach(size::remove);
+    snapshots(id).forEach(size::remove);
     indexes.remove(id);
     snapshots.remove(id);
     loads.remove(id);
@@ -439,15 +449,16 @@ public final class Catalog implements CatalogView {
 
   void putIndex(IndexMeta meta) {
     List<IndexMeta> all = new ArrayList<>(indexes(meta.collectionId()));
-    all.removeIf(index -> index.id().equals(meta.id()));
+    size.removeIf(all, index -> index.id().equals(meta.id()));
     all.add(meta);
+    size.add(meta);
     all.sort(Comparator.comparing(IndexMeta::id));
     indexes.put(meta.collectionId(), List.copyOf(all));
   }
 
   void removeIndex(CollectionId collection, IndexId id) {
     List<IndexMeta> rest = new ArrayList<>(indexes(collection));
-    rest.removeIf(index -> index.id().equals(id));
+    size.removeIf(rest, index -> index.id().equals(id));
     if (rest.isEmpty()) {
       indexes.remove(collection);
     } else {
@@ -458,15 +469,16 @@ public final class Catalog implements CatalogView {
   void putSnapshot(SnapshotMeta meta) {
     CollectionId collection = meta.collection().id();
     List<SnapshotMeta> all = new ArrayList<>(snapshots(collection));
-    all.removeIf(snapshot -> snapshot.id() == meta.id());
+    size.removeIf(all, snapshot -> snapshot.id() == meta.id());
     all.add(meta);
+    size.add(meta);
     all.sort(Comparator.comparingLong(SnapshotMeta::id));
     snapshots.put(collection, List.copyOf(all));
   }
 
   void removeSnapshot(CollectionId collection, long id) {
     List<SnapshotMeta> rest = new ArrayList<>(snapshots(collection));
-    rest.removeIf(snapshot -> snapshot.id() == id);
+    size.removeIf(rest, snapshot -> snapshot.id() == id);
     if (rest.isEmpty()) {
       snapshots.remove(collection);
     } else {

@@ -38,13 +38,16 @@ final class DdlRunner {
   private final TsoService tso;
   private final Addressing addressing;
   private final Threads threads;
+  private final long maxCatalogBytes;
 
   DdlRunner(
       Catalog catalog,
       Broadcaster broadcaster,
       TsoService tso,
       Addressing addressing,
-      Threads threads) {
+      Threads threads,
+      long maxCatalogBytes) {
+    this.maxCatalogBytes = maxCatalogBytes;
     this.catalog = catalog;
     this.threads = threads;
     this.broadcaster = broadcaster;
@@ -120,12 +123,17 @@ final class DdlRunner {
       }
     }
     verifyBindings(context.caller());
+    catalog.size().admit(ddl.request(), maxCatalogBytes);
     return switch (ddl.check().get()) {
       case Plan.Nothing() -> {
         handle.close();
         yield unchanged(context);
       }
-      case Plan.Change change -> broadcast(context, handle, change, once);
+      case Plan.Change change -> {
+        CompletableFuture<DdlReply> reply = broadcast(context, handle, change, once);
+        catalog.size().add(ddl.request()); // Concurrent creations count before they are applied.
+        yield reply.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
+      }
     };
   }
 

@@ -107,10 +107,16 @@ public final class SchemaPart {
       Tso tso,
       SegmentsPart segments,
       LoadPart loads,
-      ImportsPart imports) {
+      ImportsPart imports,
+      long maxCatalogBytes) {
     DdlRunner runner =
         new DdlRunner(
-            catalog, broadcaster, tso, new Addressing(pchannels), deps.runtime().threads());
+            catalog,
+            broadcaster,
+            tso,
+            new Addressing(pchannels),
+            deps.runtime().threads(),
+            maxCatalogBytes);
     ReplicationDdl replication =
         new ReplicationDdl(catalog, runner, new ReplicationRules(clusterId(), pchannels), tso);
     AccessDdl access = new AccessDdl(catalog, runner, deps.config(), defaults.fixedRoles());

@@ -17,10 +17,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.CoordinatorWorld;
 import io.elanus.role.coord.part.CoordConfig;
 import io.elanus.wire.meta.CollectionMeta;
@@ -776,5 +778,24 @@ class CatalogRulesTest {
             life.threads.await(
                 life.coordinator.catalog().collection(CONTEXT, FindCollection.byId(meta.id()))))
         .hasMessageContaining("collection not found[collection=" + meta.id() + "]");
+  }
+
+  @Test
+  void aFullCatalogRejectsGrowthUntilSomethingIsDropped() {
+    CoordinatorWorld small = new CoordinatorWorld();
+    small.parts = Coordinator.Parts.DEFAULT.within(new MemoryBudget(1 << 20, 0));
+    CoordinatorWorld.Life tight = small.start();
+    tight.ddl(newCollection("a"));
+    tight.ddl(
+        new DdlRequest.AlterCollection(
+            "default", "a", Map.of("k", "x".repeat(100_000)), List.of()));
+
+    assertThat(tight.refused(newCollection("b"))).hasMessageContaining(MemoryBudget.SETTING);
+    assertThat(tight.refused(partition("a", "p"))).hasMessageContaining(MemoryBudget.SETTING);
+    tight.ddl(new DdlRequest.DropCollection("default", "a"));
+    for (int i = 0; i < 50; i++) {
+      tight.ddl(newCollection(schema("b"), 4));
+      tight.ddl(new DdlRequest.DropCollection("default", "b"));
+    }
   }
 }

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class SchemaRules {
+  private static final int MAX_DEFAULT_SHAPE_BYTES = 65_535;
+
   private static final int MAX_DESCRIPTION_BYTES = 1024;
   private static final Set<String> SYSTEM_NAMES =
       Set.of("RowID", "Timestamp", "$meta", "$namespace_id", "__virtual_pk__");
@@ -461,6 +463,7 @@ public final class SchemaRules {
       checkLength(text, field.maxLengthBytes());
     }
     if (value instanceof FieldSchema.DefaultValue.Text(String shape) && type == DataType.GEOMETRY) {
+      checkLength(shape, MAX_DEFAULT_SHAPE_BYTES);
       ClientTexts.binary(shape);
     }
   }

@@ -17,6 +17,7 @@ import java.util.function.Supplier;
 public record CallResources(
     Cancellation cancellation, Reservation heap, Reservation network, Executor large) {
   private static final int INLINE_BYTES = 512 * 1024;
+  private static final int LOOKUP_BYTES = 8 * 1024;
   private static final Context.Key<CallResources> KEY =
       Context.keyWithDefault(
           "elanus-resources",
@@ -34,6 +35,11 @@ public record CallResources(
     return granted.isDone() && bytes <= INLINE_BYTES
         ? granted.thenApply(_ -> step.get())
         : granted.thenApplyAsync(_ -> step.get(), large);
+  }
+
+  /// Reserves the futures and errors of `count` concurrent catalog lookups, or throws.
+  void reserveLookups(long count) {
+    heap.grow(LOOKUP_BYTES * count);
   }
 
   static CallResources current() {

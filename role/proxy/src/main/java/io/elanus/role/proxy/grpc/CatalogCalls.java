@@ -45,10 +45,13 @@ import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /// Databases, collections, partitions and aliases.
@@ -230,12 +233,17 @@ final class CatalogCalls {
         observer,
         () -> {
           List<CompletableFuture<DescribeCollectionResponse>> parts = new ArrayList<>();
+          CallResources.current()
+              .reserveLookups(
+                  request.getCollectionNameCount() + (long) request.getCollectionIDCount());
+          // Repeated names and aliases share one message.
+          Map<CollectionId, DescribeCollectionResponse> built = new ConcurrentHashMap<>();
           for (String name : request.getCollectionNameList()) {
             FindCollection find = FindCollection.byName(database, name);
-            parts.add(described(context, proxy.collection(context, find), database, name));
+            parts.add(described(context, built, proxy.collection(context, find), database, name));
           }
           for (long id : request.getCollectionIDList()) {
-            parts.add(described(context, byId(context, id), "", ""));
+            parts.add(described(context, built, byId(context, id), "", ""));
           }
           if (parts.isEmpty()) {
             throw DbException.of(ErrorCode.PARAMETER_MISSING, "collection names cannot be empty");
@@ -243,6 +251,7 @@ final class CatalogCalls {
           return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
               .thenApply(_ -> parts.stream().map(CompletableFuture::join).toList());
         },
+        parts -> parts.stream().mapToLong(DescribeCollectionResponse::getSerializedSize).sum(),
         parts ->
             BatchDescribeCollectionResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -252,10 +261,14 @@ final class CatalogCalls {
   }
 
   private static CompletableFuture<DescribeCollectionResponse> described(
-      CallContext context, CompletableFuture<CollectionView> found, String database, String name) {
+      CallContext context,
+      Map<CollectionId, DescribeCollectionResponse> built,
+      CompletableFuture<CollectionView> found,
+      String database,
+      String name) {
     return found.handle((view, fault) ->
         fault == null
-            ? description(view)
+            ? built.computeIfAbsent(view.meta().id(), _ -> description(view))
             : undescribed(WireStatus.of(fault, context.requestId()), database, name));
   }
 
@@ -264,7 +277,7 @@ final class CatalogCalls {
     CallContext context = CallContextInterceptor.call();
     String database = CallContextInterceptor.database(request.getDbName());
     boolean inMemory = request.getType() == ShowType.InMemory;
-    List<String> names = List.copyOf(request.getCollectionNamesList());
+    Set<String> names = new HashSet<>(request.getCollectionNamesList());
     Replies.answer(
         observer,
         () ->
@@ -282,7 +295,7 @@ final class CatalogCalls {
   private record Shown(CollectionView view, QueryCoordService.@Nullable LoadStatus load) {}
 
   private CompletableFuture<List<Shown>> withLoad(
-      CallContext context, List<CollectionView> views, List<String> names) {
+      CallContext context, List<CollectionView> views, Set<String> names) {
     List<CompletableFuture<Shown>> parts = new ArrayList<>();
     for (CollectionView view : views) {
       if (names.isEmpty() || names.contains(view.meta().name())) {
@@ -333,7 +346,7 @@ final class CatalogCalls {
                     ? byId(context, request.getCollectionID())
                     : proxy.collection(context, FindCollection.byName(database, name)))
                 .thenCompose(view -> partitions(context, view.meta(), inMemory)),
-        partitions -> partitionList(partitions, request.getPartitionNamesList()),
+        partitions -> partitionList(partitions, new HashSet<>(request.getPartitionNamesList())),
         status -> ShowPartitionsResponse.newBuilder().setStatus(status).build());
   }
 
@@ -357,7 +370,7 @@ final class CatalogCalls {
   }
 
   private static ShowPartitionsResponse partitionList(
-      List<ShownPartition> partitions, List<String> names) {
+      List<ShownPartition> partitions, Set<String> names) {
     ShowPartitionsResponse.Builder out =
         ShowPartitionsResponse.newBuilder().setStatus(WireStatus.success());
     for (ShownPartition shown : partitions) {

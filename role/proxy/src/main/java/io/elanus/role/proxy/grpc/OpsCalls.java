@@ -256,9 +256,12 @@ final class OpsCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     Replies.answer(
         observer,
-        () ->
-            resolveAll(context, database, request.getCollectionNamesList())
-                .thenCompose(_ -> flushEach(context, database, request.getCollectionNamesList())),
+        () -> {
+          List<String> names = request.getCollectionNamesList().stream().distinct().toList();
+          CallResources.current().reserveLookups(names.size());
+          return resolveAll(context, database, names)
+              .thenCompose(_ -> flushEach(context, database, names));
+        },
         flushed -> flushResponse(database, flushed),
         status -> FlushResponse.newBuilder().setStatus(status).build());
   }

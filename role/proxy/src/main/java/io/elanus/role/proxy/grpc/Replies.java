@@ -3,6 +3,7 @@ package io.elanus.role.proxy.grpc;
 import com.google.protobuf.MessageLite;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.MutationResult;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -19,6 +20,8 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: stateless.
 final class Replies {
   private static final Logger log = LoggerFactory.getLogger(Replies.class);
+
+  private static final int SMALL_BYTES = 4096;
 
   private Replies() {}
 
@@ -45,6 +48,7 @@ final class Replies {
       if (fault == null) {
         try {
           message = answered.apply(result);
+          reserveIfLarge(resources, message);
         } catch (RuntimeException e) {
           message = failed.apply(failure(e, context));
         }
@@ -59,6 +63,18 @@ final class Replies {
       }
       send(observer, message);
     });
+  }
+
+  /// Descriptions and listings can be far larger than their requests. Unlike a write, they can be
+  /// rejected and retried.
+  private static void reserveIfLarge(CallResources resources, Object message) {
+    if (message instanceof MessageLite sized
+        && !(message instanceof MutationResult)
+        && sized.getSerializedSize() > SMALL_BYTES) {
+      resources
+          .network()
+          .grow(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
+    }
   }
 
   /// Responds to a read, whose response can be large: memory is reserved first for the message,

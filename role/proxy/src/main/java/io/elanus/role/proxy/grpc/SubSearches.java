@@ -29,7 +29,6 @@ final class SubSearches {
           .addRequestsBuilder()
           .setCollectionName(request.getCollectionName())
           .setNamespace(sub.getNamespace())
-          .addAllPartitionNames(request.getPartitionNamesList())
           .setDsl(sub.getDsl())
           .putAllExprTemplateValues(sub.getExprTemplateValuesMap())
           .setPlaceholderGroup(sub.getPlaceholderGroup())

@@ -11,6 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -37,9 +38,9 @@ public final class DynamicKeys {
       WorkScope.checkCancelled();
       ObjectNode row = object(column.bytesAt(i));
       ObjectNode kept = JsonText.mapper().createObjectNode();
-      for (String key : keys) {
+      for (String key : keys.size() <= row.size() ? keys : new TreeSet<>(row.propertyNames())) {
         JsonNode value = row.get(key);
-        if (value != null) {
+        if (value != null && keys.contains(key)) {
           kept.set(key, value);
         }
       }

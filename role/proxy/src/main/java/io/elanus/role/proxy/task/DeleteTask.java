@@ -102,6 +102,7 @@ final class DeleteTask {
     return parts
         .withMemory(
             write.context(),
+            collection,
             WriteFootprint.ofDelete(keys),
             () -> write.append(RowRouter.deletes(collection, partition, keys)))
         .thenApply(tick -> reply(collection, keys.size(), tick));

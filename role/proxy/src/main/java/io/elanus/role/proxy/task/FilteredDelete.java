@@ -55,6 +55,7 @@ final class FilteredDelete {
                 .thenCompose(rows ->
                     parts.withMemory(
                         context,
+                        collection,
                         WriteFootprint.ofDelete(rows.keys()),
                         () ->
                             CompletableFuture.completedFuture(

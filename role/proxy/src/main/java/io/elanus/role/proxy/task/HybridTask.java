@@ -68,7 +68,8 @@ final class HybridTask {
             TextQueries.embedded(parts, collection, request.searches(), context.deadline())
                 .thenApply(request::withSearches)
                 .thenCompose(ready ->
-                    parts.onFittingThread(collection, 0, () -> run(context, collection, ready))));
+                    parts.onFittingThread(
+                        context, collection, 0, () -> run(context, collection, ready))));
   }
 
   private CompletableFuture<SearchReply> run(

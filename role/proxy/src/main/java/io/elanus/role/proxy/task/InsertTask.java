@@ -47,9 +47,11 @@ final class InsertTask {
         collection ->
             parts.withMemory(
                 context,
+                collection,
                 WriteFootprint.ofConversion(collection, request.columns()),
                 () ->
                     parts.onFittingThread(
+                        context,
                         collection,
                         sizeBytes(request.columns()),
                         () -> insert(write, collection, request))));
@@ -184,6 +186,7 @@ final class InsertTask {
     return parts
         .withMemory(
             context,
+            collection,
             footprint.totalBytes(),
             () ->
                 parts
@@ -192,13 +195,18 @@ final class InsertTask {
                     .complete(collection.schema(), rows.build(), context.deadline()))
         .thenCompose(complete ->
             parts.onFittingThread(
+                context,
                 collection,
                 0,
                 () ->
                     CompletableFuture.completedFuture(
-                        collection
-                            .functions()
-                            .complete(complete, footprint.functionMeter(context)))));
+                        parts.cancellable(
+                            context,
+                            collection,
+                            () ->
+                                collection
+                                    .functions()
+                                    .complete(complete, footprint.functionMeter(context))))));
   }
 
   static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {

@@ -60,7 +60,10 @@ final class PartialUpsert {
       ReadModifyWrite.Step step =
           (context, shards, at) ->
               parts.onFittingThread(
-                  collection, bytes, () -> prepare(context, stored, input, keys, shards, at));
+                  context,
+                  collection,
+                  bytes,
+                  () -> prepare(context, stored, input, keys, shards, at));
       return update
           .run(collection, RowRouter.shardsOf(collection, keys), step)
           .thenApply(tick -> new WriteReply(keys, keys.size(), keys.size(), keys.size(), tick));

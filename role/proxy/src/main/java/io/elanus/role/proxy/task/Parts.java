@@ -3,7 +3,8 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
-import io.elanus.base.loop.WorkPool;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.work.FairPool;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.cache.RouteCache;
@@ -28,7 +29,7 @@ record Parts(
     ProxyConfig config,
     Models models,
     AnalyzerFiles files,
-    WorkPool heavyWork) {
+    FairPool heavyWork) {
 
   private static final long INLINE_BYTES = 1 << 20;
 
@@ -83,20 +84,46 @@ record Parts(
   /// Runs small work here, large work and that of functions on the pool: event loops stay free, and
   /// the first text of an analyzer may load a dictionary.
   <T> CompletableFuture<T> onFittingThread(
-      CachedCollection collection, long bytes, Supplier<CompletableFuture<T>> work) {
+      CallContext context,
+      CachedCollection collection,
+      long bytes,
+      Supplier<CompletableFuture<T>> work) {
     if (!collection.analysesTexts() && bytes <= INLINE_BYTES) {
       return work.get();
     }
-    return CompletableFuture.supplyAsync(work, heavyWork).thenCompose(Function.identity());
+    return onPool(context, collection, work);
+  }
+
+  private <T> CompletableFuture<T> onPool(
+      CallContext context, CachedCollection collection, Supplier<CompletableFuture<T>> work) {
+    return CompletableFuture.supplyAsync(
+            () -> {
+              context.cancellation().check();
+              return work.get();
+            },
+            task -> heavyWork.execute(collection.id(), context.cancellation(), task))
+        .thenCompose(Function.identity());
+  }
+
+  /// Runs `step`, which reserves its own memory, in a scope through which it sees the request's
+  /// cancellation.
+  <T> T cancellable(CallContext context, CachedCollection collection, Supplier<T> step) {
+    try (var _ =
+        context.reservingIn(Reservation.UNTRACKED).execution(heavyWork, collection.id()).enter()) {
+      return step.get();
+    }
   }
 
   /// Runs `work` once the request has reserved the `bytes` that it allocates.
   <T> CompletableFuture<T> withMemory(
-      CallContext context, long bytes, Supplier<CompletableFuture<T>> work) {
+      CallContext context,
+      CachedCollection collection,
+      long bytes,
+      Supplier<CompletableFuture<T>> work) {
     CompletableFuture<Void> reserved = context.reserve(bytes);
     return reserved.isDone() && bytes <= INLINE_BYTES
         ? reserved.thenCompose(_ -> work.get())
-        : reserved.thenComposeAsync(_ -> work.get(), heavyWork);
+        : reserved.thenCompose(_ -> onPool(context, collection, work));
   }
 
   /// Marks errors about a name that the caller gave as the caller's.

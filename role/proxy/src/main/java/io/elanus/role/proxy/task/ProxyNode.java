@@ -1,12 +1,13 @@
 package io.elanus.role.proxy.task;
 
+import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.FairPool;
 import io.elanus.engine.text.file.TextFiles;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.access.UserAccess;
@@ -85,7 +86,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     this.services = services;
     this.metrics =
         new ProxyMetrics(surroundings.metrics(), threads.clock(), config.times().slowQuery());
-    WorkPool heavyWork = threads.pool("proxy/convert", 2, HEAVY_QUEUE);
+    FairPool heavyWork = new FairPool(threads, "proxy/convert", 2, HEAVY_QUEUE);
     this.retry = new Retry(threads, threads.blocking("proxy/retry"));
     this.parts =
         new Parts(
@@ -98,7 +99,10 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             new GuaranteeTs(config.times().gracefulTime()),
             config,
             surroundings.models(),
-            new AnalyzerFiles(services.catalog(), threads.clock(), heavyWork),
+            new AnalyzerFiles(
+                services.catalog(),
+                threads.clock(),
+                task -> heavyWork.execute(AnalyzerFiles.class, Cancellation.NONE, task)),
             heavyWork);
     this.fileReading = TextFiles.from(parts.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);

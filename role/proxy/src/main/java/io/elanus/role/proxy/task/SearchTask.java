@@ -110,8 +110,8 @@ final class SearchTask {
   private CompletableFuture<SearchReply> planned(
       CallContext context, CachedCollection collection, SearchRequest request) {
     return TextQueries.embedded(parts, collection, request, context.deadline())
-        .thenCompose(
-            ready -> parts.onFittingThread(collection, 0, () -> run(context, collection, ready)));
+        .thenCompose(ready ->
+            parts.onFittingThread(context, collection, 0, () -> run(context, collection, ready)));
   }
 
   private CompletableFuture<SearchReply> run(

@@ -91,6 +91,7 @@ final class StoredRows {
           long more = Math.max(0, bytes - reservedBytes.getAndAccumulate(bytes, Math::max));
           return parts.withMemory(
               request,
+              collection,
               more,
               () -> {
                 fill(collection, outputs, rows, keys, ops, stored);

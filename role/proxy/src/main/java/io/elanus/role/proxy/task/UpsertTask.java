@@ -50,10 +50,12 @@ final class UpsertTask {
             collection ->
                 parts.withMemory(
                     context,
+                    collection,
                     WriteFootprint.ofConversion(collection, request.columns())
                         + WriteFootprint.ofReplacedKeys(collection, request.columns()),
                     () ->
                         parts.onFittingThread(
+                            context,
                             collection,
                             InsertTask.sizeBytes(request.columns()),
                             () -> upsert(write, collection, request, partial))));

@@ -1,5 +1,6 @@
 package io.elanus.role.proxy.task;
 
+import io.elanus.base.column.Column;
 import io.elanus.base.column.Columns;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.CollectionSchema;
@@ -7,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.WellKnownText;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.rows.RowAssembly;
@@ -84,9 +86,23 @@ record WriteFootprint(long bytes, long functionBytes) {
       if (field != null && field.type() != given.column().type()) {
         bytes +=
             given.column().sizeBytes() * (field.type() == DataType.GEOMETRY ? GEOMETRY_GROWTH : 1);
+        if (field.type() == DataType.GEOMETRY && given.column().type() == DataType.VARCHAR) {
+          bytes += largestShapeBytes(given.column());
+        }
       }
     }
     return bytes;
+  }
+
+  /// Shapes are parsed one at a time.
+  private static long largestShapeBytes(Column texts) {
+    long largest = 0;
+    for (int row = 0; row < texts.rows(); row++) {
+      if (!texts.isNull(row)) {
+        largest = Math.max(largest, WellKnownText.parsedBytes(texts.textAt(row)));
+      }
+    }
+    return largest;
   }
 
   /// Returns the bytes needed to check an upsert's keys for duplicates and to delete their old

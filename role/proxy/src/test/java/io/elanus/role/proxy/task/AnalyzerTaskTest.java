@@ -16,6 +16,10 @@ class AnalyzerTaskTest {
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
 
   private List<List<Token>> tokens(List<String> texts) {
+    return tokens("", texts);
+  }
+
+  private List<List<Token>> tokens(String params, List<String> texts) {
     return cluster.threads.await(
         cluster
             .proxy()
@@ -23,7 +27,7 @@ class AnalyzerTaskTest {
                 CallContext.background("test")
                     .reservingIn(
                         new MemoryBudget(96 << 20, 0).pool(MemoryUse.REQUESTS).open("the request")),
-                new AnalyzerRequest("", "default", "", "", List.of(), texts)));
+                new AnalyzerRequest(params, "default", "", "", List.of(), texts)));
   }
 
   @Test
@@ -35,6 +39,14 @@ class AnalyzerTaskTest {
     assertThatThrownBy(() -> tokens(Collections.nCopies(3, "a ".repeat(1 << 19))))
         .hasMessageContaining(MemoryBudget.SETTING);
     assertThatThrownBy(() -> tokens(Collections.nCopies(1 << 21, "")))
+        .hasMessageContaining(MemoryBudget.SETTING);
+  }
+
+  @Test
+  void reservesTheWordsThatAMorphologicalTokenizerBuffers() {
+    String params = "{'tokenizer':{'type':'lindera','dict_kind':'ipadic'},'filter':['cncharonly']}";
+
+    assertThatThrownBy(() -> tokens(params.replace('\'', '"'), List.of("a!".repeat(900_000))))
         .hasMessageContaining(MemoryBudget.SETTING);
   }
 }

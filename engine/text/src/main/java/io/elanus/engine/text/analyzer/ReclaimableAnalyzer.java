@@ -1,0 +1,47 @@
+package io.elanus.engine.text.analyzer;
+
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.text.token.Token;
+import io.elanus.engine.text.token.Tokenizer;
+import java.lang.ref.SoftReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/// Holds an analyzer softly and rebuilds it after the garbage collector took it. Dictionaries and
+/// compiled patterns are many times larger than their parameters, and any number of schemas may
+/// have them.
+///
+/// Thread-safe.
+final class ReclaimableAnalyzer implements Tokenizer {
+  private final Supplier<Analyzer> factory;
+  private final boolean canExpand;
+  private volatile SoftReference<Analyzer> built;
+
+  ReclaimableAnalyzer(Analyzer first, Supplier<Analyzer> factory) {
+    this.factory = factory;
+    this.canExpand = first.canExpand();
+    this.built = new SoftReference<>(first);
+  }
+
+  @Override
+  public boolean canExpand() {
+    return canExpand;
+  }
+
+  @Override
+  public void tokenize(String text, Consumer<Token> out) {
+    Analyzer analyzer = built.get();
+    (analyzer == null ? rebuild() : analyzer).tokenizeReserved(text, out);
+  }
+
+  private synchronized Analyzer rebuild() {
+    Analyzer analyzer = built.get();
+    if (analyzer == null) {
+      try (var _ = WorkScope.detached()) {
+        analyzer = factory.get();
+      }
+      built = new SoftReference<>(analyzer);
+    }
+    return analyzer;
+  }
+}
