@@ -321,9 +321,15 @@ final class IndexScheduler {
         (Outcome<IndexBuilt> outcome) -> {
           switch (outcome) {
             case Outcome.Done<IndexBuilt>(var built) -> built(task, built.index());
-            case Outcome.Failed<IndexBuilt>(var error) -> failed(task, error);
+            case Outcome.Failed<IndexBuilt>(var error) -> failed(task, withTimeoutHint(error));
           }
         });
+  }
+
+  private static DbException withTimeoutHint(DbException error) {
+    return error.code() == ErrorCode.DEADLINE_EXCEEDED
+        ? error.inContext("the build timed out (see dataCoord.index.taskTimeout)")
+        : error;
   }
 
   private void built(Task task, SegmentIndexMeta index) {
