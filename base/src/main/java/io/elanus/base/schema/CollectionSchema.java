@@ -30,6 +30,7 @@ public record CollectionSchema(
   public static final String DYNAMIC_FIELD = "$meta";
 
   public CollectionSchema {
+    description = SharedStrings.of(description);
     fields = List.copyOf(fields);
     structs = structs == null ? List.of() : List.copyOf(structs); // Catalogs of 0.1 may have none.
     // Schemas that were stored before there were functions have no list of them.

@@ -53,11 +53,16 @@ public record FieldSchema(
 
     record Real(double value) implements DefaultValue {}
 
-    record Text(String value) implements DefaultValue {}
+    record Text(String value) implements DefaultValue {
+      public Text {
+        value = SharedStrings.of(value);
+      }
+    }
   }
 
   public FieldSchema {
-    typeParams = java.util.Collections.unmodifiableMap(new TreeMap<>(typeParams));
+    description = SharedStrings.of(description);
+    typeParams = SharedStrings.of(typeParams);
   }
 
   public boolean isPrimaryKey() {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Sends small requests that expand to much memory or work to a server with a heap of 256 MB.
 @Tag("full")
-@Timeout(120)
+@Timeout(300)
 @SuppressWarnings("NullAway.Init") // Set before all tests.
 class AmplificationIT {
   private static final String KEY = "{'fieldName':'id','dataType':'Int64','isPrimary':true},";

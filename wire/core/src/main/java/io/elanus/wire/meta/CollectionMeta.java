@@ -6,14 +6,13 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.SharedStrings;
 import io.elanus.base.time.HybridTs;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A collection as the catalog holds it. `vchannels` has one entry a shard, in shard order.
@@ -37,7 +36,7 @@ public record CollectionMeta(
   /// What AlterCollection may change besides the schema.
   public record Options(ConsistencyLevel consistency, Map<String, String> properties) {
     public Options {
-      properties = Collections.unmodifiableMap(new TreeMap<>(properties));
+      properties = SharedStrings.of(properties);
     }
   }
 
