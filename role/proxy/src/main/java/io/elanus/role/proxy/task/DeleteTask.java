@@ -1,6 +1,8 @@
 package io.elanus.role.proxy.task;
 
 import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
@@ -70,8 +72,7 @@ final class DeleteTask {
   }
 
   /// With automatic ids an update gives its row a new key, so a row that was skipped may still
-  /// match. Another pass finds it. Concurrent deletes cause skips too, so reaching the limit is not
-  /// an error.
+  /// match. Another pass finds it.
   private CompletableFuture<WriteReply> deleteMatches(
       WalWriter.Write write,
       CachedCollection collection,
@@ -84,8 +85,13 @@ final class DeleteTask {
         .run(collection, partition, filter)
         .thenCompose(tick -> {
           int deleted = deletedBefore + delete.deleted();
-          if (!collection.primaryKey().isAutoId() || !delete.skippedKeys() || pass == MAX_PASSES) {
+          if (!collection.primaryKey().isAutoId() || !delete.skippedKeys()) {
             return CompletableFuture.completedFuture(reply(collection, deleted, tick));
+          }
+          if (pass == MAX_PASSES) {
+            throw DbException.described(
+                ErrorCode.INCONSISTENT_REQUERY,
+                "deleted " + deleted + " rows, but others kept changing and may remain; retry");
           }
           WalWriter.Write next = writer.begin(write.context());
           return next.make(

@@ -95,7 +95,7 @@ final class ReadSteps implements AutoCloseable {
         step);
   }
 
-  /// What the step leaves reserved stays so until the request ends.
+  /// Memory that the step does not release stays reserved until the request ends.
   private <T> CompletableFuture<T> run(
       CallContext context,
       CachedCollection collection,

@@ -206,6 +206,29 @@ final class ReadModifyWriteTest {
   }
 
   @Test
+  void aDeleteByFilterFailsIfARowKeepsEscapingIt() {
+    cluster.meta =
+        FakeCluster.collection(
+            0,
+            1,
+            List.of(
+                FakeCluster.key(DataType.INT64, true), FakeCluster.vector(), FakeCluster.number()));
+    cluster.reader =
+        read -> {
+          long key = cluster.reads.size();
+          if (key % 2 == 1) {
+            rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+          }
+          return new ReadReply.Rows(
+              PrimaryKeys.of(key), new ColumnBatch(1, Map.of()), FakeCluster.cost(read));
+        };
+    WriteRequest.Delete delete = new WriteRequest.Delete("default", "c", "", "n > 3", Map.of());
+
+    assertThatThrownBy(() -> cluster.threads.await(cluster.proxy().delete(context, delete)))
+        .hasMessageContaining("may remain");
+  }
+
+  @Test
   void aDeleteByFilterFollowsARowToItsNewAutomaticId() {
     cluster.meta =
         FakeCluster.collection(
