@@ -2,9 +2,11 @@ package io.elanus.dist;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.trace.Tracer;
 import io.elanus.dist.trace.TraceConfig;
 import io.elanus.server.node.ConfigFile;
+import io.elanus.server.node.MemoryConfig;
 import io.elanus.server.node.NodeSettings;
 import io.elanus.server.node.StartupException;
 import java.net.InetAddress;
@@ -62,7 +64,13 @@ record GivenSettings(Settings settings, Set<String> ignored) {
               + String.join(", ", shown)
               + (others > 0 ? " and " + others + " more (all are in the log)" : ""));
     }
-    return new GivenSettings(fromFile.with(options.set()), ignored);
+    Settings settings = fromFile.with(options.set());
+    if (ConfigBinder.bind(MemoryConfig.class, settings).isHeapOversized()) {
+      Main.say(
+          "warning: with this maximum heap size the process can exceed its memory budget; lower -Xmx or raise "
+              + MemoryBudget.SETTING);
+    }
+    return new GivenSettings(settings, ignored);
   }
 
   /// What records the process's part of traces.

@@ -56,13 +56,22 @@ public record MemoryConfig(
     return budgetMb > 0 ? budgetMb * MB : Math.min(machineBytes / 10 * 9, 2 * maxHeapBytes);
   }
 
+  /// Returns whether the JVM may grow its heap so far that the process exceeds the budget.
+  public boolean isHeapOversized() {
+    return isOversized(Runtime.getRuntime().maxMemory(), totalBytes());
+  }
+
+  private static boolean isOversized(long maxHeapBytes, long totalBytes) {
+    return maxHeapBytes > totalBytes / 10 * 9;
+  }
+
   MemoryBudget newBudget() {
     return divide(totalBytes(), Runtime.getRuntime().maxMemory());
   }
 
   static MemoryBudget divide(long totalBytes, long maxHeapBytes) {
     // A heap that would take nearly all of the budget is shared with an application or oversized.
-    long heap = maxHeapBytes <= totalBytes / 10 * 9 ? maxHeapBytes : totalBytes / 2;
+    long heap = isOversized(maxHeapBytes, totalBytes) ? totalBytes / 2 : maxHeapBytes;
     long rest = totalBytes - heap;
     long offHeap = Math.max(MIN_OFF_HEAP_BYTES, rest - Math.min(NATIVE_OVERHEAD_BYTES, rest / 2));
     return new MemoryBudget(heap / 100 * RESERVABLE_HEAP_PERCENT, offHeap);

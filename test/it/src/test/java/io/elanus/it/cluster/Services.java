@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// What a cluster stores in. Tests that use it fail where etcd or the S3 service is missing.
+/// The stores of a cluster. Tests that use it fail where etcd or the S3 service is missing.
 ///
 /// Immutable.
 public record Services(EtcdServer etcd, KafkaBroker kafka, S3Server s3) implements AutoCloseable {

@@ -16,7 +16,7 @@ import java.util.Map;
 ///
 /// @param privileges any one of them suffices on an object; denials name the first
 public record Operation(String name, Policy policy, List<String> privileges) {
-  /// Who may start an operation. Every object that it touches is checked regardless.
+  /// The callers allowed to start an operation. Every object that it touches is checked regardless.
   public enum Policy {
     /// Users who hold one of the privileges on at least one object.
     PRIVILEGED,

@@ -24,12 +24,16 @@ import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /// The catalog with all that belongs to it, wired: [#register] the callbacks, [#load] the image,
 /// then [#serve].
 ///
 /// Thread-safe once serving.
 public final class SchemaPart {
+  private static final Logger log = LoggerFactory.getLogger(SchemaPart.class);
+
   private final CoordinatorDeps deps;
   private final FencedStore store;
   private final Catalog catalog = new Catalog();
@@ -88,7 +92,21 @@ public final class SchemaPart {
     return catalog
         .load(store, defaults)
         .thenRun(() -> catalog.collections().forEach(placer::add))
+        .thenRun(this::warnIfRootPasswordIsIgnored)
         .thenCompose(_ -> groups.load());
+  }
+
+  /// A first start without authorization creates root too, and the setting applies only then.
+  private void warnIfRootPasswordIsIgnored() {
+    String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
+    UserMeta root = catalog.access().now().users().get(UserMeta.ROOT);
+    if (root != null
+        && !deps.config().users().rootPassword().equals(publicDefault)
+        && Bcrypt.matches(publicDefault, root.passwordHash())) {
+      log.warn(
+          "root still has the default password: common.security.defaultRootPassword applies only"
+              + " to the first start; change the password with a client");
+    }
   }
 
   /// The default password is public, so a costly hash of it would only slow the first start.
