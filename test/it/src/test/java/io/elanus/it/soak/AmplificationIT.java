@@ -10,6 +10,7 @@ import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.Random;
@@ -36,9 +37,11 @@ class AmplificationIT {
 
   private static SoakServer server;
   private static SoakClient client;
+  private static Path objects;
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
+    objects = directory.resolve("data/objects");
     server = new SoakServer(directory, 512);
     client = new SoakClient(server.port());
   }
@@ -88,6 +91,15 @@ class AmplificationIT {
 
   private static void insert(String collection, String value) throws Exception {
     client.rest("entities/insert", collection, "'data':[" + row(value) + "]");
+  }
+
+  @Test
+  void largeFileResources() throws Exception {
+    Files.writeString(objects.resolve("words.txt"), "word\n".repeat(4_000_000));
+
+    assertThatThrownBy(
+            () -> client.rest("file_resources/add", "", "'name':'words','path':'words.txt'"))
+        .hasMessageContaining(MemoryBudget.SETTING);
   }
 
   @Test

@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.work.WorkScope;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -26,9 +27,13 @@ public final class TextFiles {
   /// Of all files that something is kept of. On the heap it takes some times that.
   private static final long MAX_KB = 128 << 10;
 
+  /// A dictionary and the lines it is built from take about this many times the size of the file.
+  private static final long DICTIONARY_EXPANSION = 32;
+
   private static final List<Source> SOURCES = new CopyOnWriteArrayList<>();
   private static final Cache<Use, Made> MADE =
       Caffeine.newBuilder()
+          .softValues()
           .maximumWeight(MAX_KB)
           .weigher((Use _, Made made) -> made.sizeKb())
           .executor(Runnable::run)
@@ -69,6 +74,7 @@ public final class TextFiles {
             new Use(path, params),
             _ -> {
               byte[] content = read(path);
+              WorkScope.reserve(DICTIONARY_EXPANSION * content.length);
               return new Made(make.apply(lines(content)), 1 + (content.length >> 10));
             });
     return type.cast(made.thing());

@@ -55,6 +55,11 @@ final class DdlRunner {
     this.addressing = addressing;
   }
 
+  /// Returns the heap that the memory budget allows the catalog.
+  long maxCatalogBytes() {
+    return maxCatalogBytes;
+  }
+
   /// `keys` is asked again once they are held: different ones mean that a name has moved meanwhile.
   /// `check` runs with the keys held and throws what the caller is told. At the deadline the caller
   /// is told so; a broadcast that has begun goes on. A request that was broadcast under the

@@ -3,6 +3,7 @@ package io.elanus.role.coord.schema;
 import io.elanus.base.bytes.Sha256;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.storage.object.ObjectKeys;
@@ -38,6 +39,9 @@ import java.util.concurrent.Executor;
 final class FileResourceDdl {
   /// The whole file is in memory while it is copied, and where it is used.
   private static final int MAX_BYTES = 64 << 20;
+
+  /// A dictionary takes about this many times the size of its file.
+  private static final int DICTIONARY_EXPANSION = 20;
 
   private static final int MAX_NAME = 1024;
   private static final int PART_BYTES = 1 << 20;
@@ -93,6 +97,13 @@ final class FileResourceDdl {
       throw DbException.of(
           ErrorCode.PARAMETER_TOO_LARGE,
           path + " has " + size + " bytes, a file resource at most " + MAX_BYTES);
+    }
+    long affordable = runner.maxCatalogBytes() / DICTIONARY_EXPANSION;
+    if (size > affordable) {
+      throw DbException.described(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "%s has %d bytes, but there is memory for a file resource of %d; raise %s"
+              .formatted(path, size, affordable, MemoryBudget.SETTING));
     }
     return objects.get(path);
   }
