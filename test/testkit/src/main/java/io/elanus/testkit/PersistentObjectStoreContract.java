@@ -2,10 +2,9 @@ package io.elanus.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.storage.object.ObjectStore;
 import org.junit.jupiter.api.Test;
 
-/// The contract of every [ObjectStore] that still has its data when it is closed and opened again.
+/// The contract of every `ObjectStore` that still has its data when it is closed and opened again.
 public abstract class PersistentObjectStoreContract extends ObjectStoreContract {
   @Test
   void objectsOutliveAClose() {

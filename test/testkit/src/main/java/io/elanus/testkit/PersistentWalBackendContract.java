@@ -4,14 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
-import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// The contract of every [WalBackend] that still has its data when it is closed and opened again.
+/// The contract of every `WalBackend` that still has its data when it is closed and opened again.
 public abstract class PersistentWalBackendContract extends WalBackendContract {
   @Test
   void recordsOutliveAClose() {
