@@ -1,6 +1,6 @@
 package io.elanus.dist;
 
-import io.elanus.server.node.DataFolder;
+import io.elanus.server.node.DataDirectory;
 import io.elanus.server.node.PrivateDirectory;
 import io.elanus.server.node.StartupException;
 import java.io.IOException;
@@ -32,11 +32,11 @@ final class Backup {
   /// Is there while the backup isn't complete.
   private final Path unfinished;
 
-  Backup(Path folder) {
-    this.folder = folder;
-    this.files = folder.resolve("files");
-    this.sums = folder.resolve("SHA256SUMS");
-    this.unfinished = folder.resolve("SHA256SUMS.unfinished");
+  Backup(Path directory) {
+    this.folder = directory;
+    this.files = directory.resolve("files");
+    this.sums = directory.resolve("SHA256SUMS");
+    this.unfinished = directory.resolve("SHA256SUMS.unfinished");
   }
 
   /// Brings the backup up to date with `data`; files that it has already are not copied again, also
@@ -48,7 +48,7 @@ final class Backup {
     if (real(folder).startsWith(real(data))) {
       throw new IOException("the backup " + folder + " would lie within the data folder");
     }
-    try (DataFolder _ = DataFolder.open(data)) {
+    try (DataDirectory _ = DataDirectory.open(data)) {
       List<String> names = list(data);
       FolderCopy copy = new FolderCopy("backup", sizeBytes(data, names));
       if (!names.contains(FORMAT)) {

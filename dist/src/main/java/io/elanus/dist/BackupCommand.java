@@ -39,8 +39,8 @@ final class BackupCommand {
       System.out.println(HELP);
       return 0;
     }
-    String folder = line.getOptionValue(other);
-    if (folder == null || !line.getArgList().isEmpty()) {
+    String directory = line.getOptionValue(other);
+    if (directory == null || !line.getArgList().isEmpty()) {
       throw new UsageException("needs --" + other + " FOLDER and nothing else", command);
     }
     if (line.hasOption("collection")) {
@@ -50,12 +50,12 @@ final class BackupCommand {
               line.getOptionValue("uri", "127.0.0.1:19530"),
               line.getOptionValue("login", ""),
               line.getOptionValue("collection"))) {
-        Main.say(takes ? backup.take(folder) : backup.restore(folder, Main::say));
+        Main.say(takes ? backup.take(directory) : backup.restore(directory, Main::say));
         return 0;
       }
     }
     Path data = Path.of(line.getOptionValue("data", "./elanus-data"));
-    Backup backup = new Backup(Path.of(folder));
+    Backup backup = new Backup(Path.of(directory));
     Main.say(takes ? backup.take(data) : backup.restore(data));
     return 0;
   }

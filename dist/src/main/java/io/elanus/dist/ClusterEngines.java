@@ -107,11 +107,11 @@ final class ClusterEngines {
     public ObjectStore objects() {
       ObjectStore open = objects;
       if (open == null) {
-        Path folder = localDirectory();
+        Path directory = localDirectory();
         open =
             stores.isRemote()
-                ? S3ObjectStore.open(s3, folder.resolve("tmp"))
-                : new LocalObjectStore(folder);
+                ? S3ObjectStore.open(s3, directory.resolve("tmp"))
+                : new LocalObjectStore(directory);
         objects = open;
       }
       return open;

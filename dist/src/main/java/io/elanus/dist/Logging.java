@@ -13,7 +13,7 @@ import ch.qos.logback.core.rolling.RollingFileAppender;
 import ch.qos.logback.core.rolling.SizeBasedTriggeringPolicy;
 import ch.qos.logback.core.spi.FilterReply;
 import ch.qos.logback.core.util.FileSize;
-import io.elanus.server.node.Rehearsal;
+import io.elanus.server.node.StandbyWarmup;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -37,7 +37,7 @@ final class Logging {
 
   private Logging() {}
 
-  /// Drops what is said of a server that only exists for a [Rehearsal].
+  /// Drops what is said of a server that only exists for a [StandbyWarmup].
   private static final class Rehearsed extends TurboFilter {
     @Override
     public FilterReply decide(
@@ -47,7 +47,8 @@ final class Logging {
         @Nullable String format,
         Object @Nullable [] arguments,
         @Nullable Throwable thrown) {
-      return level == Level.INFO && Thread.currentThread().getName().startsWith(Rehearsal.THREADS)
+      return level == Level.INFO
+              && Thread.currentThread().getName().startsWith(StandbyWarmup.THREADS)
           ? FilterReply.DENY
           : FilterReply.NEUTRAL;
     }
@@ -100,15 +101,15 @@ final class Logging {
     return context.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   }
 
-  private static RollingFileAppender<ILoggingEvent> file(LoggerContext context, Path folder) {
+  private static RollingFileAppender<ILoggingEvent> file(LoggerContext context, Path directory) {
     RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
     file.setContext(context);
-    file.setFile(folder.resolve("elanus.log").toString());
+    file.setFile(directory.resolve("elanus.log").toString());
     file.setEncoder(encoder(context));
     FixedWindowRollingPolicy rolling = new FixedWindowRollingPolicy();
     rolling.setContext(context);
     rolling.setParent(file);
-    rolling.setFileNamePattern(folder.resolve("elanus.%i.log").toString());
+    rolling.setFileNamePattern(directory.resolve("elanus.%i.log").toString());
     rolling.setMinIndex(1);
     rolling.setMaxIndex(3);
     rolling.start();

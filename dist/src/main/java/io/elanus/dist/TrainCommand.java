@@ -17,10 +17,10 @@ final class TrainCommand {
   private TrainCommand() {}
 
   static void run() throws Exception {
-    Path folder = Files.createTempDirectory("elanus-train");
+    Path directory = Files.createTempDirectory("elanus-train");
     try {
       List<String> args =
-          List.of("--data", folder.toString(), "--port", "0", "--management-port", "0");
+          List.of("--data", directory.toString(), "--port", "0", "--management-port", "0");
       for (int start = 0; start < 2; start++) {
         ServerOptions options = ServerOptions.parse(ServerKind.STANDALONE, args).orElseThrow();
         try (StandaloneNode node = StandaloneCommand.start(options)) {
@@ -28,12 +28,12 @@ final class TrainCommand {
         }
       }
     } finally {
-      delete(folder);
+      delete(directory);
     }
   }
 
-  private static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  private static void delete(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }

@@ -3,7 +3,7 @@ package io.elanus.dist;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.server.node.DataFolder;
+import io.elanus.server.node.DataDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ class BackupTest {
   void makeData() throws Exception {
     data = temp.resolve("data");
     copy = temp.resolve("copy");
-    DataFolder.open(data).close();
+    DataDirectory.open(data).close();
     write(data, "wal/a/1.wal", "one");
     write(data, "objects/segments/1/manifest", "two");
     write(data, "logs/elanus.log", "not data");
@@ -48,7 +48,7 @@ class BackupTest {
 
     assertThat(restored.resolve("wal/a/1.wal")).hasContent("one");
     assertThat(restored.resolve("logs")).doesNotExist();
-    DataFolder.open(restored).close();
+    DataDirectory.open(restored).close();
     assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("holds data already");
   }
 
@@ -147,7 +147,7 @@ class BackupTest {
 
   @Test
   void aRunningServersDataAreRefused() throws Exception {
-    try (DataFolder _ = DataFolder.open(data)) {
+    try (DataDirectory _ = DataDirectory.open(data)) {
       assertThatThrownBy(() -> backup().take(data)).hasMessageContaining("is in use");
     }
     assertThatThrownBy(() -> backup().take(temp.resolve("none")))

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | part | content |
 /// | --- | --- |
-/// | `data`, fixed width | `rows × type.widthBytes(dim)`; a null scalar holds zeros, a null vector takes no room ([RowPlaces]) |
+/// | `data`, fixed width | `rows × type.widthBytes(dim)`; a null scalar holds zeros, a null vector takes no room ([VectorOrdinals]) |
 /// | `data`, variable width | the values' bytes one after another (UTF-8 for VARCHAR, JSON text for JSON) |
 /// | `offsets`, variable width only | `rows + 1` int32: value `i` is `data[offsets[i] .. offsets[i+1])` |
 /// | `validity` | one bit a row, bit `i & 7` of byte `i >> 3`, 1 = present; absent when no row is null |
@@ -41,7 +41,7 @@ public final class Column {
   private final MemorySegment data;
   private final @Nullable MemorySegment offsets;
   private final @Nullable MemorySegment validity;
-  private final @Nullable RowPlaces places;
+  private final @Nullable VectorOrdinals places;
 
   private Column(
       DataType type,
@@ -50,7 +50,7 @@ public final class Column {
       MemorySegment data,
       @Nullable MemorySegment offsets,
       @Nullable MemorySegment validity,
-      @Nullable RowPlaces places) {
+      @Nullable VectorOrdinals places) {
     this.type = type;
     this.dim = dim;
     this.rows = rows;
@@ -63,13 +63,19 @@ public final class Column {
   /// A fixed-width column; `dim` is 0 for scalars.
   public static Column fixed(
       DataType type, int dim, int rows, MemorySegment data, @Nullable MemorySegment validity) {
-    RowPlaces places = validity == null || !type.isVector() ? null : RowPlaces.of(validity, rows);
+    VectorOrdinals places =
+        validity == null || !type.isVector() ? null : VectorOrdinals.of(validity, rows);
     return new Column(type, dim, rows, data, null, validity, places);
   }
 
   /// Vectors of fixed width with gaps whose places are known.
   public static Column withGaps(
-      DataType type, int dim, int rows, MemorySegment data, MemorySegment validity, RowPlaces at) {
+      DataType type,
+      int dim,
+      int rows,
+      MemorySegment data,
+      MemorySegment validity,
+      VectorOrdinals at) {
     return new Column(type, dim, rows, data, null, validity, at);
   }
 
@@ -119,7 +125,7 @@ public final class Column {
   }
 
   /// Where the vectors of fixed width lie when some rows have none; null when value `i` is at `i`.
-  public @Nullable RowPlaces places() {
+  public @Nullable VectorOrdinals places() {
     return places;
   }
 

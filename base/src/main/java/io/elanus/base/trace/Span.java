@@ -39,8 +39,8 @@ public interface Span {
         public void end() {}
 
         @Override
-        public <T> CompletableFuture<T> until(CompletableFuture<T> answer) {
-          return answer;
+        public <T> CompletableFuture<T> until(CompletableFuture<T> future) {
+          return future;
         }
       };
 
@@ -61,9 +61,9 @@ public interface Span {
 
   void end();
 
-  /// Ends the step with `answer`, failed if that fails; answers what completes after that.
-  default <T> CompletableFuture<T> until(CompletableFuture<T> answer) {
-    return answer.whenComplete((_, failure) -> {
+  /// Ends the step with `future`, failed if that fails; answers what completes after that.
+  default <T> CompletableFuture<T> until(CompletableFuture<T> future) {
+    return future.whenComplete((_, failure) -> {
       if (failure != null) {
         failed(
             failure instanceof CompletionException && failure.getCause() != null

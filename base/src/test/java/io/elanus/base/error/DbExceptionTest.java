@@ -7,9 +7,9 @@ import org.junit.jupiter.api.Test;
 class DbExceptionTest {
   @Test
   void longMessagesKeepTheirEnds() {
-    DbException refused = DbException.invalid("filter " + "(".repeat(5_000_000));
+    DbException rejected = DbException.invalid("filter " + "(".repeat(5_000_000));
 
-    assertThat(refused.inContext("query"))
+    assertThat(rejected.inContext("query"))
         .message()
         .hasSizeLessThan(6000)
         .startsWith("query: filter ((")

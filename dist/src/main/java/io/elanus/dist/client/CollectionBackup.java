@@ -113,12 +113,12 @@ public final class CollectionBackup implements AutoCloseable {
 
   /// Answers what was done in one line. The same folder gets the same snapshot's name, so that what
   /// an interrupted run left is found.
-  public String take(String folder) throws IOException, InterruptedException {
-    return atServer(() -> exported(folder));
+  public String take(String directory) throws IOException, InterruptedException {
+    return atServer(() -> exported(directory));
   }
 
-  private String exported(String folder) throws IOException {
-    String name = "backup_" + Integer.toHexString(folder.hashCode());
+  private String exported(String directory) throws IOException {
+    String name = "backup_" + Integer.toHexString(directory.hashCode());
     DropSnapshotRequest drop =
         DropSnapshotRequest.newBuilder()
             .setDbName(database)
@@ -132,7 +132,7 @@ public final class CollectionBackup implements AutoCloseable {
                 .setDbName(database)
                 .setCollectionName(collection)
                 .setName(name)
-                .setDescription("for a backup to " + folder)
+                .setDescription("for a backup to " + directory)
                 .build()));
     String done;
     try {
@@ -142,7 +142,7 @@ public final class CollectionBackup implements AutoCloseable {
                   .setDbName(database)
                   .setCollectionName(collection)
                   .setName(name)
-                  .setTargetS3Path(folder)
+                  .setTargetS3Path(directory)
                   .build());
       check(exported.getStatus());
       done = collection + " is in the server's object store: " + exported.getSnapshotMetadataUri();
@@ -158,21 +158,21 @@ public final class CollectionBackup implements AutoCloseable {
     return done;
   }
 
-  /// Makes the collection from what lies in `folder` and waits until it is complete; `told` hears
-  /// how far it is.
-  public String restore(String folder, Consumer<String> told)
+  /// Makes the collection from what lies in `directory` and waits until it is complete; `told`
+  /// hears how far it is.
+  public String restore(String directory, Consumer<String> told)
       throws IOException, InterruptedException {
-    return atServer(() -> restored(folder, told));
+    return atServer(() -> restored(directory, told));
   }
 
-  private String restored(String folder, Consumer<String> told)
+  private String restored(String directory, Consumer<String> told)
       throws IOException, InterruptedException {
     RestoreExternalSnapshotResponse begun =
         server.restoreExternalSnapshot(
             RestoreExternalSnapshotRequest.newBuilder()
                 .setDbName(database)
                 .setTargetCollectionName(collection)
-                .setSnapshotMetadataUri(folder)
+                .setSnapshotMetadataUri(directory)
                 .build());
     check(begun.getStatus());
     GetRestoreSnapshotStateRequest job =

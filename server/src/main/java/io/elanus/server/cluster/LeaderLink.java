@@ -8,7 +8,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeLinks;
 import java.lang.reflect.InvocationTargetException;
@@ -123,9 +123,9 @@ public final class LeaderLink implements AutoCloseable {
   }
 
   private static boolean wasNotCarriedOut(Throwable cause) {
-    return cause instanceof DbException refused
-        && (refused.code() == ErrorCode.SERVICE_NOT_READY
-            || refused.getCause() instanceof ConnectException);
+    return cause instanceof DbException rejected
+        && (rejected.code() == ErrorCode.SERVICE_NOT_READY
+            || rejected.getCause() instanceof ConnectException);
   }
 
   /// Error 1 when it has left: nothing was sent, so the call may wait for the next one.

@@ -9,7 +9,7 @@ import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Watch;
 import io.elanus.engine.storage.meta.WatchEvent;
 import io.elanus.engine.storage.meta.WatchListener;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.Waits;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

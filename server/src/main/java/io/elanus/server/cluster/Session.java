@@ -8,7 +8,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.codec.WireJson;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;

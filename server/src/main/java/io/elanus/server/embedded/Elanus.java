@@ -35,19 +35,19 @@ public final class Elanus implements AutoCloseable {
     this.node = node;
   }
 
-  /// Starts a server whose data lives in `folder`, which is made when it is missing.
+  /// Starts a server whose data lives in `directory`, which is made when it is missing.
   ///
   /// @throws IOException when it can't start; the message says why and how to mend it
-  public static Elanus start(Path folder) throws IOException {
-    return start(folder, Map.of());
+  public static Elanus start(Path directory) throws IOException {
+    return start(directory, Map.of());
   }
 
   /// The same with settings by their documented keys; they win over what the library chooses.
-  public static Elanus start(Path folder, Map<String, String> settings) throws IOException {
-    Objects.requireNonNull(folder, "folder");
+  public static Elanus start(Path directory, Map<String, String> settings) throws IOException {
+    Objects.requireNonNull(directory, "folder");
     try {
       Libraries.check();
-      return new Elanus(StandaloneNode.start(folder, withLibraryDefaults(settings)));
+      return new Elanus(StandaloneNode.start(directory, withLibraryDefaults(settings)));
     } catch (StartupException e) {
       throw new IOException(e.getMessage(), e);
     }

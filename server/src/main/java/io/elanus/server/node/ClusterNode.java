@@ -9,9 +9,9 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.task.ProxyNode;
-import io.elanus.server.cluster.AliveOnly;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
+import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
 import io.elanus.server.rpc.InternalAuthConfig;
@@ -49,7 +49,7 @@ public final class ClusterNode implements AutoCloseable {
 
   private final List<Role> roles;
   private final NodeSettings settings;
-  private final ServerFrame frame;
+  private final ServerRuntime frame;
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private @Nullable ClusterProcess process;
   private String internalAddress = "";
@@ -58,7 +58,7 @@ public final class ClusterNode implements AutoCloseable {
   private ClusterNode(List<Role> roles, NodeSettings settings, Tracer tracer) {
     this.roles = List.copyOf(roles);
     this.settings = settings;
-    this.frame = new ServerFrame(settings, tracer);
+    this.frame = new ServerRuntime(settings, tracer);
   }
 
   /// Starts a process and answers when the others can see it; a coordinator may be standing by
@@ -128,7 +128,7 @@ public final class ClusterNode implements AutoCloseable {
     ProxyNode proxy = process.proxyNode();
     if (proxy != null) {
       frame.openClients(
-          AliveOnly.guard(ProxyApi.class, proxy.clientApi(), process::isAlive),
+          SessionGuard.guard(ProxyApi.class, proxy.clientApi(), process::isAlive),
           "DISTRIBUTED",
           id.value());
     }
@@ -144,7 +144,7 @@ public final class ClusterNode implements AutoCloseable {
   /// Whoever leads by now has no time for it, nor a need.
   private void rehearse() {
     if (!process().leads()) {
-      Rehearsal.run();
+      StandbyWarmup.run();
     }
   }
 

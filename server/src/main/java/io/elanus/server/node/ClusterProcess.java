@@ -11,7 +11,7 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.engine.text.file.TextFiles;
 import io.elanus.role.coord.Coordinator;
-import io.elanus.role.coord.part.CoordinatorDeps;
+import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
 import io.elanus.role.proxy.access.PollingAuthenticator;
 import io.elanus.role.proxy.model.Models;
@@ -25,7 +25,6 @@ import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
-import io.elanus.server.cluster.AliveOnly;
 import io.elanus.server.cluster.ChannelRoutes;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Election;
@@ -34,6 +33,7 @@ import io.elanus.server.cluster.Members;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.server.cluster.SessionGuard;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -151,14 +151,14 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   private <S> void serve(Class<S> service, S implementation) {
-    services.put(service, AliveOnly.guard(service, implementation, this::isAlive));
+    services.put(service, SessionGuard.guard(service, implementation, this::isAlive));
   }
 
   /// For the coordinator's services: refused callers wait for the next one.
   private <S> void lead(Class<S> service, S implementation) {
     services.put(
         service,
-        AliveOnly.guard(service, implementation, this::isAlive, ErrorCode.SERVICE_NOT_READY));
+        SessionGuard.guard(service, implementation, this::isAlive, ErrorCode.SERVICE_NOT_READY));
   }
 
   /// Whether others certainly take this process for alive.

@@ -19,22 +19,22 @@ import io.elanus.engine.storage.object.ObjectStore;
 public record Engines(MetaStore meta, WalBackend wal, ObjectStore objects) implements EngineSource {
 
   /// Embedded engines in a data folder.
-  static Engines embedded(DataFolder folder, Threads threads, ServerConfig config)
+  static Engines embedded(DataDirectory directory, Threads threads, ServerConfig config)
       throws StartupException {
     EmbeddedWalOptions walOptions =
         EmbeddedWalOptions.DEFAULT.withSegmentBytes((long) config.walSegmentMb() << 20);
     MetaStore meta;
     try {
-      meta = RocksMetaStore.open(folder.meta(), threads);
+      meta = RocksMetaStore.open(directory.meta(), threads);
     } catch (DbException e) {
       throw new StartupException(
-          "metadata in " + folder.meta() + " can't be opened: " + e.getMessage(), e);
+          "metadata in " + directory.meta() + " can't be opened: " + e.getMessage(), e);
     }
     try {
       return new Engines(
           meta,
-          new EmbeddedWal(folder.wal(), threads, walOptions),
-          new LocalObjectStore(folder.objects()));
+          new EmbeddedWal(directory.wal(), threads, walOptions),
+          new LocalObjectStore(directory.objects()));
     } catch (DbException e) {
       meta.close();
       throw new StartupException("storage can't be opened: " + e.getMessage(), e);

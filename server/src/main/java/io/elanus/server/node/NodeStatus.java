@@ -52,7 +52,7 @@ final class NodeStatus implements ManagementHandler.Sources {
   /// The process that is shown.
   ///
   /// @param data where everything is stored, for people
-  record Subject(ServerFrame frame, NodeId id, List<Role> roles, String data) {
+  record Subject(ServerRuntime frame, NodeId id, List<Role> roles, String data) {
     Subject {
       roles = List.copyOf(roles);
     }
@@ -123,7 +123,7 @@ final class NodeStatus implements ManagementHandler.Sources {
   }
 
   private Server server(long term) {
-    ServerFrame frame = subject.frame();
+    ServerRuntime frame = subject.frame();
     NodeFacts.Health health = frame.health();
     return new Server(
         health.healthy() ? "healthy" : "abnormal: " + String.join(", ", health.reasons()),

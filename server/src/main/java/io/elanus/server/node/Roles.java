@@ -10,7 +10,7 @@ import io.elanus.base.work.FairPool;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.TextFiles;
 import io.elanus.role.coord.Coordinator;
-import io.elanus.role.coord.part.CoordinatorDeps;
+import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
 import io.elanus.role.proxy.model.Models;
 import io.elanus.role.proxy.task.ProxyNode;

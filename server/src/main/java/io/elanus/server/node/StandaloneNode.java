@@ -22,30 +22,31 @@ public final class StandaloneNode implements AutoCloseable {
 
   private final String data;
   private final NodeSettings settings;
-  private final ServerFrame frame;
+  private final ServerRuntime frame;
   private long startedInMs;
 
   private StandaloneNode(String data, NodeSettings settings, Tracer tracer) {
     this.data = data;
     this.settings = settings;
-    this.frame = new ServerFrame(settings, tracer);
+    this.frame = new ServerRuntime(settings, tracer);
   }
 
   /// Starts a server on a data folder and answers when it serves.
   ///
   /// @throws StartupException when it can't; nothing is left running then
-  public static StandaloneNode start(Path folder, Settings settings) throws StartupException {
-    return start(folder, settings, Tracer.NONE, () -> {});
+  public static StandaloneNode start(Path directory, Settings settings) throws StartupException {
+    return start(directory, settings, Tracer.NONE, () -> {});
   }
 
   /// The same with traces, recorded by `tracer`, which is closed with the server; `whenClaimed`
   /// runs as soon as the folder is this server's alone, before anything in it is read: a log file
   /// there may be opened then and not earlier.
   public static StandaloneNode start(
-      Path folder, Settings settings, Tracer tracer, Runnable whenClaimed) throws StartupException {
+      Path directory, Settings settings, Tracer tracer, Runnable whenClaimed)
+      throws StartupException {
     StandaloneNode node =
-        new StandaloneNode(folder.toString(), NodeSettings.bind(settings), tracer);
-    node.startOrClose(folder, whenClaimed);
+        new StandaloneNode(directory.toString(), NodeSettings.bind(settings), tracer);
+    node.startOrClose(directory, whenClaimed);
     return node;
   }
 
@@ -66,9 +67,9 @@ public final class StandaloneNode implements AutoCloseable {
     long began = SystemClock.INSTANCE.nanoTime();
     try {
       frame.checkAddresses(true);
-      DataFolder folder = path == null ? null : frame.keep(DataFolder.open(path));
+      DataDirectory directory = path == null ? null : frame.keep(DataDirectory.open(path));
       whenClaimed.run();
-      start(folder);
+      start(directory);
     } catch (StartupException | RuntimeException e) {
       frame.close();
       throw e;
@@ -80,16 +81,16 @@ public final class StandaloneNode implements AutoCloseable {
     frame.serving(data, startedInMs);
   }
 
-  private void start(@Nullable DataFolder folder) throws StartupException {
+  private void start(@Nullable DataDirectory directory) throws StartupException {
     Threads threads = frame.threads();
-    if (folder != null) {
-      frame.memory().spillTo(folder.spill());
+    if (directory != null) {
+      frame.memory().spillTo(directory.spill());
     }
     Engines engines =
         frame.keep(
-            folder == null
+            directory == null
                 ? Engines.inMemory(threads)
-                : Engines.embedded(folder, threads, settings.edge().server()));
+                : Engines.embedded(directory, threads, settings.edge().server()));
     Roles roles =
         frame.keep(
             new Roles(

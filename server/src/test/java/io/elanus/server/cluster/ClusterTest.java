@@ -283,7 +283,7 @@ final class ClusterTest {
   void whatIsNotAliveRefusesCalls() {
     boolean[] alive = {true};
     ProxyCacheService target = (_, _) -> CompletableFuture.completedFuture(Done.INSTANCE);
-    ProxyCacheService guarded = AliveOnly.guard(ProxyCacheService.class, target, () -> alive[0]);
+    ProxyCacheService guarded = SessionGuard.guard(ProxyCacheService.class, target, () -> alive[0]);
     CallContext context = CallContext.background("test");
     InvalidateCache request =
         new InvalidateCache("default", List.of(), new io.elanus.base.id.CollectionId(1));

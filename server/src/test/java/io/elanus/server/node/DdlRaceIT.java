@@ -57,13 +57,13 @@ class DdlRaceIT {
   private static final class Life implements AutoCloseable {
     private final SystemThreads threads =
         new SystemThreads("race", (where, fault) -> assertThat(fault).as(where).isNull());
-    private final DataFolder folder;
+    private final DataDirectory folder;
     private final Engines engines;
     private final Roles roles;
 
     Life(Path path) throws Exception {
       NodeSettings settings = NodeSettings.bind(Settings.EMPTY);
-      folder = DataFolder.open(path);
+      folder = DataDirectory.open(path);
       engines = Engines.embedded(folder, threads, settings.edge().server());
       Roles.Host host =
           new Roles.Host(
@@ -96,12 +96,12 @@ class DdlRaceIT {
   }
 
   @Test
-  void everyAnswerIsRightAtOneMomentAndTheCatalogIsWhatTheyLeadTo(@TempDir Path folder)
+  void everyAnswerIsRightAtOneMomentAndTheCatalogIsWhatTheyLeadTo(@TempDir Path directory)
       throws Exception {
     Duration race = Duration.ofSeconds(Integer.getInteger("elanus.race.seconds", 4));
     List<Answer> answers = new ArrayList<>();
     CatalogModel left;
-    try (Life life = new Life(folder);
+    try (Life life = new Life(directory);
         ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {
       long until = life.threads.clock().nanoTime() + race.toNanos();
       List<Future<List<Answer>>> running = new ArrayList<>();
@@ -115,7 +115,7 @@ class DdlRaceIT {
       left = check(answers);
       compare(left, life);
     }
-    try (Life next = new Life(folder)) {
+    try (Life next = new Life(directory)) {
       compare(left, next);
     }
     System.out.printf(
@@ -131,15 +131,15 @@ class DdlRaceIT {
       DdlRequest request = request(rng);
       HybridTs asked = now(life);
       HybridTs answered;
-      ErrorCode refusal = null;
+      ErrorCode rejection = null;
       try {
         answered = life.proxy().ddl(life.context(), request).get().effectiveTs();
       } catch (Exception e) {
         DbException error = WireStatus.classify(e);
-        refusal = error.code();
+        rejection = error.code();
         answered = now(life);
       }
-      answers.add(new Answer(request, asked, answered, refusal));
+      answers.add(new Answer(request, asked, answered, rejection));
     }
     return answers;
   }

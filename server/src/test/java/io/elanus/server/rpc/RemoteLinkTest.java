@@ -140,9 +140,9 @@ class RemoteLinkTest {
 
     server.close();
 
-    DbException refused = failure(ask(CONTEXT));
-    assertThat(refused.code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
-    assertThat(refused).as("never sent").hasCauseInstanceOf(ConnectException.class);
+    DbException rejected = failure(ask(CONTEXT));
+    assertThat(rejected.code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
+    assertThat(rejected).as("never sent").hasCauseInstanceOf(ConnectException.class);
   }
 
   @Test

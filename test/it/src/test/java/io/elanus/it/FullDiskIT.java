@@ -105,8 +105,8 @@ class FullDiskIT {
     try (ServerProcess server = start(small, disk);
         Sdk.Closing client = Sdk.open(server.uri())) {
       holds(client.client(), acknowledged);
-    } catch (IOException refused) {
-      assertThat(refused.getMessage()).containsIgnoringCase("space");
+    } catch (IOException rejected) {
+      assertThat(rejected.getMessage()).containsIgnoringCase("space");
     }
   }
 }

@@ -22,20 +22,20 @@ final class ServerProcess implements AutoCloseable {
     this.port = port;
   }
 
-  /// Starts a server on `folder` and waits until it says that it is ready.
-  static ServerProcess start(Path folder, List<String> jvmFlags) throws IOException {
-    return start(folder, jvmFlags, List.of());
+  /// Starts a server on `directory` and waits until it says that it is ready.
+  static ServerProcess start(Path directory, List<String> jvmFlags) throws IOException {
+    return start(directory, jvmFlags, List.of());
   }
 
   /// The same below a command that becomes what it is told to run, like `nsenter`.
-  static ServerProcess start(Path folder, List<String> jvmFlags, List<String> wrapper)
+  static ServerProcess start(Path directory, List<String> jvmFlags, List<String> wrapper)
       throws IOException {
     List<String> command = new ArrayList<>(wrapper);
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(jvmFlags);
     command.addAll(List.of("-XX:+UseSerialGC", "-Xmx512m", "-XX:TieredStopAtLevel=1"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(ServerProcess.class.getName(), folder.toString()));
+    command.addAll(List.of(ServerProcess.class.getName(), directory.toString()));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
     BufferedReader out =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));

@@ -15,13 +15,13 @@ final class SmallDisk implements AutoCloseable {
   private final Process holder;
   private final Path folder;
 
-  private SmallDisk(Process holder, Path folder) {
+  private SmallDisk(Process holder, Path directory) {
     this.holder = holder;
-    this.folder = folder;
+    this.folder = directory;
   }
 
-  /// Mounts one on `folder`; none where the system does not let this user make namespaces.
-  static Optional<SmallDisk> mount(Path folder, int mib) throws IOException {
+  /// Mounts one on `directory`; none where the system does not let this user make namespaces.
+  static Optional<SmallDisk> mount(Path directory, int mib) throws IOException {
     Process holder;
     try {
       holder =
@@ -33,7 +33,7 @@ final class SmallDisk implements AutoCloseable {
                   "sh",
                   "-c",
                   "mount -t tmpfs -o size=" + mib + "m small \"$0\" && echo mounted && exec cat",
-                  folder.toString())
+                  directory.toString())
               .redirectErrorStream(true)
               .start();
     } catch (IOException e) {
@@ -46,7 +46,7 @@ final class SmallDisk implements AutoCloseable {
       holder.destroyForcibly();
       return Optional.empty();
     }
-    return Optional.of(new SmallDisk(holder, folder));
+    return Optional.of(new SmallDisk(holder, directory));
   }
 
   /// What to put before a command, so that it sees the disk.

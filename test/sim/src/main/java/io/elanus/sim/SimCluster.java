@@ -10,9 +10,9 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.task.ProxyNode;
-import io.elanus.server.cluster.AliveOnly;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
+import io.elanus.server.cluster.SessionGuard;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.Engines;
 import io.elanus.server.node.NodeSettings;
@@ -157,7 +157,7 @@ final class SimCluster implements Deployment {
     if (proxy != null) {
       services.put(
           ProxyApi.class,
-          goesOn(slot) ? proxy : AliveOnly.guard(ProxyApi.class, proxy, process::isAlive));
+          goesOn(slot) ? proxy : SessionGuard.guard(ProxyApi.class, proxy, process::isAlive));
     }
     network.serve(machine, services);
     process

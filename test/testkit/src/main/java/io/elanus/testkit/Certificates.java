@@ -26,9 +26,9 @@ public final class Certificates {
   public record Pair(Path certificate, Path key) {}
 
   /// Makes the authority.
-  public Certificates(Path folder) {
-    this.folder = folder;
-    this.store = folder.resolve("store.p12");
+  public Certificates(Path directory) {
+    this.folder = directory;
+    this.store = directory.resolve("store.p12");
     make("authority", "EC", "-ext", "bc:c");
   }
 

@@ -13,17 +13,17 @@ public final class EtcdServer implements AutoCloseable {
   private final int peerPort;
   private @Nullable Process process;
 
-  private EtcdServer(Path folder, String program) throws IOException {
-    this.folder = folder;
+  private EtcdServer(Path directory, String program) throws IOException {
+    this.folder = directory;
     this.program = program;
     this.clientPort = Servers.freePort();
     this.peerPort = Servers.freePort();
   }
 
-  /// Starts one that keeps its data in `folder`.
-  public static EtcdServer start(Path folder) throws IOException, InterruptedException {
+  /// Starts one that keeps its data in `directory`.
+  public static EtcdServer start(Path directory) throws IOException, InterruptedException {
     String program = Servers.program("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
-    EtcdServer server = new EtcdServer(folder, program);
+    EtcdServer server = new EtcdServer(directory, program);
     server.start();
     return server;
   }

@@ -153,8 +153,8 @@ public final class FaultyWal implements WalBackend {
         }
       }
       if (error != null) {
-        DbException refused = error;
-        answer(() -> future.completeExceptionally(refused));
+        DbException rejected = error;
+        answer(() -> future.completeExceptionally(rejected));
         return future;
       }
       log.append(records)

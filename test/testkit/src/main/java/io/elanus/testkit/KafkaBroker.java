@@ -17,15 +17,15 @@ public final class KafkaBroker implements AutoCloseable {
   private final int controllerPort;
   private @Nullable Process process;
 
-  private KafkaBroker(Path folder) throws IOException {
-    this.folder = folder;
+  private KafkaBroker(Path directory) throws IOException {
+    this.folder = directory;
     this.port = Servers.freePort();
     this.controllerPort = Servers.freePort();
   }
 
-  /// Starts one that keeps its data in `folder`; takes several seconds.
-  public static KafkaBroker start(Path folder) throws IOException, InterruptedException {
-    KafkaBroker broker = new KafkaBroker(folder);
+  /// Starts one that keeps its data in `directory`; takes several seconds.
+  public static KafkaBroker start(Path directory) throws IOException, InterruptedException {
+    KafkaBroker broker = new KafkaBroker(directory);
     Path settings = broker.writeSettings();
     broker
         .run(

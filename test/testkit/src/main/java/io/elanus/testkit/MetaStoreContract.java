@@ -189,12 +189,12 @@ public abstract class MetaStoreContract {
     TxnResult wide =
         await(store.txn(Txn.builder().put("b", bytes("1")).put("c", bytes("1")).build()));
     TxnResult nothing = await(store.txn(Txn.delete("missing")));
-    TxnResult refused = await(store.txn(Txn.builder().ifAbsent("a").put("z", bytes("1")).build()));
+    TxnResult rejected = await(store.txn(Txn.builder().ifAbsent("a").put("z", bytes("1")).build()));
 
     assertThat(wide.revision()).isEqualTo(start + 1);
     assertThat(get("b").modRevision()).isEqualTo(get("c").modRevision());
     assertThat(nothing).isEqualTo(new TxnResult(true, start + 1));
-    assertThat(refused).isEqualTo(new TxnResult(false, start + 1));
+    assertThat(rejected).isEqualTo(new TxnResult(false, start + 1));
   }
 
   @Test
@@ -480,10 +480,11 @@ public abstract class MetaStoreContract {
     await(store.revokeLease(lease));
 
     var before = store.txn(Txn.put("x", bytes("1")));
-    var refused = store.txn(Txn.builder().put("a", bytes("1")).put("b", bytes("1"), lease).build());
+    var rejected =
+        store.txn(Txn.builder().put("a", bytes("1")).put("b", bytes("1"), lease).build());
     var after = store.txn(Txn.put("y", bytes("1")));
 
-    assertFails(refused, ErrorCode.IO_KEY_NOT_FOUND);
+    assertFails(rejected, ErrorCode.IO_KEY_NOT_FOUND);
     assertThat(await(before).succeeded()).isTrue();
     assertThat(await(after).succeeded()).isTrue();
     assertThat(keys(KeyRange.ALL)).containsExactly("x", "y");

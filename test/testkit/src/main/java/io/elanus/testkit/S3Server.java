@@ -21,16 +21,16 @@ public final class S3Server implements AutoCloseable {
     this.port = port;
   }
 
-  /// Starts one that keeps its objects in `folder`.
-  public static S3Server start(Path folder) throws IOException, InterruptedException {
+  /// Starts one that keeps its objects in `directory`.
+  public static S3Server start(Path directory) throws IOException, InterruptedException {
     String program =
         Servers.program(
             "ELANUS_VERSITYGW",
             "versitygw",
             "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0");
     int port = Servers.freePort();
-    Path output = folder.resolve("s3.log");
-    Path objects = Files.createDirectories(folder.resolve("s3"));
+    Path output = directory.resolve("s3.log");
+    Path objects = Files.createDirectories(directory.resolve("s3"));
     Process process =
         new ProcessBuilder(
                 program,

@@ -56,7 +56,7 @@ public final class Servers {
       return named;
     }
     return Arrays.stream(System.getenv("PATH").split(File.pathSeparator))
-        .map(folder -> new File(folder, name))
+        .map(directory -> new File(directory, name))
         .filter(File::canExecute)
         .map(File::getPath)
         .findFirst()

@@ -15,8 +15,8 @@ public final class TinyModels {
   private TinyModels() {}
 
   /// Puts the files of a model into a new folder of its name.
-  public static Path copy(String name, Path folder) throws IOException {
-    Path target = Files.createDirectories(folder.resolve(name));
+  public static Path copy(String name, Path directory) throws IOException {
+    Path target = Files.createDirectories(directory.resolve(name));
     for (String file : new String[] {"model.onnx", "tokenizer.json"}) {
       try (InputStream in = TinyModels.class.getResourceAsStream("models/" + name + "/" + file)) {
         Files.copy(Objects.requireNonNull(in), target.resolve(file));

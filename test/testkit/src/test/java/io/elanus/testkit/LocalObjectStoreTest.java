@@ -21,9 +21,9 @@ class LocalObjectStoreTest extends PersistentObjectStoreContract {
     return new LocalObjectStore(folder.resolve("objects"));
   }
 
-  private static List<Path> below(Path folder) throws IOException {
-    try (Stream<Path> found = Files.walk(folder)) {
-      return found.filter(path -> !path.equals(folder)).toList();
+  private static List<Path> below(Path directory) throws IOException {
+    try (Stream<Path> found = Files.walk(directory)) {
+      return found.filter(path -> !path.equals(directory)).toList();
     }
   }
 

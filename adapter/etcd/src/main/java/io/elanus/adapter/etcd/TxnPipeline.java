@@ -142,8 +142,8 @@ final class TxnPipeline {
       return () -> {};
     }
     Throwable cause = failure == null ? EtcdErrors.closed() : failure;
-    boolean refused = EtcdErrors.isRefused(cause);
-    if (!refused) {
+    boolean rejected = EtcdErrors.isRefused(cause);
+    if (!rejected) {
       epoch.renew();
     } else if (calls.size() > 1) {
       putBack(calls, calls.size());

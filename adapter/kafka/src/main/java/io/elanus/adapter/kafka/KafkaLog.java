@@ -258,16 +258,16 @@ final class KafkaLog implements WalLog, Tail.Follower {
     boolean empty;
     synchronized (lock) {
       for (Batch head = inFlight.peek(); head != null; head = inFlight.peek()) {
-        DbException refused = refusal(head);
+        DbException rejected = refusal(head);
         boolean read = head.unsent == 0 && head.failure == null && head.last() < this.read;
-        if (refused == null && !read) {
+        if (rejected == null && !read) {
           break;
         }
         inFlight.remove();
         bytesInFlight -= head.bytes;
         Batch batch = head;
-        if (refused != null) {
-          answers.add(() -> batch.answer.completeExceptionally(refused));
+        if (rejected != null) {
+          answers.add(() -> batch.answer.completeExceptionally(rejected));
           continue;
         }
         if (batch.offsets.length > 0) {

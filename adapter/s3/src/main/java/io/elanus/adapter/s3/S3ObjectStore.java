@@ -74,9 +74,9 @@ public final class S3ObjectStore implements ObjectStore {
   /// Opens the store and makes its bucket when it is missing. IO_FAILED when the service can't be
   /// reached or refuses.
   ///
-  /// @param folder a local one for temporary files only, which is made when it is missing
-  public static S3ObjectStore open(S3Config config, Path folder) {
-    TempFiles temp = openTemp(folder);
+  /// @param directory a local one for temporary files only, which is made when it is missing
+  public static S3ObjectStore open(S3Config config, Path directory) {
+    TempFiles temp = openTemp(directory);
     AwsCredentialsProvider keys =
         config.useIam()
             ? DefaultCredentialsProvider.builder().build()
@@ -110,13 +110,13 @@ public final class S3ObjectStore implements ObjectStore {
     }
   }
 
-  private static TempFiles openTemp(Path folder) {
+  private static TempFiles openTemp(Path directory) {
     try {
-      Files.createDirectories(folder);
-      return TempFiles.open(folder);
+      Files.createDirectories(directory);
+      return TempFiles.open(directory);
     } catch (IOException e) {
       throw DbException.described(
-              ErrorCode.IO_FAILED, "temporary folder " + folder + " can't be opened: " + e)
+              ErrorCode.IO_FAILED, "temporary folder " + directory + " can't be opened: " + e)
           .causedBy(e);
     }
   }
@@ -124,10 +124,10 @@ public final class S3ObjectStore implements ObjectStore {
   /// Another request for the same key, or folder where a store has folders, was under way: S3 says
   /// 409 then and asks for another try.
   private static boolean isPassingConflict(Throwable failure) {
-    return failure instanceof S3Exception refused
-        && refused.statusCode() == CONFLICT
-        && !(refused instanceof BucketAlreadyOwnedByYouException)
-        && !(refused instanceof BucketAlreadyExistsException);
+    return failure instanceof S3Exception rejected
+        && rejected.statusCode() == CONFLICT
+        && !(rejected instanceof BucketAlreadyOwnedByYouException)
+        && !(rejected instanceof BucketAlreadyExistsException);
   }
 
   private void ensureBucket() {
@@ -139,9 +139,9 @@ public final class S3ObjectStore implements ObjectStore {
       }
       try {
         client.createBucket(request -> request.bucket(config.bucket()));
-      } catch (SdkException refused) {
-        if (statusOf(refused) != CONFLICT) {
-          throw failed("making the bucket", refused);
+      } catch (SdkException rejected) {
+        if (statusOf(rejected) != CONFLICT) {
+          throw failed("making the bucket", rejected);
         }
       }
     }
@@ -152,14 +152,14 @@ public final class S3ObjectStore implements ObjectStore {
   }
 
   private DbException failed(String what, SdkException e) {
-    boolean refused = statusOf(e) >= 400 && statusOf(e) < 500;
+    boolean rejected = statusOf(e) >= 400 && statusOf(e) < 500;
     String why =
         e instanceof NoSuchBucketException
             ? "the bucket is missing"
             : String.valueOf(e.getMessage());
     DbException error =
         DbException.described(ErrorCode.IO_FAILED, config + ": " + what + ": " + why).causedBy(e);
-    return refused ? error : error.asRetriable();
+    return rejected ? error : error.asRetriable();
   }
 
   private String keyOf(String key) {

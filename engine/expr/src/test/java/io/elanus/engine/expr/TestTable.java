@@ -14,7 +14,7 @@ import io.elanus.engine.expr.eval.Compiler;
 import io.elanus.engine.expr.eval.Predicate;
 import io.elanus.engine.expr.parse.Filters;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.Shapes;
+import io.elanus.engine.expr.tree.Geometries;
 import io.elanus.engine.expr.tree.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -149,7 +149,7 @@ public final class TestTable {
       case ARRAY ->
           builder.addBytes(
               value instanceof List<?> list ? array(field.arrayElement(), list) : (byte[]) value);
-      case GEOMETRY -> builder.addBytes(new WKBWriter().write(Shapes.read((String) value)));
+      case GEOMETRY -> builder.addBytes(new WKBWriter().write(Geometries.read((String) value)));
       default -> builder.addText((String) value);
     }
   }

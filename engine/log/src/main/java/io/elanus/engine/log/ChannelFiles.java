@@ -27,17 +27,17 @@ final class ChannelFiles {
   private final LogFiles files;
   private final EmbeddedWalOptions options;
   private final IntSupplier salts;
-  private final ConcurrentSkipListMap<Long, Segment> segments = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Long, LogSegment> segments = new ConcurrentSkipListMap<>();
   private final CRC32C crc = new CRC32C();
   private final DurableMark mark;
-  private Segment active;
+  private LogSegment active;
   private LogFile activeFile;
   private @Nullable ByteBuffer buffer;
   private boolean needsRepair;
   private boolean rollFirst;
   private volatile long lastSequence;
 
-  private ChannelFiles(Opening opening, DurableMark mark, Segment active, LogFile activeFile) {
+  private ChannelFiles(Opening opening, DurableMark mark, LogSegment active, LogFile activeFile) {
     this.pchannel = opening.pchannel;
     this.files = opening.files;
     this.options = opening.options;
@@ -58,7 +58,7 @@ final class ChannelFiles {
     List<String> names = opening.files.names();
     TreeSet<Long> bases = new TreeSet<>();
     for (String name : names) {
-      long base = Segment.baseOf(name);
+      long base = LogSegment.baseOf(name);
       if (base >= 0) {
         bases.add(base);
       }
@@ -102,7 +102,7 @@ final class ChannelFiles {
     opening.files.forceFolder();
     DurableMark.State state = mark.state();
     while (!bases.isEmpty() && bases.first() < state.first()) {
-      opening.files.delete(Segment.nameOf(bases.removeFirst())); // An interrupted truncation.
+      opening.files.delete(LogSegment.nameOf(bases.removeFirst())); // An interrupted truncation.
     }
     dropUnfinishedRoll(opening, state, bases);
     if (bases.isEmpty()) {
@@ -119,7 +119,7 @@ final class ChannelFiles {
 
   private static DbException missing(Opening opening, long base) {
     return WalErrors.damaged(
-        opening.files.describe(Segment.nameOf(base)), 0, "the segment file is missing");
+        opening.files.describe(LogSegment.nameOf(base)), 0, "the segment file is missing");
   }
 
   /// A segment whose header isn't whole was being created when the process ended, if nothing in it
@@ -129,7 +129,7 @@ final class ChannelFiles {
     if (bases.isEmpty() || bases.last() <= state.durable()) {
       return;
     }
-    String name = Segment.nameOf(bases.last());
+    String name = LogSegment.nameOf(bases.last());
     SegmentHeader header;
     try (LogFile file = opening.files.open(name)) {
       header = SegmentHeader.read(file, opening.files.describe(name));
@@ -148,7 +148,7 @@ final class ChannelFiles {
     }
     SegmentHeader header =
         new SegmentHeader(0, -1, 0, opening.salts.getAsInt(), opening.pchannel.name());
-    Segment segment = new Segment(header, header.bytes());
+    LogSegment segment = new LogSegment(header, header.bytes());
     LogFile file = createSegment(opening.files, segment);
     ChannelFiles log = new ChannelFiles(opening, mark, segment, file);
     log.segments.put(0L, segment);
@@ -156,7 +156,7 @@ final class ChannelFiles {
     return log;
   }
 
-  private static LogFile createSegment(LogFiles files, Segment segment) throws IOException {
+  private static LogFile createSegment(LogFiles files, LogSegment segment) throws IOException {
     LogFile file = files.create(segment.name());
     try {
       file.write(segment.header().encode(), 0);
@@ -171,11 +171,11 @@ final class ChannelFiles {
 
   private static ChannelFiles recoverSegments(
       Opening opening, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
-    ConcurrentSkipListMap<Long, Segment> found = new ConcurrentSkipListMap<>();
+    ConcurrentSkipListMap<Long, LogSegment> found = new ConcurrentSkipListMap<>();
     long previousSize = 0;
     for (long base : bases) {
-      try (LogFile file = opening.files.open(Segment.nameOf(base))) {
-        Segment segment = openSegment(opening, file, base);
+      try (LogFile file = opening.files.open(LogSegment.nameOf(base))) {
+        LogSegment segment = openSegment(opening, file, base);
         checkFollows(opening, found, segment, previousSize);
         previousSize = file.size();
         segment.advance(previousSize);
@@ -183,7 +183,7 @@ final class ChannelFiles {
         found.put(base, segment);
       }
     }
-    Segment last = new Segment(found.lastEntry().getValue().header(), 0);
+    LogSegment last = new LogSegment(found.lastEntry().getValue().header(), 0);
     found.put(last.base(), last);
     LogFile file = opening.files.open(last.name());
     try {
@@ -197,8 +197,9 @@ final class ChannelFiles {
     }
   }
 
-  private static Segment openSegment(Opening opening, LogFile file, long base) throws IOException {
-    String name = opening.files.describe(Segment.nameOf(base));
+  private static LogSegment openSegment(Opening opening, LogFile file, long base)
+      throws IOException {
+    String name = opening.files.describe(LogSegment.nameOf(base));
     SegmentHeader header = SegmentHeader.read(file, name);
     if (header == null) {
       throw WalErrors.damaged(name, 0, "the segment header isn't intact");
@@ -207,19 +208,19 @@ final class ChannelFiles {
       throw WalErrors.damaged(
           name, 0, "the file belongs to " + header.pchannel() + " from " + header.base());
     }
-    return new Segment(header, header.bytes());
+    return new LogSegment(header, header.bytes());
   }
 
   /// Each header names the file before it and its size, which shows a lost file and a lost end.
   private static void checkFollows(
       Opening opening,
-      ConcurrentSkipListMap<Long, Segment> before,
-      Segment segment,
+      ConcurrentSkipListMap<Long, LogSegment> before,
+      LogSegment segment,
       long previousSize) {
     if (before.isEmpty()) {
       return;
     }
-    Segment previous = before.lastEntry().getValue();
+    LogSegment previous = before.lastEntry().getValue();
     if (segment.header().previousBase() != previous.base()) {
       throw missing(opening, segment.header().previousBase());
     }
@@ -274,15 +275,15 @@ final class ChannelFiles {
     return pchannel;
   }
 
-  ConcurrentSkipListMap<Long, Segment> segments() {
+  ConcurrentSkipListMap<Long, LogSegment> segments() {
     return segments;
   }
 
-  LogFile openForRead(Segment segment) throws IOException {
+  LogFile openForRead(LogSegment segment) throws IOException {
     return files.open(segment.name());
   }
 
-  String describe(Segment segment) {
+  String describe(LogSegment segment) {
     return files.describe(segment.name());
   }
 
@@ -415,7 +416,7 @@ final class ChannelFiles {
     SegmentHeader header =
         new SegmentHeader(
             base, active.base(), active.durableEnd(), salts.getAsInt(), pchannel.name());
-    Segment next = new Segment(header, header.bytes());
+    LogSegment next = new LogSegment(header, header.bytes());
     LogFile nextFile = createSegmentOrNothing(next);
     activeFile.close();
     active.markClosed();
@@ -433,7 +434,7 @@ final class ChannelFiles {
     rollFirst = false;
   }
 
-  private LogFile createSegmentOrNothing(Segment next) throws IOException {
+  private LogFile createSegmentOrNothing(LogSegment next) throws IOException {
     try {
       return createSegment(files, next);
     } catch (IOException | RuntimeException e) {
@@ -449,7 +450,7 @@ final class ChannelFiles {
   /// Deletes the segments that hold only records below `before`.
   void truncate(long before) throws IOException {
     long first = segments.firstKey();
-    for (Map.Entry<Long, Segment> segment : segments.entrySet()) {
+    for (Map.Entry<Long, LogSegment> segment : segments.entrySet()) {
       if (segment.getKey() <= before) {
         first = segment.getKey();
       }
@@ -460,7 +461,7 @@ final class ChannelFiles {
     // The mark comes first: a segment that is missing without it would count as damage.
     mark.write(lastSequence, first, mark.state().term());
     mark.force();
-    for (Segment gone : List.copyOf(segments.headMap(first).values())) {
+    for (LogSegment gone : List.copyOf(segments.headMap(first).values())) {
       segments.remove(gone.base());
       files.delete(gone.name());
     }

@@ -193,14 +193,14 @@ final class ChannelLog {
     try {
       writer.execute(this::drain);
     } catch (RejectedExecutionException e) {
-      List<Work> refused;
+      List<Work> rejected;
       synchronized (queueLock) {
-        refused = List.copyOf(queue);
+        rejected = List.copyOf(queue);
         queue.clear();
         queuedBytes = 0;
         scheduled = false;
       }
-      refused.forEach(work -> work.fail(WalErrors.closed(opening.pchannel())));
+      rejected.forEach(work -> work.fail(WalErrors.closed(opening.pchannel())));
     }
   }
 

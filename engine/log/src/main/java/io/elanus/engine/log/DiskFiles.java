@@ -33,25 +33,25 @@ public final class DiskFiles implements LogFiles {
 
   /// A process that was killed may have made the folder and not synced its name. In a parent that
   /// can't be read it was made by somebody else.
-  private static void forceName(Path folder) throws IOException {
-    Path parent = folder.toAbsolutePath().getParent();
+  private static void forceName(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
     if (parent != null && Files.isReadable(parent)) {
       force(parent);
     }
   }
 
-  private static void createFolders(Path folder) throws IOException {
-    if (Files.isDirectory(folder)) {
+  private static void createFolders(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
       return;
     }
-    Path parent = folder.toAbsolutePath().getParent();
+    Path parent = directory.toAbsolutePath().getParent();
     if (parent != null) {
       createFolders(parent);
     }
     try {
-      Files.createDirectory(folder);
+      Files.createDirectory(directory);
     } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(folder)) {
+      if (!Files.isDirectory(directory)) {
         throw e;
       }
     }
@@ -60,8 +60,8 @@ public final class DiskFiles implements LogFiles {
     }
   }
 
-  private static void force(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+  private static void force(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
   }

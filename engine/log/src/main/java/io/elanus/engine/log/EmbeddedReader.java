@@ -21,7 +21,7 @@ final class EmbeddedReader implements WalReader {
   private final long from;
   private long sequence;
   private long offset;
-  private @Nullable Segment segment;
+  private @Nullable LogSegment segment;
   private @Nullable LogFile file;
   private boolean closed;
 
@@ -32,15 +32,15 @@ final class EmbeddedReader implements WalReader {
     enter(floorSegment(this.from));
   }
 
-  private Segment floorSegment(long wanted) {
-    Map.Entry<Long, Segment> found = log.segments().floorEntry(wanted);
+  private LogSegment floorSegment(long wanted) {
+    Map.Entry<Long, LogSegment> found = log.segments().floorEntry(wanted);
     if (found == null) {
       throw WalErrors.truncated(log.pchannel(), wanted, log.firstBase());
     }
     return found.getValue();
   }
 
-  private void enter(Segment next) {
+  private void enter(LogSegment next) {
     closeFile();
     Map.Entry<Long, Long> point = next.floor(from);
     try {
@@ -61,7 +61,7 @@ final class EmbeddedReader implements WalReader {
     List<WalRecord> records = new ArrayList<>();
     int chunkBytes = Math.max(LEAST_BYTES, maxBytes);
     while (records.isEmpty()) {
-      Segment at = segment;
+      LogSegment at = segment;
       LogFile open = file;
       if (closed || at == null || open == null) {
         throw WalErrors.closed(log.pchannel());
@@ -77,9 +77,9 @@ final class EmbeddedReader implements WalReader {
     return records;
   }
 
-  private boolean enterNext(Segment at) {
+  private boolean enterNext(LogSegment at) {
     long expected = sequence;
-    Map.Entry<Long, Segment> next = log.segments().higherEntry(at.base());
+    Map.Entry<Long, LogSegment> next = log.segments().higherEntry(at.base());
     if (next == null) {
       return false; // The writer is just about to publish it.
     }
@@ -100,7 +100,7 @@ final class EmbeddedReader implements WalReader {
   }
 
   /// Parses one chunk; answers the size for the next one.
-  private int readChunk(Segment at, LogFile open, long end, int bytes, List<WalRecord> records) {
+  private int readChunk(LogSegment at, LogFile open, long end, int bytes, List<WalRecord> records) {
     byte[] chunk = new byte[(int) Math.min(bytes, end - offset)];
     int have;
     try {
@@ -143,7 +143,7 @@ final class EmbeddedReader implements WalReader {
     return next;
   }
 
-  private DbException broken(Segment at, long where) {
+  private DbException broken(LogSegment at, long where) {
     return WalErrors.damaged(log.describe(at), where, "record " + sequence + " isn't intact");
   }
 

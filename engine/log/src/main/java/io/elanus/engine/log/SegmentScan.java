@@ -19,11 +19,11 @@ final class SegmentScan {
 
   private final LogFile file;
   private final String name;
-  private final Segment segment;
+  private final LogSegment segment;
   private final int maxRecordBytes;
   private final CRC32C crc = new CRC32C();
 
-  SegmentScan(LogFile file, String name, Segment segment, int maxRecordBytes) {
+  SegmentScan(LogFile file, String name, LogSegment segment, int maxRecordBytes) {
     this.file = file;
     this.name = name;
     this.segment = segment;

@@ -28,12 +28,12 @@ public final class LocalModels implements AutoCloseable {
   private final Clock clock;
   private final WorkPool pool;
   private final ConcurrentMap<Path, Transformer> loaded = new ConcurrentHashMap<>();
-  private final Set<TakingTurns<?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<FairBatchRunner<?>> open = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosing;
 
-  /// `folder` is empty when there are no models; `threads` 0 takes half the cores.
-  public LocalModels(String folder, int threads, Threads source) {
-    this.folder = folder;
+  /// `directory` is empty when there are no models; `threads` 0 takes half the cores.
+  public LocalModels(String directory, int threads, Threads source) {
+    this.folder = directory;
     this.clock = source.clock();
     int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
     this.pool = source.pool("models", threads > 0 ? threads : half, QUEUE);
@@ -60,8 +60,8 @@ public final class LocalModels implements AutoCloseable {
       throw DbException.invalid(
           "the server has no models of its own: the setting elanus.model.folder names no folder");
     }
-    TakingTurns<T> turns =
-        new TakingTurns<>(
+    FairBatchRunner<T> turns =
+        new FairBatchRunner<>(
             pool,
             texts,
             some -> {

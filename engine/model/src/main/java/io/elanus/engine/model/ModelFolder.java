@@ -38,20 +38,20 @@ record ModelFolder(Path onnx, Path tokenizer, Pooling pooling, boolean normalize
 
   /// The folder of a model below `root`; error 1100 when there is none or its name leads elsewhere.
   static Path find(Path root, String name) {
-    Path folder = inside(root, name);
-    if (folder == null || !Files.isDirectory(folder)) {
+    Path directory = inside(root, name);
+    if (directory == null || !Files.isDirectory(directory)) {
       throw DbException.invalid("model [" + name + "] is not in the server's folder of models");
     }
-    return folder;
+    return directory;
   }
 
   /// Error 1100 when files are missing or ask for what isn't done here.
-  static ModelFolder read(Path folder, String name) {
-    Path onnx = inside(folder, "model.onnx");
+  static ModelFolder read(Path directory, String name) {
+    Path onnx = inside(directory, "model.onnx");
     if (onnx == null) {
-      onnx = inside(folder, "onnx/model.onnx");
+      onnx = inside(directory, "onnx/model.onnx");
     }
-    Path tokenizer = inside(folder, "tokenizer.json");
+    Path tokenizer = inside(directory, "tokenizer.json");
     if (onnx == null || tokenizer == null) {
       throw DbException.invalid(
           "model [%s] has no %s"
@@ -59,7 +59,7 @@ record ModelFolder(Path onnx, Path tokenizer, Pooling pooling, boolean normalize
     }
     boolean normalizes = true;
     String pooling = "1_Pooling";
-    JsonNode modules = json(folder, "modules.json");
+    JsonNode modules = json(directory, "modules.json");
     if (!modules.isMissingNode()) {
       normalizes = false;
       for (JsonNode module : modules) {
@@ -75,9 +75,9 @@ record ModelFolder(Path onnx, Path tokenizer, Pooling pooling, boolean normalize
     return new ModelFolder(
         onnx,
         tokenizer,
-        pooling(name, json(folder, pooling + "/config.json")),
+        pooling(name, json(directory, pooling + "/config.json")),
         normalizes,
-        maxTokens(folder));
+        maxTokens(directory));
   }
 
   private static Pooling pooling(String name, JsonNode config) {
@@ -95,18 +95,19 @@ record ModelFolder(Path onnx, Path tokenizer, Pooling pooling, boolean normalize
     return found == null ? Pooling.MEAN : found;
   }
 
-  private static int maxTokens(Path folder) {
-    long max = json(folder, "sentence_bert_config.json").path("max_seq_length").asLong(0);
+  private static int maxTokens(Path directory) {
+    long max = json(directory, "sentence_bert_config.json").path("max_seq_length").asLong(0);
     if (max < 1) {
-      double written = json(folder, "tokenizer_config.json").path("model_max_length").asDouble(0);
+      double written =
+          json(directory, "tokenizer_config.json").path("model_max_length").asDouble(0);
       max = written >= 1 && written <= NO_LIMIT ? (long) written : USUAL_MAX_TOKENS;
     }
     return (int) Math.min(max, MOST_TOKENS);
   }
 
   /// A missing node when the file isn't there.
-  private static JsonNode json(Path folder, String file) {
-    Path path = inside(folder, file);
+  private static JsonNode json(Path directory, String file) {
+    Path path = inside(directory, file);
     if (path == null) {
       return MissingNode.getInstance();
     }

@@ -73,7 +73,7 @@ public record Boosting(List<Boost> boosts, boolean sumWithScore, boolean sumWith
       out.offer(rows[i], score);
     }
     out.finish();
-    KeyTies.order(segment, HitPlaces.ROWS, out);
+    KeyTies.order(segment, HitIdMapping.ROWS, out);
   }
 
   private void join(Segment segment, Boost boost, int[] rows, float[] factors, boolean[] boosted) {

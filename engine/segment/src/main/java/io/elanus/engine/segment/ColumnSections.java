@@ -41,9 +41,9 @@ final class ColumnSections {
       out.end(SegmentManifest.DATA);
     }
     writeValidity(out);
-    if (Zones.covers(type)) {
+    if (ZoneMap.covers(type)) {
       out.begin(SegmentManifest.ZONES);
-      new Zones.Builder(type).write(columns, out.sink());
+      new ZoneMap.Builder(type).write(columns, out.sink());
       out.end(SegmentManifest.ZONES);
     }
   }

@@ -35,7 +35,7 @@ public final class DistinctSearch {
     if (spec.k() == 1 || selection.isEmpty()) {
       return;
     }
-    HitPlaces places = segment.places(spec);
+    HitIdMapping places = segment.places(spec);
     for (int q = fromQuery; q < toQuery; q++) {
       try (var _ = WorkScope.temporary()) {
         if (!mayRepeatKey(segment, places, outs[q])) {
@@ -54,7 +54,7 @@ public final class DistinctSearch {
   }
 
   /// A quick test by hashes, because every search pays for it.
-  private static boolean mayRepeatKey(Segment segment, HitPlaces places, TopK hits) {
+  private static boolean mayRepeatKey(Segment segment, HitIdMapping places, TopK hits) {
     int size = hits.size();
     if (size < 2) {
       return false;
@@ -87,7 +87,8 @@ public final class DistinctSearch {
   }
 
   /// Reduces `hits` to the first `k` distinct ones and returns their number.
-  private static int keepDistinct(Segment segment, SearchSpec spec, HitPlaces places, TopK hits) {
+  private static int keepDistinct(
+      Segment segment, SearchSpec spec, HitIdMapping places, TopK hits) {
     int most = Math.min(spec.k(), hits.size());
     WorkScope.reserve(ENTRY_BYTES * most);
     int[] kept = new int[most];
@@ -128,7 +129,7 @@ public final class DistinctSearch {
   }
 
   /// Returns for each hit an object that is equal for the same key and element.
-  static Object[] identities(Segment segment, HitPlaces places, int[] hits) {
+  static Object[] identities(Segment segment, HitIdMapping places, int[] hits) {
     PrimaryKeys keys = segment.keysAt(places.rowsOf(hits));
     Object[] identities = new Object[hits.length];
     Arrays.setAll(

@@ -107,7 +107,7 @@ public final class GroupSearch {
     private final Set<Object> full = new HashSet<>();
     private final List<Hit> taken = new ArrayList<>();
     private final Set<Object> seen = new HashSet<>();
-    private final HitPlaces places;
+    private final HitIdMapping places;
 
     Query(Segment segment, SearchSpec spec, TopK[] outs, int query, int groups) {
       this.segment = segment;

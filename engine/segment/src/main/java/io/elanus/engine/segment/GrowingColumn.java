@@ -1,7 +1,7 @@
 package io.elanus.engine.segment;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.RowPlaces;
+import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.index.vector.NormWriter;
@@ -119,7 +119,7 @@ final class GrowingColumn {
     }
   }
 
-  /// Keeps how many vectors lie before every 64th row, see [RowPlaces].
+  /// Keeps how many vectors lie before every 64th row, see [VectorOrdinals].
   private void countVectors(MemorySegment before, Column source, int from, int count, int at) {
     int start = places - (source.placeAt(from + count) - source.placeAt(from));
     for (int row = (at + 63) & -64; row <= at + count; row += 64) {
@@ -179,7 +179,8 @@ final class GrowingColumn {
     }
     return vectorsBefore == null || bits == null
         ? Column.fixed(type, dim, rows, data, bits)
-        : Column.withGaps(type, dim, rows, data, bits, RowPlaces.of(bits, vectorsBefore, rows));
+        : Column.withGaps(
+            type, dim, rows, data, bits, VectorOrdinals.of(bits, vectorsBefore, rows));
   }
 
   /// The first `rows` rows of a vector column, for a scan; they are those from `firstRow` on of the

@@ -17,7 +17,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.IndexType;
-import io.elanus.engine.index.vector.ListPlaces;
+import io.elanus.engine.index.vector.ListOffsets;
 import io.elanus.engine.index.vector.PartialScan;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
@@ -410,7 +410,7 @@ public final class GrowingSegment implements Segment {
     if (!selection.isEmpty()) {
       scan(spec, selection, fromQuery, toQuery, outs);
     }
-    HitPlaces places = places(spec);
+    HitIdMapping places = places(spec);
     for (int q = fromQuery; q < toQuery; q++) {
       outs[q].finish();
       KeyTies.order(this, places, outs[q]);
@@ -467,7 +467,7 @@ public final class GrowingSegment implements Segment {
       int count = Math.min(chunk.capacity, bound - chunk.firstRow);
       if (count > 0) {
         Column lists = chunk.column(chunk.slotOf(spec.field())).view(count);
-        ListPlaces places = ListPlaces.of(lists, spec.listed());
+        ListOffsets places = ListOffsets.of(lists, spec.listed());
         parts.add(new ListElements.Part(places, chunk.source(count), chunk.firstRow));
       }
     }
@@ -475,10 +475,10 @@ public final class GrowingSegment implements Segment {
   }
 
   @Override
-  public HitPlaces places(SearchSpec spec) {
+  public HitIdMapping places(SearchSpec spec) {
     FieldSchema field = schema.field(spec.field());
     return field == null || !spec.isOfElements(field.type())
-        ? HitPlaces.ROWS
+        ? HitIdMapping.ROWS
         : elements(spec, rows);
   }
 

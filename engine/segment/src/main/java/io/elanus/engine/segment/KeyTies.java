@@ -11,7 +11,7 @@ final class KeyTies {
   private KeyTies() {}
 
   /// Orders finished hits of a segment; elements of a row by their place in it.
-  static void order(Segment segment, HitPlaces places, TopK hits) {
+  static void order(Segment segment, HitIdMapping places, TopK hits) {
     int size = hits.size();
     int to;
     for (int from = 0; from < size; from = to) {
@@ -27,7 +27,7 @@ final class KeyTies {
   }
 
   private static void orderRun(
-      Segment segment, HitPlaces places, TopK hits, int from, int to, int[] left) {
+      Segment segment, HitIdMapping places, TopK hits, int from, int to, int[] left) {
     int[] rows = new int[to - from + left.length];
     for (int i = from; i < to; i++) {
       rows[i - from] = hits.rowAt(i);

@@ -2,7 +2,7 @@ package io.elanus.engine.segment;
 
 import io.elanus.engine.expr.eval.ColumnSource;
 import io.elanus.engine.expr.eval.ElementFilter;
-import io.elanus.engine.index.vector.ListPlaces;
+import io.elanus.engine.index.vector.ListOffsets;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -15,12 +15,12 @@ import org.jspecify.annotations.Nullable;
 /// the segment: the list of the first row, then that of the second.
 ///
 /// Thread-safe: immutable.
-final class ListElements implements HitPlaces {
+final class ListElements implements HitIdMapping {
   private final List<Part> parts;
   private final int[] firstElements;
 
   /// Lists of rows that lie together, from row `firstRow` on of the segment, a multiple of 64.
-  record Part(ListPlaces places, ColumnSource source, int firstRow) {}
+  record Part(ListOffsets places, ColumnSource source, int firstRow) {}
 
   ListElements(List<Part> parts) {
     this.parts = parts;
@@ -52,7 +52,7 @@ final class ListElements implements HitPlaces {
   @Override
   public int elementOf(int hit) {
     int part = partOf(hit);
-    ListPlaces places = parts.get(part).places;
+    ListOffsets places = parts.get(part).places;
     int element = hit - firstElements[part];
     return element - places.start(places.rowOf(element));
   }
@@ -101,7 +101,7 @@ final class ListElements implements HitPlaces {
   }
 
   private RowSet elements(Part part, @Nullable RowSet rows, @Nullable ElementFilter filter) {
-    ListPlaces places = part.places;
+    ListOffsets places = part.places;
     if (filter == null) {
       return rows == null ? RowSet.all(places.count()) : places.vectorsOf(rows, part.firstRow);
     }

@@ -3,7 +3,7 @@ package io.elanus.engine.segment;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.base.column.RowPlaces;
+import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
@@ -16,7 +16,7 @@ import io.elanus.engine.expr.eval.ColumnSource;
 import io.elanus.engine.expr.eval.IndexPlan;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
-import io.elanus.engine.index.vector.ListPlaces;
+import io.elanus.engine.index.vector.ListOffsets;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TermStatistics;
@@ -62,7 +62,7 @@ public final class SealedSegment implements Segment {
   private final Map<FieldId, MappedFile> termFiles = new TreeMap<>();
   private final MappedFile keysFile;
   private final Map<FieldId, Column> columns = new ConcurrentHashMap<>();
-  private final Map<FieldId, Zones> zones = new ConcurrentHashMap<>();
+  private final Map<FieldId, ZoneMap> zones = new ConcurrentHashMap<>();
   private final Map<FlatKey, VectorIndex> flats = new ConcurrentHashMap<>();
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
   private final DeleteTicks deletes;
@@ -276,8 +276,8 @@ public final class SealedSegment implements Segment {
     return known;
   }
 
-  private @Nullable Zones zonesOf(FieldId field) {
-    Zones known = zones.get(field);
+  private @Nullable ZoneMap zonesOf(FieldId field) {
+    ZoneMap known = zones.get(field);
     if (known != null) {
       return known;
     }
@@ -286,7 +286,7 @@ public final class SealedSegment implements Segment {
       return null;
     }
     return zones.computeIfAbsent(
-        field, id -> new Zones(file.sectionOrFail(SegmentManifest.ZONES), zoneCount()));
+        field, id -> new ZoneMap(file.sectionOrFail(SegmentManifest.ZONES), zoneCount()));
   }
 
   private KeyIndex keyIndex() {
@@ -542,8 +542,8 @@ public final class SealedSegment implements Segment {
   }
 
   private boolean mayMatch(SegmentFilter filter, int zone) {
-    for (ZoneTest test : filter.zoneTests()) {
-      Zones of = zonesOf(test.field());
+    for (ZonePredicate test : filter.zoneTests()) {
+      ZoneMap of = zonesOf(test.field());
       if (of != null && !test.mayMatch(of, zone)) {
         return false;
       }
@@ -602,7 +602,7 @@ public final class SealedSegment implements Segment {
     spec.checkQueries(index.vectors().type(), index.dim());
     SearchParams params = spec.paramsFor(index.type());
     RowSet set = selection.asSet();
-    RowPlaces places = column.places();
+    VectorOrdinals places = column.places();
     if (places != null && set != null) {
       set = RowSet.of(places.placesOf(set.words(), 0), places.count());
     }
@@ -611,7 +611,7 @@ public final class SealedSegment implements Segment {
       if (places != null) {
         outs[q].renumber(places::rowAt);
       }
-      KeyTies.order(this, HitPlaces.ROWS, outs[q]);
+      KeyTies.order(this, HitIdMapping.ROWS, outs[q]);
     }
   }
 
@@ -631,7 +631,7 @@ public final class SealedSegment implements Segment {
       SearchParams params = spec.paramsFor(index.type());
       VectorLists.of(column, index).search(spec.queries(), from, to, params, 0, set, outs);
     }
-    HitPlaces places = places(spec);
+    HitIdMapping places = places(spec);
     for (int q = from; q < to; q++) {
       outs[q].finish();
       KeyTies.order(this, places, outs[q]);
@@ -639,15 +639,15 @@ public final class SealedSegment implements Segment {
   }
 
   private ListElements elements(SearchSpec spec, Column lists) {
-    ListPlaces places = ListPlaces.of(lists, spec.listed());
+    ListOffsets places = ListOffsets.of(lists, spec.listed());
     return new ListElements(List.of(new ListElements.Part(places, source, 0)));
   }
 
   @Override
-  public HitPlaces places(SearchSpec spec) {
+  public HitIdMapping places(SearchSpec spec) {
     Column column = column(spec.field());
     return column == null || !spec.isOfElements(column.type())
-        ? HitPlaces.ROWS
+        ? HitIdMapping.ROWS
         : elements(spec, column);
   }
 

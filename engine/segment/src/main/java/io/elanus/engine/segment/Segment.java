@@ -59,7 +59,7 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
   void search(SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs);
 
   /// What the hits of this search stand for.
-  HitPlaces places(SearchSpec spec);
+  HitIdMapping places(SearchSpec spec);
 
   /// Adds the selected rows of a sparse field to the statistics of BM25.
   void countTerms(FieldId field, Selection selection, TermStatistics out);

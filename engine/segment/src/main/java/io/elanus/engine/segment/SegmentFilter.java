@@ -25,7 +25,7 @@ public final class SegmentFilter {
   private final @Nullable PrimaryKeyLookup lookup;
   private final @Nullable Predicate remainder;
   private final List<FieldSchema> remainderFields;
-  private final List<ZoneTest> zoneTests;
+  private final List<ZonePredicate> zoneTests;
   private final @Nullable ElementFilter elements;
 
   private SegmentFilter(Expr expr, CollectionSchema schema) {
@@ -35,7 +35,7 @@ public final class SegmentFilter {
     Expr rest = lookup == null ? null : lookup.remainder();
     this.remainder = rest == null ? null : Compiler.compile(rest);
     this.remainderFields = rest == null ? List.of() : fieldsOf(rest, schema);
-    this.zoneTests = ZoneTest.of(expr);
+    this.zoneTests = ZonePredicate.of(expr);
     Expr.Match filter = Analysis.elementFilter(expr);
     this.elements = filter == null ? null : Compiler.compileElements(filter);
   }
@@ -88,7 +88,7 @@ public final class SegmentFilter {
     return elements;
   }
 
-  List<ZoneTest> zoneTests() {
+  List<ZonePredicate> zoneTests() {
     return zoneTests;
   }
 }

@@ -30,8 +30,8 @@ import io.elanus.base.id.FieldId;
 /// Sections follow, each at a multiple of 64 bytes, in the layout of
 /// [io.elanus.base.column.Column], so that a mapped file is a column without copying. Zones
 /// describe 4096 rows each in 24 bytes: smallest and largest value (int64, or float64 bits), int32
-/// nulls, int32 0; smallest > largest means that all are null. [Zones] says what stands for a text.
-/// Where sections lie and the CRC32C of every 1 MiB block stand in the manifest.
+/// nulls, int32 0; smallest > largest means that all are null. [ZoneMap] says what stands for a
+/// text. Where sections lie and the CRC32C of every 1 MiB block stand in the manifest.
 ///
 /// Thread-safe: stateless.
 final class SegmentFormat {

@@ -119,7 +119,7 @@ class ElementSearchTest {
   }
 
   private static List<String> found(Segment segment, SearchSpec spec, TopK out) {
-    HitPlaces places = segment.places(spec);
+    HitIdMapping places = segment.places(spec);
     List<String> found = new ArrayList<>();
     for (int i = 0; i < out.size(); i++) {
       int hit = out.rowAt(i);

@@ -55,8 +55,8 @@ class SegmentFilesTest {
   }
 
   @Test
-  void mappedFilesGiveBackWhatWasWritten(@TempDir Path folder) {
-    LocalObjectStore store = new LocalObjectStore(folder);
+  void mappedFilesGiveBackWhatWasWritten(@TempDir Path directory) {
+    LocalObjectStore store = new LocalObjectStore(directory);
     List<Samples.Row> rows = write(store, true, 5000);
 
     SealedSegment segment = SealedSegment.open(store, PATH);

@@ -12,18 +12,18 @@ import io.elanus.role.coord.broadcast.AckCallbacks;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.broadcast.BroadcasterDeps;
 import io.elanus.role.coord.broadcast.BroadcasterMetrics;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.PartContext;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.role.coord.imports.ImportConfig;
-import io.elanus.role.coord.imports.ImportsPart;
+import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.load.LoadConfig;
-import io.elanus.role.coord.load.LoadPart;
-import io.elanus.role.coord.part.CatalogView;
-import io.elanus.role.coord.part.CoordinatorDeps;
-import io.elanus.role.coord.part.FencedStore;
-import io.elanus.role.coord.part.PartContext;
-import io.elanus.role.coord.part.Waits;
-import io.elanus.role.coord.schema.SchemaPart;
+import io.elanus.role.coord.load.QueryCoord;
+import io.elanus.role.coord.schema.RootCoord;
+import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.SegmentsConfig;
-import io.elanus.role.coord.segments.SegmentsPart;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.meta.CollectionMeta;
@@ -58,12 +58,12 @@ public final class Coordinator implements AutoCloseable {
   private final FencedStore store;
   private final Tso tso;
   private final ChannelAssigner channels;
-  private final SchemaPart schema;
+  private final RootCoord schema;
   private final Broadcaster broadcaster;
   private final CatalogService catalogService;
-  private final SegmentsPart segments;
-  private final LoadPart loads;
-  private final ImportsPart imports;
+  private final DataCoord segments;
+  private final QueryCoord loads;
+  private final ImportCoord imports;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// With default settings for segments and loads.
@@ -95,7 +95,7 @@ public final class Coordinator implements AutoCloseable {
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
     this.channels = new ChannelAssigner(deps, store, terms);
-    this.schema = new SchemaPart(deps, store, channels.pchannels());
+    this.schema = new RootCoord(deps, store, channels.pchannels());
     AckCallbacks callbacks = new AckCallbacks();
     BroadcasterDeps.Outside outside =
         new BroadcasterDeps.Outside(
@@ -115,16 +115,16 @@ public final class Coordinator implements AutoCloseable {
             deps.config().broadcasts(),
             callbacks);
     PartContext context = new PartContext(deps, store, schema.catalog(), tso);
-    this.segments = new SegmentsPart(context, parts.segments());
+    this.segments = new DataCoord(context, parts.segments());
     this.loads =
-        new LoadPart(
+        new QueryCoord(
             context,
             segments,
             channels::owner,
             schema.replicaNodes(),
             broadcaster::isChanging,
             parts.loads());
-    this.imports = new ImportsPart(context, segments, loads, parts.imports());
+    this.imports = new ImportCoord(context, segments, loads, parts.imports());
     imports.register(callbacks);
     schema.register(callbacks, broadcaster.executor(), imports);
     callbacks.checkComplete();

@@ -19,7 +19,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;

@@ -36,13 +36,15 @@ final class RealNode implements AutoCloseable {
   private final RocksMetaStore meta;
   private final EmbeddedWal wal;
 
-  RealNode(Path folder, Map<String, String> settings) {
+  RealNode(Path directory, Map<String, String> settings) {
     tso.idsFrom(threads.clock().wallMs() * 1000);
-    meta = RocksMetaStore.open(folder.resolve("meta"), threads);
+    meta = RocksMetaStore.open(directory.resolve("meta"), threads);
     wal =
         new EmbeddedWal(
-            folder.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT.withSegmentBytes(1 << 20));
-    objects = new LocalObjectStore(folder.resolve("objects"));
+            directory.resolve("wal"),
+            threads,
+            EmbeddedWalOptions.DEFAULT.withSegmentBytes(1 << 20));
+    objects = new LocalObjectStore(directory.resolve("objects"));
     node =
         new StreamingNode(
             new StreamingDeps(

@@ -107,12 +107,12 @@ final class StreamingKillIT {
       while (!node.coord.isStored(last)) {
         node.append(false, insert(1, 1, 0)).handle((_, _) -> true).get(30, TimeUnit.SECONDS);
       }
-      TreeSet<String> folders = new TreeSet<>();
+      TreeSet<String> directories = new TreeSet<>();
       for (ObjectStat stat : node.objects.list("segments/")) {
-        folders.add(stat.key().substring(0, stat.key().lastIndexOf('/')));
+        directories.add(stat.key().substring(0, stat.key().lastIndexOf('/')));
       }
       int rows = 0;
-      for (String path : folders) {
+      for (String path : directories) {
         rows += SealedSegment.open(node.objects, path).rows();
       }
       assertThat(rows % 2).isZero();

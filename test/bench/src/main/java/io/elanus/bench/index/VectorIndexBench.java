@@ -56,12 +56,12 @@ public final class VectorIndexBench {
   private final Column base;
   private final @Nullable PageReads cold;
 
-  private VectorIndexBench(Path folder, Map<String, String> args) throws IOException {
+  private VectorIndexBench(Path directory, Map<String, String> args) throws IOException {
     this.args = args;
     metric = MetricType.ofName(text("metric", "COSINE"));
     k = number("k", 10);
-    NpyFile baseFile = NpyFile.read(folder.resolve("base.npy"));
-    NpyFile queryFile = NpyFile.read(folder.resolve("queries.npy"));
+    NpyFile baseFile = NpyFile.read(directory.resolve("base.npy"));
+    NpyFile queryFile = NpyFile.read(directory.resolve("queries.npy"));
     dim = baseFile.dim();
     queryCount = Math.min(number("queries", 1000), queryFile.rows());
     DataType type = DataType.valueOf(text("type", "FLOAT_VECTOR"));
@@ -69,7 +69,7 @@ public final class VectorIndexBench {
     int rows = Math.min(number("rows", 100_000), baseFile.rows());
     cold = Boolean.parseBoolean(text("cold", "")) ? new PageReads() : null;
     if (cold != null) {
-      cold.add(folder.resolve("base.npy"), baseFile.file());
+      cold.add(directory.resolve("base.npy"), baseFile.file());
     }
     base = cold == null ? typed(baseFile.column(rows), type) : baseFile.mapped(rows);
   }

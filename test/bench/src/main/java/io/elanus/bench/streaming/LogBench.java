@@ -52,14 +52,14 @@ public final class LogBench {
     int writers = args.length > 0 ? Integer.parseInt(args[0]) : 64;
     int seconds = args.length > 1 ? Integer.parseInt(args[1]) : 3;
     int rounds = args.length > 2 ? Integer.parseInt(args[2]) : 5;
-    Path folder = Files.createTempDirectory(Path.of("."), "bench-");
-    GroupSizes groups = new GroupSizes(DiskFiles.at(folder.resolve("wal")));
+    Path directory = Files.createTempDirectory(Path.of("."), "bench-");
+    GroupSizes groups = new GroupSizes(DiskFiles.at(directory.resolve("wal")));
     RocksDB.loadLibrary();
     try (SystemThreads threads =
             new SystemThreads("bench", (where, fault) -> System.err.println(where + fault));
         EmbeddedWal wal = new EmbeddedWal(groups, threads, EmbeddedWalOptions.DEFAULT);
         Options options = new Options().setCreateIfMissing(true);
-        RocksDB rocks = RocksDB.open(options, folder.resolve("rocks").toString())) {
+        RocksDB rocks = RocksDB.open(options, directory.resolve("rocks").toString())) {
       WalLog log = wal.open(CHANNEL, 1, WalOpenOptions.DEFAULT).get();
       double[] own = new double[rounds];
       double[] group = new double[rounds];
@@ -71,7 +71,7 @@ public final class LogBench {
         own[round] = log(log, Writers.VIRTUAL, writers, seconds);
         List<Integer> sizes = groups.take();
         group[round] = own[round] * seconds / sizes.size();
-        toBare[round] = own[round] / bare(folder.resolve("bare"), sizes, seconds);
+        toBare[round] = own[round] / bare(directory.resolve("bare"), sizes, seconds);
         toRocks[round] =
             log(log, Writers.PLATFORM, writers, seconds) / rocks(rocks, writers, seconds);
       }
@@ -86,7 +86,7 @@ public final class LogBench {
       double warm = Report.quantile(Arrays.copyOfRange(replays, REPLAYS / 2, REPLAYS), 0.5);
       Report.line("replay from a warm cache", warm, "GB/s", 1, true);
     } finally {
-      OneProcess.delete(folder);
+      OneProcess.delete(directory);
     }
   }
 

@@ -38,8 +38,8 @@ final class OneProcess implements AutoCloseable {
   private final ClusterProcess process;
 
   private OneProcess(
-      Path folder, SystemThreads threads, Stores stores, NodeId id, Settings settings) {
-    this.folder = folder;
+      Path directory, SystemThreads threads, Stores stores, NodeId id, Settings settings) {
+    this.folder = directory;
     this.threads = threads;
     this.stores = stores;
     Self self = new Self();
@@ -81,13 +81,13 @@ final class OneProcess implements AutoCloseable {
     return start(kind, settings, Files.createTempDirectory(Path.of("."), "bench-"));
   }
 
-  /// `folder` is there and empty; it goes when the process is closed.
-  static OneProcess start(Stores.Kind kind, Settings settings, Path folder) throws Exception {
+  /// `directory` is there and empty; it goes when the process is closed.
+  static OneProcess start(Stores.Kind kind, Settings settings, Path directory) throws Exception {
     SystemThreads threads = new SystemThreads("bench", OneProcess::report);
-    Stores stores = Stores.open(kind, folder, threads);
+    Stores stores = Stores.open(kind, directory, threads);
     try {
       NodeId id = Session.newNodeId(stores.engines().meta()).get();
-      OneProcess one = new OneProcess(folder, threads, stores, id, settings);
+      OneProcess one = new OneProcess(directory, threads, stores, id, settings);
       one.process.start("here:1").get();
       while (!one.process.leads()) {
         Thread.sleep(5);
@@ -125,8 +125,8 @@ final class OneProcess implements AutoCloseable {
         Objects.requireNonNull(process.services().get(StreamingService.class));
   }
 
-  static void delete(Path folder) throws IOException {
-    try (Stream<Path> files = Files.walk(folder)) {
+  static void delete(Path directory) throws IOException {
+    try (Stream<Path> files = Files.walk(directory)) {
       for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
         Files.delete(file);
       }

@@ -33,27 +33,27 @@ record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable
     KAFKA
   }
 
-  static Stores open(Kind kind, Path folder, Threads threads)
+  static Stores open(Kind kind, Path directory, Threads threads)
       throws IOException, InterruptedException {
     return switch (kind) {
-      case EMBEDDED -> embedded(folder, threads);
-      case KAFKA -> kafka(folder, threads);
+      case EMBEDDED -> embedded(directory, threads);
+      case KAFKA -> kafka(directory, threads);
     };
   }
 
-  private static Stores embedded(Path folder, Threads threads) {
+  private static Stores embedded(Path directory, Threads threads) {
     return new Stores(
         new Engines(
-            RocksMetaStore.open(folder.resolve("meta"), threads),
-            new EmbeddedWal(folder.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT),
-            new LocalObjectStore(folder.resolve("objects"))),
+            RocksMetaStore.open(directory.resolve("meta"), threads),
+            new EmbeddedWal(directory.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT),
+            new LocalObjectStore(directory.resolve("objects"))),
         List.of());
   }
 
-  private static Stores kafka(Path folder, Threads threads)
+  private static Stores kafka(Path directory, Threads threads)
       throws IOException, InterruptedException {
-    EtcdServer etcd = EtcdServer.start(folder);
-    KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(folder.resolve("kafka")));
+    EtcdServer etcd = EtcdServer.start(directory);
+    KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
     EtcdConfig meta =
         ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY).at(etcd.endpoint(), "bench");
     KafkaConfig log = ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).at(kafka.address());
@@ -61,7 +61,7 @@ record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable
         new Engines(
             EtcdMetaStore.open(meta, threads, new Rng(1)),
             new KafkaWal(log, threads),
-            new LocalObjectStore(folder.resolve("objects"))),
+            new LocalObjectStore(directory.resolve("objects"))),
         List.of(etcd::close, kafka::close));
   }
 

@@ -54,10 +54,10 @@ public final class TailBench {
 
   public static void main(String[] args) throws Exception {
     int appends = args.length > 0 ? Integer.parseInt(args[0]) : 5000;
-    Path folder = Files.createTempDirectory(Path.of("."), "bench-");
+    Path directory = Files.createTempDirectory(Path.of("."), "bench-");
     try (OneProcess one = OneProcess.start();
         SystemThreads threads = new SystemThreads("tail", OneProcess::report);
-        Stores stores = Stores.open(Stores.Kind.EMBEDDED, folder, threads);
+        Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads);
         StreamingNode node = node(one, stores, threads)) {
       node.open(one.context(), new OpenChannel(CHANNEL, 1)).join();
       CollectionMeta collection = collection(one);
@@ -77,7 +77,7 @@ public final class TailBench {
       Report.line("append returned -> the reader has it, p50", quantile(ms, 0.5), "ms", 0.5, false);
       Report.line("append returned -> the reader has it, p99", quantile(ms, 0.99), "ms");
     } finally {
-      OneProcess.delete(folder);
+      OneProcess.delete(directory);
     }
   }
 

@@ -14,8 +14,8 @@ import io.elanus.role.coord.broadcast.BroadcastHandle;
 import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.broadcast.BroadcasterDeps;
 import io.elanus.role.coord.broadcast.BroadcasterMetrics;
-import io.elanus.role.coord.part.CoordConfig;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ResourceKey;
@@ -44,15 +44,15 @@ public final class TombstoneBench {
 
   public static void main(String[] args) throws Exception {
     int count = args.length > 0 ? Integer.parseInt(args[0]) : 1_000_000;
-    Path folder = Files.createTempDirectory(Path.of("."), "bench-");
+    Path directory = Files.createTempDirectory(Path.of("."), "bench-");
     try (OneProcess one = OneProcess.start();
         SystemThreads threads = new SystemThreads("tombstones", OneProcess::report)) {
       List<KeyValue> real = tombstone(one);
-      try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, folder, threads)) {
+      try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
         fill(stores.engines().meta(), real, count);
       }
       // Opened again, so that the start reads files as after a real one.
-      try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, folder, threads)) {
+      try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
         FencedStore store = new FencedStore(stores.engines().meta());
         store.takeTerm().join();
         long before = heap();
@@ -69,7 +69,7 @@ public final class TombstoneBench {
         }
       }
     } finally {
-      OneProcess.delete(folder);
+      OneProcess.delete(directory);
     }
   }
 

@@ -19,10 +19,10 @@ record Glosses(List<String> texts, List<String> queries) {
   private static final Pattern EXAMPLE = Pattern.compile("\"([^\"]+)\"");
 
   /// Reads `data.noun` and the others of WordNet's `dict` folder.
-  static Glosses read(Path folder, int queryCount) throws IOException {
+  static Glosses read(Path directory, int queryCount) throws IOException {
     List<String> texts = new ArrayList<>();
     for (String part : List.of("noun", "verb", "adj", "adv")) {
-      Path file = folder.resolve("data." + part);
+      Path file = directory.resolve("data." + part);
       for (String line : Files.readAllLines(file, StandardCharsets.ISO_8859_1)) {
         int bar = line.indexOf(" | ");
         if (!line.startsWith("  ") && bar > 0) {

@@ -30,8 +30,8 @@ final class LuceneTexts {
   private final List<Query> queries;
 
   LuceneTexts(List<List<String>> texts, List<List<String>> queries) throws IOException {
-    ByteBuffersDirectory folder = new ByteBuffersDirectory();
-    try (IndexWriter writer = new IndexWriter(folder, new IndexWriterConfig())) {
+    ByteBuffersDirectory directory = new ByteBuffersDirectory();
+    try (IndexWriter writer = new IndexWriter(directory, new IndexWriterConfig())) {
       for (List<String> text : texts) {
         Document document = new Document();
         document.add(new TextField(FIELD, new Terms(text)));
@@ -39,7 +39,7 @@ final class LuceneTexts {
       }
       writer.forceMerge(1);
     }
-    this.searcher = new IndexSearcher(DirectoryReader.open(folder));
+    this.searcher = new IndexSearcher(DirectoryReader.open(directory));
     this.searcher.setQueryCache(null);
     this.queries = queries.stream().map(LuceneTexts::query).toList();
   }

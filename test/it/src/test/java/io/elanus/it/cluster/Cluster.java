@@ -92,11 +92,11 @@ final class Cluster implements AutoCloseable {
 
   private static final int START_TRIES = 1200;
 
-  Cluster(Path folder, Services services) throws IOException {
-    this.folder = folder;
+  Cluster(Path directory, Services services) throws IOException {
+    this.folder = directory;
     this.config =
         Files.writeString(
-            folder.resolve("cluster.yaml"),
+            directory.resolve("cluster.yaml"),
             """
             etcd:
               endpoints: %s
@@ -121,7 +121,7 @@ final class Cluster implements AutoCloseable {
                     services.s3().address(),
                     S3Server.ACCESS_KEY,
                     S3Server.SECRET_KEY,
-                    folder.resolve("files")));
+                    directory.resolve("files")));
   }
 
   /// Starts processes, one after another, and waits until each is ready.

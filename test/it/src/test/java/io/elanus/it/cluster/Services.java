@@ -12,13 +12,13 @@ import java.nio.file.Path;
 /// Immutable.
 public record Services(EtcdServer etcd, KafkaBroker kafka, S3Server s3) implements AutoCloseable {
 
-  /// Starts all three with their data below `folder`.
-  public static Services start(Path folder) throws IOException, InterruptedException {
-    EtcdServer etcd = EtcdServer.start(folder);
+  /// Starts all three with their data below `directory`.
+  public static Services start(Path directory) throws IOException, InterruptedException {
+    EtcdServer etcd = EtcdServer.start(directory);
     S3Server s3 = null;
     try {
-      s3 = S3Server.start(folder);
-      KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(folder.resolve("kafka")));
+      s3 = S3Server.start(directory);
+      KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
       return new Services(etcd, kafka, s3);
     } catch (IOException e) {
       etcd.close();

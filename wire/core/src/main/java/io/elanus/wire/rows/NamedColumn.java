@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// A column by field name, as clients send and get it. `dynamic` marks the JSON column of dynamic
 /// keys (name empty or `$meta` on the way in). `type` is what the client sees: the column's, but
-/// for the fields of [ClientTexts], whose values are texts here. `elementType` says what the arrays
-/// of an ARRAY column hold; it is null for other columns, and for one on its way in without any.
+/// for the fields of [StringEncodedTypes], whose values are texts here. `elementType` says what the
+/// arrays of an ARRAY column hold; it is null for other columns, and for one on its way in without
+/// any.
 ///
 /// Immutable.
 public record NamedColumn(

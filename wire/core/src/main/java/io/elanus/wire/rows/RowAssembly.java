@@ -81,8 +81,8 @@ public final class RowAssembly {
       } else if (field.type() == DataType.ARRAY_OF_VECTOR
           && values.type() == DataType.ARRAY_OF_VECTOR) {
         values = ArrayValues.lists(field, column);
-      } else if (ClientTexts.has(field.type()) && values.type() == DataType.VARCHAR) {
-        values = ClientTexts.stored(field, values, rules.zone);
+      } else if (StringEncodedTypes.has(field.type()) && values.type() == DataType.VARCHAR) {
+        values = StringEncodedTypes.stored(field, values, rules.zone);
       }
       if (given.put(name, NullForms.normalize(field, values)) != null) {
         throw DbException.invalid("duplicated field " + name + " found");
@@ -373,7 +373,7 @@ public final class RowAssembly {
       }
       case FieldSchema.DefaultValue.Text(String value) -> {
         if (field.type() == DataType.GEOMETRY) {
-          builder.addBytes(ClientTexts.binary(value));
+          builder.addBytes(StringEncodedTypes.binary(value));
         } else {
           builder.addText(value);
         }

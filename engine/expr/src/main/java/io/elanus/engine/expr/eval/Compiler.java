@@ -57,36 +57,39 @@ public final class Compiler {
       case Expr.Not(Expr operand) -> new LogicNodes.Not(node(operand));
       case Expr.Compare e ->
           e.field().isJson()
-              ? json(e.field(), new JsonTests.Compare(e.op(), e.value()))
+              ? json(e.field(), new JsonPredicates.Compare(e.op(), e.value()))
               : Leaves.compare(slot(e.field()), e.field().type(), e.op(), e.value());
       case Expr.CompareFields e -> new CompareFieldsNode(slot(e.left()), e.op(), slot(e.right()));
       case Expr.Arithmetic e ->
           e.field().isJson()
-              ? json(e.field(), new JsonTests.Arithmetic(e.arith(), e.operand(), e.op(), e.value()))
+              ? json(
+                  e.field(),
+                  new JsonPredicates.Arithmetic(e.arith(), e.operand(), e.op(), e.value()))
               : Leaves.arithmetic(slot(e.field()), e);
       case Expr.ArrayLength e ->
-          json(e.field(), new JsonTests.Length(e.op(), Leaves.whole(e.value())));
+          json(e.field(), new JsonPredicates.Length(e.op(), Leaves.whole(e.value())));
       case Expr.Range e ->
           e.field().isJson()
               ? json(
                   e.field(),
-                  new JsonTests.Range(e.lower(), e.lowerIncluded(), e.upper(), e.upperIncluded()))
+                  new JsonPredicates.Range(
+                      e.lower(), e.lowerIncluded(), e.upper(), e.upperIncluded()))
               : Leaves.range(slot(e.field()), e);
       case Expr.In e ->
           e.field().isJson()
-              ? json(e.field(), new JsonTests.In(e.values()))
+              ? json(e.field(), new JsonPredicates.In(e.values()))
               : Leaves.in(slot(e.field()), e.field().type(), e.values());
       case Expr.Like e ->
           e.field().isJson()
-              ? json(e.field(), new JsonTests.Matches(e.pattern()))
+              ? json(e.field(), new JsonPredicates.Matches(e.pattern()))
               : new TextNodes.Matches(slot(e.field()), e.pattern());
       case Expr.Regex e ->
           e.field().isJson()
-              ? json(e.field(), new JsonTests.Matches(e.pattern()))
+              ? json(e.field(), new JsonPredicates.Matches(e.pattern()))
               : new TextNodes.Matches(slot(e.field()), e.pattern());
       case Expr.IsNull e -> new NullNode(slot(e.field()), e.negated());
-      case Expr.Exists e -> json(e.field(), new JsonTests.Exists());
-      case Expr.Contains e -> json(e.field(), new JsonTests.Contains(e.mode(), e.values()));
+      case Expr.Exists e -> json(e.field(), new JsonPredicates.Exists());
+      case Expr.Contains e -> json(e.field(), new JsonPredicates.Contains(e.mode(), e.values()));
       case Expr.Match e -> new MatchNode(e.mode(), e.threshold(), elements(e));
       case Expr.ArrayTest(Expr what) -> ArrayNodes.of(slot(arrayOf(what)), what);
       case Expr.TimestampCompare e ->

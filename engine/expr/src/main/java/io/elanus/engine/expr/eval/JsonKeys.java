@@ -87,11 +87,11 @@ final class JsonKeys implements Json.Test {
   }
 
   private void addScalar(JsonParser parser, JsonToken token, int kind, int length) {
-    if (JsonTests.isBool(token) && (types & BOOL * kind) != 0) {
+    if (JsonPredicates.isBool(token) && (types & BOOL * kind) != 0) {
       put(BOOL * kind, new byte[] {(byte) (token == JsonToken.VALUE_TRUE ? 1 : 0)}, length);
-    } else if (JsonTests.isNumber(token) && (types & NUMBER * kind) != 0) {
+    } else if (JsonPredicates.isNumber(token) && (types & NUMBER * kind) != 0) {
       double number =
-          JsonTests.isLong(parser, token) ? parser.getLongValue() : parser.getDoubleValue();
+          JsonPredicates.isLong(parser, token) ? parser.getLongValue() : parser.getDoubleValue();
       put(NUMBER * kind, Keys.ofReal(number), length);
     } else if (token == JsonToken.VALUE_STRING && (types & TEXT * kind) != 0) {
       put(TEXT * kind, textKey(parser.getString()), length);

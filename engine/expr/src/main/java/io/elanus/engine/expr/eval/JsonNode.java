@@ -15,7 +15,7 @@ final class JsonNode extends Node {
 
   JsonNode(int slot, List<String> path, Json.Test test) {
     this.rows = new Rows(slot, path, test);
-    this.knownWhenNull = test instanceof JsonTests.Exists;
+    this.knownWhenNull = test instanceof JsonPredicates.Exists;
   }
 
   @Override
@@ -48,7 +48,7 @@ final class JsonNode extends Node {
     }
 
     @Nullable Access find(Lookup lookup) {
-      if (test instanceof JsonTests.Matches matches
+      if (test instanceof JsonPredicates.Matches matches
           && matches.pattern instanceof LikePattern like) {
         Access found = lookup.holding(slot, path, like);
         if (found != null) {

@@ -52,13 +52,13 @@ final class JsonScalar implements Json.Test {
       return true;
     }
     if (type == DataType.BOOL) {
-      return JsonTests.isBool(token) && addBool(token == JsonToken.VALUE_TRUE);
+      return JsonPredicates.isBool(token) && addBool(token == JsonToken.VALUE_TRUE);
     }
     if (type == DataType.VARCHAR) {
       return token == JsonToken.VALUE_STRING && addText(parser.getString());
     }
     return token == JsonToken.VALUE_NUMBER_INT
-        && JsonTests.isLong(parser, token)
+        && JsonPredicates.isLong(parser, token)
         && addInteger(parser.getLongValue());
   }
 

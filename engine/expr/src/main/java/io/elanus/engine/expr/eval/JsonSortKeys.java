@@ -46,7 +46,7 @@ public final class JsonSortKeys {
     @Override
     public boolean test(JsonParser parser, JsonToken token) {
       boolean isText = token == JsonToken.VALUE_STRING;
-      if (!isText && !token.isNumeric() && !JsonTests.isBool(token)) {
+      if (!isText && !token.isNumeric() && !JsonPredicates.isBool(token)) {
         return whenMissing();
       }
       kinds.addInteger(isText ? 3 : token.isNumeric() ? 2 : token == JsonToken.VALUE_TRUE ? 1 : 0);

@@ -21,11 +21,13 @@ final class JsonValues {
   static boolean isEqual(JsonParser parser, JsonToken token, Value constant) {
     return switch (constant) {
       case Value.Bool(boolean wanted) ->
-          (JsonTests.isBool(token) && (token == JsonToken.VALUE_TRUE) == wanted) || skip(parser);
+          (JsonPredicates.isBool(token) && (token == JsonToken.VALUE_TRUE) == wanted)
+              || skip(parser);
       case Value.Text(String wanted) ->
           (token == JsonToken.VALUE_STRING && wanted.equals(parser.getString())) || skip(parser);
       case Value.Int _, Value.Real _ ->
-          (JsonTests.isNumber(token) && JsonTests.holds(parser, token, CompareOp.EQ, constant))
+          (JsonPredicates.isNumber(token)
+                  && JsonPredicates.holds(parser, token, CompareOp.EQ, constant))
               || skip(parser);
       case Value.ListOf(List<Value> elements) ->
           token == JsonToken.START_ARRAY ? isEqualArray(parser, elements) : skip(parser);
@@ -124,7 +126,7 @@ final class JsonValues {
         case VALUE_STRING -> index(parser.getString());
         case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT ->
             index(
-                JsonTests.isLong(parser, token)
+                JsonPredicates.isLong(parser, token)
                     ? (Object) parser.getLongValue()
                     : realKey(parser.getDoubleValue()));
         case START_ARRAY -> findList(parser);
@@ -164,7 +166,7 @@ final class JsonValues {
           return Value.of(parser.getString());
         }
         case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> {
-          return JsonTests.isLong(parser, token)
+          return JsonPredicates.isLong(parser, token)
               ? Value.of(parser.getLongValue())
               : Value.of(parser.getDoubleValue());
         }

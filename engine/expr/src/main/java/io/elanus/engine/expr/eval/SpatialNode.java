@@ -6,7 +6,7 @@ import io.elanus.base.schema.WellKnownText;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.Shapes;
+import io.elanus.engine.expr.tree.Geometries;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
@@ -41,7 +41,7 @@ final class SpatialNode extends TextNodes.RowTest {
     super(slot);
     boolean isAlone = what.wkt().isEmpty();
     this.test = isAlone ? Geometry::isValid : testOf(what);
-    this.box = isAlone ? new Envelope() : Shapes.read(what.wkt()).getEnvelopeInternal();
+    this.box = isAlone ? new Envelope() : Geometries.read(what.wkt()).getEnvelopeInternal();
     if (what.function().equals("st_dwithin") && !box.isNull()) {
       // Far along a parallel may be near on the sphere, so only latitudes bound the distance.
       box.expandBy(0, what.distance() * DEGREES_A_METRE);
@@ -60,7 +60,7 @@ final class SpatialNode extends TextNodes.RowTest {
 
   /// `contains` and `within` ask the prepared shape the other way round.
   private static Predicate<Geometry> testOf(Expr.Spatial what) {
-    Geometry shape = Shapes.read(what.wkt());
+    Geometry shape = Geometries.read(what.wkt());
     PreparedGeometry prepared = PreparedGeometryFactory.prepare(shape);
     return switch (what.function()) {
       case "st_equals" -> new ShapeRelation(shape, shape::equalsTopo);

@@ -8,9 +8,9 @@ import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.ContainsMode;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.engine.expr.tree.Geometries;
 import io.elanus.engine.expr.tree.LikePattern;
 import io.elanus.engine.expr.tree.MatchMode;
-import io.elanus.engine.expr.tree.Shapes;
 import io.elanus.engine.expr.tree.TimeShift;
 import io.elanus.engine.expr.tree.Value;
 import java.time.ZoneId;
@@ -119,7 +119,7 @@ final class Functions {
               + " operation are only supported explicitly specified element, got: "
               + elementText);
     }
-    return new Operand.Test(Typing.contains(field, mode, value));
+    return new Operand.Test(TypeChecker.contains(field, mode, value));
   }
 
   private Operand arrayLength(int from) {
@@ -304,7 +304,7 @@ final class Functions {
   private static void checkShape(String function, String wkt) {
     Geometry shape;
     try {
-      shape = Shapes.read(wkt);
+      shape = Geometries.read(wkt);
     } catch (IllegalArgumentException e) {
       throw ParseFailure.parameter("invalid WKT '" + wkt + "': " + e.getMessage());
     }

@@ -234,10 +234,10 @@ final class Parser {
       return new Operand.Constant(Value.of(result));
     }
     if (power == RELATION) {
-      Typing.refuseWholeArray(left);
-      Typing.refuseWholeArray(right);
+      TypeChecker.refuseWholeArray(left);
+      TypeChecker.refuseWholeArray(right);
     }
-    return new Operand.Test(Typing.compare(op, left, right));
+    return new Operand.Test(TypeChecker.compare(op, left, right));
   }
 
   static CompareOp compareOp(TokenKind kind) {
@@ -269,13 +269,13 @@ final class Parser {
     Operand lower = ascending ? left : right;
     Operand upper = ascending ? right : left;
     String rightText = textSince(rightFrom);
-    Typing.refuseWholeArray(new Operand.Column(field));
+    TypeChecker.refuseWholeArray(new Operand.Column(field));
     Value low = bound(lower, "lowerbound", ascending ? leftText : rightText);
     Value high = bound(upper, "upperbound", ascending ? rightText : leftText);
     TokenKind lowOp = ascending ? first : second;
     TokenKind highOp = ascending ? second : first;
     return new Operand.Test(
-        Typing.range(field, low, isInclusive(lowOp), high, isInclusive(highOp)));
+        TypeChecker.range(field, low, isInclusive(lowOp), high, isInclusive(highOp)));
   }
 
   private static boolean isInclusive(TokenKind kind) {
@@ -315,7 +315,7 @@ final class Parser {
           : ParseFailure.parameter(
               "the right-hand side of 'in' must be a list, but got: " + textSince(rightFrom));
     }
-    Expr in = Typing.in(field, elements);
+    Expr in = TypeChecker.in(field, elements);
     return new Operand.Test(negated ? new Expr.Not(in) : in);
   }
 
@@ -337,7 +337,7 @@ final class Parser {
       refusePlaceholders(a, b, op.text());
       return new Operand.Constant(Folding.arithmetic(op, a.value(), b.value()));
     }
-    return Typing.arithmetic(op, left, right);
+    return TypeChecker.arithmetic(op, left, right);
   }
 
   private Operand power(Operand left, int from) {
@@ -363,14 +363,14 @@ final class Parser {
             "like operation on complicated expr is unsupported",
             "like operation on non-string or no-json field is unsupported");
     String pattern = text(right, "like pattern", "like expression", rightFrom);
-    return new Operand.Test(Typing.leaf(field, new Expr.Like(field, LikePattern.of(pattern))));
+    return new Operand.Test(TypeChecker.leaf(field, new Expr.Like(field, LikePattern.of(pattern))));
   }
 
   private static FieldRef textField(Operand operand, String whenComplicated, String whenNoText) {
     if (!(operand instanceof Operand.Column(FieldRef field))) {
       throw ParseFailure.plan(whenComplicated);
     }
-    Typing.refuseWholeArray(operand);
+    TypeChecker.refuseWholeArray(operand);
     DataType type = field.scalarType();
     if (type != DataType.VARCHAR && type != DataType.STRING && type != DataType.JSON) {
       throw ParseFailure.plan(whenNoText);
@@ -392,7 +392,7 @@ final class Parser {
     String text = text(right, "regex pattern", "regex expression", rightFrom);
     try {
       RegexPattern pattern = RegexPattern.of(literal == null ? text : literal);
-      Expr found = Typing.leaf(field, new Expr.Regex(field, pattern));
+      Expr found = TypeChecker.leaf(field, new Expr.Regex(field, pattern));
       return new Operand.Test(negated ? new Expr.Not(found) : found);
     } catch (PatternSyntaxException e) {
       throw ParseFailure.plan("invalid regex pattern: " + e.getMessage());
@@ -602,7 +602,7 @@ final class Parser {
     if (operand instanceof Operand.Test(Expr test) && Analysis.elementFilter(test) != null) {
       throw ParseFailure.plan("element filter expression cannot be used in unary expression");
     }
-    Typing.refuseWholeArray(operand);
+    TypeChecker.refuseWholeArray(operand);
     if (op == TokenKind.PLUS) {
       return operand;
     }

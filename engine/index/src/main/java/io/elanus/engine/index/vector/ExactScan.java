@@ -154,7 +154,7 @@ final class ExactScan {
       WorkScope.checkCancelled();
       int n = 0;
       for (; next < count && n < RESCORED_AT_ONCE; next++) {
-        int row = HnswWalk.nodeOf(scratch.pool.keys[next]);
+        int row = HnswSearcher.nodeOf(scratch.pool.keys[next]);
         if (filter == null || filter.contains(row)) {
           scratch.ids[n++] = row;
         }

@@ -107,7 +107,8 @@ final class HnswBuilder {
   private final class Inserter {
     private final Scratch scratch = new Scratch();
     private final MemorySegment query = temporary.allocate(rows.queryBytes());
-    private final HnswWalk walk = new HnswWalk(graph, rows, scratch, temporary.cancellation());
+    private final HnswSearcher walk =
+        new HnswSearcher(graph, rows, scratch, temporary.cancellation());
     private final int ef = Math.clamp(graph.rows, 1, Math.max(graph.efConstruction, graph.m));
     private final LinkSelection chosen = new LinkSelection(rows, ef + 1, temporary);
     private final LinkSelection shrinking = new LinkSelection(rows, graph.width0 + 1, temporary);
@@ -148,10 +149,10 @@ final class HnswBuilder {
       chosen.clear(ef + 1);
       for (int i = 0; i < scratch.pool.size; i++) {
         long key = scratch.pool.keys[i];
-        int node = HnswWalk.nodeOf(key);
+        int node = HnswSearcher.nodeOf(key);
         if (node != self) {
           int row = isUpper ? graph.rowOfSlot(node) : node;
-          chosen.add(node, row, HnswWalk.similarityOf(key), false);
+          chosen.add(node, row, HnswSearcher.similarityOf(key), false);
         }
       }
       chosen.select(graph.m);

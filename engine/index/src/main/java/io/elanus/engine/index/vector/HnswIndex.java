@@ -155,8 +155,8 @@ public final class HnswIndex implements VectorIndex {
 
   /// At the entry to level 0; by `codes` all the way when there are some, so that no vector is read
   /// on it.
-  private HnswWalk aimed(Scratch scratch, @Nullable CodedRows codes) {
-    HnswWalk walk = new HnswWalk(graph, rows, scratch);
+  private HnswSearcher aimed(Scratch scratch, @Nullable CodedRows codes) {
+    HnswSearcher walk = new HnswSearcher(graph, rows, scratch);
     walk.aim(scratch.queries.address(0), scratch.queries.factor(0));
     if (codes != null) {
       walk.readCodes(codes);
@@ -166,16 +166,16 @@ public final class HnswIndex implements VectorIndex {
   }
 
   private void twoHop(Scratch scratch, RowSet set, int ef, TopK out) {
-    HnswWalk walk = aimed(scratch, null);
+    HnswSearcher walk = aimed(scratch, null);
     walk.walkTwoHop(set, FilterPlanner.widened(ef));
     emit(scratch, set, out);
   }
 
   private void walk(Scratch scratch, SearchParams params, @Nullable RowSet set, int ef, TopK out) {
     boolean isPlain = set == null && !params.isRange();
-    HnswWalk walk = aimed(scratch, isPlain ? coded : null);
+    HnswSearcher walk = aimed(scratch, isPlain ? coded : null);
     if (isPlain && codes != null) {
-      new CodedWalk(codes, rows, scratch).search(walk.entryRow(), ef, out);
+      new QuantizedHnswSearcher(codes, rows, scratch).search(walk.entryRow(), ef, out);
     } else if (isPlain && coded != null) {
       walk.walkLevel0(ef);
       int reranked = coded.reranked(out.limit(), ef, params);
@@ -185,7 +185,8 @@ public final class HnswIndex implements VectorIndex {
       emit(scratch, null, out);
     } else if (set != null && !params.isRange() && codes != null) {
       int budget = FilterPlanner.budget(graph, set);
-      if (!new CodedWalk(codes, rows, scratch).search(walk.entryRow(), ef, set, budget, out)) {
+      if (!new QuantizedHnswSearcher(codes, rows, scratch)
+          .search(walk.entryRow(), ef, set, budget, out)) {
         ExactScan.scan(rows, params, set, scratch);
       }
     } else if (set != null && !params.isRange() && isAgainst(walk, set)) {
@@ -202,16 +203,16 @@ public final class HnswIndex implements VectorIndex {
 
   /// Whether the rows near the query pass much less often than others: a walk through all rows
   /// would go a long way before it has enough of those that do.
-  private static boolean isAgainst(HnswWalk walk, RowSet set) {
+  private static boolean isAgainst(HnswSearcher walk, RowSet set) {
     return walk.passingNearEntry(set) < FilterPlanner.AGAINST * set.cardinality() / set.rows();
   }
 
   private void emit(Scratch scratch, @Nullable RowSet set, TopK out) {
     for (int i = 0; i < scratch.pool.size; i++) {
       long key = scratch.pool.keys[i];
-      int row = HnswWalk.nodeOf(key);
+      int row = HnswSearcher.nodeOf(key);
       if (set == null || set.contains(row)) {
-        out.offer(row, rows.score(HnswWalk.similarityOf(key)));
+        out.offer(row, rows.score(HnswSearcher.similarityOf(key)));
       }
     }
   }

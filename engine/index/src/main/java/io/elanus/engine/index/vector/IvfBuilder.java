@@ -20,7 +20,7 @@ final class IvfBuilder {
     int nlist = IvfLists.effectiveNlist(params.nlist(), rows.count());
     int sampled = nlist * SAMPLE_ROWS_A_LIST;
     if (rows.isBinary()) {
-      BitMeans means = new BitMeans(rows.matrix(), nlist, context);
+      BinaryKMeans means = new BinaryKMeans(rows.matrix(), nlist, context);
       try (Workspace training = context.workspace().phase()) {
         MemorySegment centroids = means.train(Math.max(1, rows.count() / sampled));
         return group(rows, nlist, centroids, means.assign(1, training), true, context);

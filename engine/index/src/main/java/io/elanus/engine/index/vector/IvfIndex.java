@@ -173,7 +173,7 @@ public final class IvfIndex implements VectorIndex {
     for (int q = 0; q < queries.count(); q++) {
       LongHeap order = order(scratch, q);
       for (int i = 0; i < nprobe; i++) {
-        visits[q * nprobe + i] = (long) HnswWalk.nodeOf(order.pop()) << 32 | q;
+        visits[q * nprobe + i] = (long) HnswSearcher.nodeOf(order.pop()) << 32 | q;
       }
     }
     Arrays.sort(visits);
@@ -208,7 +208,7 @@ public final class IvfIndex implements VectorIndex {
           && (params.isRange() ? beyondInARow >= LISTS_BEYOND_END_RANGE : out.isFull())) {
         break;
       }
-      float nearest = scan(scratch, params, set, HnswWalk.nodeOf(order.pop()), out);
+      float nearest = scan(scratch, params, set, HnswSearcher.nodeOf(order.pop()), out);
       if (nearest > Float.NEGATIVE_INFINITY) {
         beyondInARow = radius.inRange(rows.score(nearest), rows.metric()) ? 0 : beyondInARow + 1;
       }
@@ -228,8 +228,8 @@ public final class IvfIndex implements VectorIndex {
     coded.aim(scratch.queries.address(0), scratch.aimed);
     for (int probed = 0; !order.isEmpty() && (probed < nprobe || !best.isFull()); probed++) {
       long next = order.pop();
-      int list = HnswWalk.nodeOf(next);
-      float base = HnswWalk.similarityOf(next);
+      int list = HnswSearcher.nodeOf(next);
+      float base = HnswSearcher.similarityOf(next);
       int end = lists.start(list + 1);
       for (int from = lists.start(list); from < end; from += BATCH) {
         int n = positions(scratch, set, from, Math.min(end, from + BATCH));
@@ -242,7 +242,7 @@ public final class IvfIndex implements VectorIndex {
     for (int from = 0; from < found; from += BATCH) {
       int n = Math.min(BATCH, found - from);
       for (int i = 0; i < n; i++) {
-        scratch.ids[i] = HnswWalk.nodeOf(best.key(from + i));
+        scratch.ids[i] = HnswSearcher.nodeOf(best.key(from + i));
       }
       scoreVectors(scratch, n);
       ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
@@ -251,11 +251,11 @@ public final class IvfIndex implements VectorIndex {
 
   private static void offer(Scratch scratch, int n) {
     BestKeys best = scratch.best;
-    float floor = HnswWalk.similarityOf(best.worst());
+    float floor = HnswSearcher.similarityOf(best.worst());
     for (int i = 0; i < n; i++) {
       // Also true without a floor, which is no number then.
       if (!(scratch.similarities[i] < floor)) {
-        best.offer(HnswWalk.key(scratch.similarities[i], scratch.ids[i]));
+        best.offer(HnswSearcher.key(scratch.similarities[i], scratch.ids[i]));
       }
     }
   }
@@ -287,7 +287,7 @@ public final class IvfIndex implements VectorIndex {
     LongHeap order = scratch.candidates;
     order.clear();
     for (int i = 0; i < lists.nlist; i++) {
-      order.push(HnswWalk.key(scratch.similarities[i], i));
+      order.push(HnswSearcher.key(scratch.similarities[i], i));
     }
     return order;
   }

@@ -1,7 +1,7 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.column.RowPlaces;
+import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import java.lang.foreign.MemorySegment;
@@ -35,7 +35,7 @@ public final class PartialScan {
       scanSparse(rows, from, to, filter);
       return;
     }
-    RowPlaces places = rows.vectors.places();
+    VectorOrdinals places = rows.vectors.places();
     if (places != null) {
       scanGaps(rows, places, from, to, filter);
       return;
@@ -64,7 +64,8 @@ public final class PartialScan {
   }
 
   /// Scans the vectors alone, then gives the hits the numbers of their rows.
-  private void scanGaps(Rows rows, RowPlaces places, int from, int to, @Nullable RowSet filter) {
+  private void scanGaps(
+      Rows rows, VectorOrdinals places, int from, int to, @Nullable RowSet filter) {
     RowSet chosen =
         filter == null
             ? null

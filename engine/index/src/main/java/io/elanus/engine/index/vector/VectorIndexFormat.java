@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
 /// | 23 | vectors in list order | IVF_FLAT | |
 /// | 30 to 36 | terms, starts, rows, values, guide starts, guides, lengths | sparse | see [SparsePostings] |
 /// | 40 | coding | 6 to 9 | eight int32: place of the index type in [#CODED] and of the code in [#CODES_OF], parts, bits, stages, 1 if refined, 0, 0 |
-/// | 41 | trained numbers | 6 to 9 | float32, see [io.elanus.engine.index.vector.quantize.Quantizer] |
+/// | 41 | trained numbers | 6 to 9 | float32, see [Quantizer] |
 /// | 42 | codes | 6 to 9 | see [CodesByRow], for kind 9 [CodesByGroup] |
 /// | 50 | entries | MinHash | see [MinHashIndex] |
 ///

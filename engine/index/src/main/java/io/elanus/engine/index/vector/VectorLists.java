@@ -33,11 +33,11 @@ public final class VectorLists {
   /// Vectors that a scan scores in the time in which an index finds one of the nearest.
   private static final int WALK_STEP = 300;
 
-  private final ListPlaces places;
+  private final ListOffsets places;
   private final VectorIndex index;
   private final VectorRows vectors;
 
-  private VectorLists(ListPlaces places, VectorIndex index, VectorRows vectors) {
+  private VectorLists(ListOffsets places, VectorIndex index, VectorRows vectors) {
     this.places = places;
     this.index = index;
     this.vectors = vectors;
@@ -53,7 +53,7 @@ public final class VectorLists {
           case SparseIndex sparse -> throw new IllegalStateException("lists of sparse vectors");
           case MinHashIndex minHash -> throw new IllegalStateException("lists of signatures");
         };
-    ListPlaces places = ListPlaces.of(lists, vectors.column().type());
+    ListOffsets places = ListOffsets.of(lists, vectors.column().type());
     Invariant.check(
         places.count() == vectors.count(),
         "an index of %d vectors for lists of %d",

@@ -65,13 +65,13 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void aMappedIndexAnswersLikeTheBuiltOne(@TempDir Path folder) throws IOException {
+  void aMappedIndexAnswersLikeTheBuiltOne(@TempDir Path directory) throws IOException {
     for (MetricType metric : List.of(MetricType.L2, MetricType.IP, MetricType.COSINE)) {
       for (BuildParams kind : KINDS) {
         VectorIndex built =
             VectorIndexBuilder.build(kind, metric, base.column(), BuildContext.onCaller(5));
-        Path indexFile = folder.resolve(kind.type() + "-" + metric);
-        Path columnFile = folder.resolve(kind.type() + "-" + metric + "-vectors");
+        Path indexFile = directory.resolve(kind.type() + "-" + metric);
+        Path columnFile = directory.resolve(kind.type() + "-" + metric + "-vectors");
         Files.write(
             columnFile, base.column().data().toArray(java.lang.foreign.ValueLayout.JAVA_BYTE));
         try (FileChannel channel =

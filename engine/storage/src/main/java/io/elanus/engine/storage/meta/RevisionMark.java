@@ -34,10 +34,10 @@ final class RevisionMark implements AutoCloseable {
   private long generation;
   private long revision;
 
-  RevisionMark(Path folder) throws IOException {
+  RevisionMark(Path directory) throws IOException {
     file =
         FileChannel.open(
-            folder.resolve(NAME),
+            directory.resolve(NAME),
             StandardOpenOption.CREATE,
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);

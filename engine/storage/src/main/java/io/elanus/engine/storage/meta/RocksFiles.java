@@ -48,14 +48,14 @@ final class RocksFiles implements Backing, AutoCloseable {
   private final ReadWriteLock guard = new ReentrantReadWriteLock();
   private boolean closed;
 
-  private RocksFiles(Path folder, RocksOptions sizes) throws IOException, RocksDBException {
-    this.folder = folder;
-    Path database = folder.resolve("rocks");
+  private RocksFiles(Path directory, RocksOptions sizes) throws IOException, RocksDBException {
+    this.folder = directory;
+    Path database = directory.resolve("rocks");
     RocksDB opened = null;
     RevisionMark openedMark = null;
     try {
       Files.createDirectories(database);
-      openedMark = new RevisionMark(folder);
+      openedMark = new RevisionMark(directory);
       syncWrite = own(new WriteOptions().setSync(true));
       opened = RocksDB.open(options(sizes, countLogs(database)), database.toString());
       checkFormat(opened);
@@ -74,23 +74,23 @@ final class RocksFiles implements Backing, AutoCloseable {
     }
   }
 
-  static RocksFiles open(Path folder, RocksOptions sizes) {
-    RocksLibrary.load(folder.resolve("native"));
+  static RocksFiles open(Path directory, RocksOptions sizes) {
+    RocksLibrary.load(directory.resolve("native"));
     try {
-      return new RocksFiles(folder, sizes);
+      return new RocksFiles(directory, sizes);
     } catch (IOException | RocksDBException e) {
-      throw cannotOpen(folder, e);
+      throw cannotOpen(directory, e);
     }
   }
 
-  private static DbException cannotOpen(Path folder, Exception cause) {
+  private static DbException cannotOpen(Path directory, Exception cause) {
     String text = String.valueOf(cause.getMessage());
     ErrorCode code = text.contains("orruption") ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
     String advice =
         code == ErrorCode.DATA_INTEGRITY
             ? "; restore the folder from a backup"
             : "; is another process using it, is it readable, is there room?";
-    return DbException.described(code, "can't open metadata in " + folder + ": " + text + advice)
+    return DbException.described(code, "can't open metadata in " + directory + ": " + text + advice)
         .causedBy(cause);
   }
 

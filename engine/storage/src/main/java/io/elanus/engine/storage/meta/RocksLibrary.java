@@ -35,10 +35,10 @@ final class RocksLibrary {
     if (loaded) {
       return;
     }
-    Path folder = unpacked(cache);
-    if (folder != null) {
+    Path directory = unpacked(cache);
+    if (directory != null) {
       try {
-        RocksDB.loadLibrary(List.of(folder.toAbsolutePath().toString()));
+        RocksDB.loadLibrary(List.of(directory.toAbsolutePath().toString()));
         loaded = true;
         return;
       } catch (UnsatisfiedLinkError e) {
@@ -67,13 +67,13 @@ final class RocksLibrary {
       if (entry == null || entry.getSize() <= 0) {
         return null;
       }
-      Path folder = cache.resolve(Long.toHexString(entry.getCrc()));
+      Path directory = cache.resolve(Long.toHexString(entry.getCrc()));
       // The name that RocksDB.loadLibrary(paths) looks for.
-      Path library = folder.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
+      Path library = directory.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
       if (!Files.isRegularFile(library) || Files.size(library) != entry.getSize()) {
         unpack(connection, library);
       }
-      return folder;
+      return directory;
     } catch (IOException e) {
       log.atDebug().setCause(e).log("native library not unpacked into the store's folder");
       return null;
@@ -81,9 +81,9 @@ final class RocksLibrary {
   }
 
   private static void unpack(URLConnection connection, Path library) throws IOException {
-    Path folder = library.resolveSibling("");
-    Files.createDirectories(folder);
-    Path temp = folder.resolve("unpacking");
+    Path directory = library.resolveSibling("");
+    Files.createDirectories(directory);
+    Path temp = directory.resolve("unpacking");
     try {
       try (InputStream in = connection.getInputStream()) {
         Files.copy(in, temp, StandardCopyOption.REPLACE_EXISTING);

@@ -55,10 +55,10 @@ public final class RocksMetaStore implements MetaStore {
     this.committer = threads.pool("meta/committer", 1, 16);
   }
 
-  /// Opens or creates the store in `folder`. IO_FAILED when it can't be opened, DATA_INTEGRITY when
-  /// its files are damaged, OPERATION_UNSUPPORTED when a newer version wrote it.
-  public static RocksMetaStore open(Path folder, Threads threads, RocksOptions options) {
-    RocksFiles files = RocksFiles.open(folder, options);
+  /// Opens or creates the store in `directory`. IO_FAILED when it can't be opened, DATA_INTEGRITY
+  /// when its files are damaged, OPERATION_UNSUPPORTED when a newer version wrote it.
+  public static RocksMetaStore open(Path directory, Threads threads, RocksOptions options) {
+    RocksFiles files = RocksFiles.open(directory, options);
     try {
       files.dropLeasedKeys();
       return new RocksMetaStore(files, threads, options);
@@ -68,8 +68,8 @@ public final class RocksMetaStore implements MetaStore {
     }
   }
 
-  public static RocksMetaStore open(Path folder, Threads threads) {
-    return open(folder, threads, RocksOptions.DEFAULT);
+  public static RocksMetaStore open(Path directory, Threads threads) {
+    return open(directory, threads, RocksOptions.DEFAULT);
   }
 
   @Override
@@ -111,16 +111,16 @@ public final class RocksMetaStore implements MetaStore {
   }
 
   private void failQueued(RejectedExecutionException cause) {
-    List<MetaCore.Op> refused;
+    List<MetaCore.Op> rejected;
     synchronized (queueLock) {
-      refused = queue;
+      rejected = queue;
       queue = new ArrayList<>();
       scheduled = false;
     }
     DbException error =
         DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closing")
             .causedBy(cause);
-    refused.forEach(op -> op.future().completeExceptionally(error));
+    rejected.forEach(op -> op.future().completeExceptionally(error));
   }
 
   private void drain() {

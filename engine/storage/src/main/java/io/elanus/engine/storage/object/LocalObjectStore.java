@@ -45,7 +45,7 @@ public final class LocalObjectStore implements ObjectStore {
   /// Makes the names in a folder durable.
   @FunctionalInterface
   interface FolderSync {
-    void force(Path folder) throws IOException;
+    void force(Path directory) throws IOException;
   }
 
   private final Path root;
@@ -61,10 +61,10 @@ public final class LocalObjectStore implements ObjectStore {
   LocalObjectStore(Path root, FolderSync sync) {
     this.sync = sync;
     this.root = root;
-    Path folder = root.resolve(ObjectKeys.TEMP_FOLDER);
+    Path directory = root.resolve(ObjectKeys.TEMP_FOLDER);
     try {
-      createFolders(folder);
-      this.temp = TempFiles.open(folder);
+      createFolders(directory);
+      this.temp = TempFiles.open(directory);
     } catch (IOException e) {
       throw failed("can't open object store in " + root, e);
     }
@@ -148,12 +148,12 @@ public final class LocalObjectStore implements ObjectStore {
 
   /// Puts a file at its name and makes the name durable; false when the name was taken.
   private boolean place(String key, Path target, Placement placement) {
-    Path folder = parentOf(target);
+    Path directory = parentOf(target);
     try {
-      if (!placedInFolder(folder, target, placement)) {
-        placeInNewFolder(key, folder, target, placement);
+      if (!placedInFolder(directory, target, placement)) {
+        placeInNewFolder(key, directory, target, placement);
       }
-      forceFolderIfThere(folder);
+      forceFolderIfThere(directory);
       return true;
     } catch (IOException e) {
       if (Files.isDirectory(target)) {
@@ -168,10 +168,11 @@ public final class LocalObjectStore implements ObjectStore {
 
   /// False when the folder is missing, or holds nothing: then a process may have made it and been
   /// killed before its name was durable. No delete removes it meanwhile.
-  private boolean placedInFolder(Path folder, Path target, Placement placement) throws IOException {
+  private boolean placedInFolder(Path directory, Path target, Placement placement)
+      throws IOException {
     folders.readLock().lock();
     try {
-      if (isEmpty(folder)) {
+      if (isEmpty(directory)) {
         return false;
       }
       placement.at(target);
@@ -183,21 +184,21 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private static boolean isEmpty(Path folder) throws IOException {
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(folder)) {
+  private static boolean isEmpty(Path directory) throws IOException {
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
       return !entries.iterator().hasNext();
     } catch (NoSuchFileException | NotDirectoryException e) {
       return true;
     }
   }
 
-  private void placeInNewFolder(String key, Path folder, Path target, Placement placement)
+  private void placeInNewFolder(String key, Path directory, Path target, Placement placement)
       throws IOException {
     folders.writeLock().lock();
     try {
       for (int attempt = 1; ; attempt++) {
         try {
-          makeFolder(key, folder);
+          makeFolder(key, directory);
           placement.at(target);
           return;
         } catch (NoSuchFileException e) {
@@ -211,9 +212,9 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private void makeFolder(String key, Path folder) throws IOException {
+  private void makeFolder(String key, Path directory) throws IOException {
     try {
-      createFolders(folder);
+      createFolders(directory);
     } catch (FileAlreadyExistsException e) {
       throw ObjectKeys.folderConflict(key).causedBy(e);
     }
@@ -224,8 +225,8 @@ public final class LocalObjectStore implements ObjectStore {
     return parent == null ? Path.of(".") : parent;
   }
 
-  private boolean liesBelowFile(Path folder) {
-    for (Path at = folder; at != null && !at.equals(root); at = at.getParent()) {
+  private boolean liesBelowFile(Path directory) {
+    for (Path at = directory; at != null && !at.equals(root); at = at.getParent()) {
       if (Files.isRegularFile(at)) {
         return true;
       }
@@ -233,12 +234,13 @@ public final class LocalObjectStore implements ObjectStore {
     return false;
   }
 
-  /// Creates what is missing of `folder` and makes each new name durable in its parent, also that
-  /// of the last folder that was there: a process may have been killed before it did. Under the
-  /// write lock, or an object could be acknowledged in a folder whose own name is not durable yet.
-  private void createFolders(Path folder) throws IOException {
-    Path parent = folder.toAbsolutePath().getParent();
-    if (Files.isDirectory(folder)) {
+  /// Creates what is missing of `directory` and makes each new name durable in its parent, also
+  /// that of the last folder that was there: a process may have been killed before it did. Under
+  /// the write lock, or an object could be acknowledged in a folder whose own name is not durable
+  /// yet.
+  private void createFolders(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (Files.isDirectory(directory)) {
       // In a parent that can't be read it was made by somebody else.
       if (parent != null && Files.isReadable(parent)) {
         sync.force(parent);
@@ -249,9 +251,9 @@ public final class LocalObjectStore implements ObjectStore {
       createFolders(parent);
     }
     try {
-      Files.createDirectory(folder);
+      Files.createDirectory(directory);
     } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(folder)) {
+      if (!Files.isDirectory(directory)) {
         throw e;
       }
       // Another process was faster.
@@ -261,8 +263,8 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private static void forceFolder(Path folder) throws IOException {
-    try (FileChannel channel = FileChannel.open(folder, StandardOpenOption.READ)) {
+  private static void forceFolder(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
   }
@@ -386,9 +388,9 @@ public final class LocalObjectStore implements ObjectStore {
     }
 
     @Override
-    public FileVisitResult preVisitDirectory(Path folder, BasicFileAttributes attributes) {
-      String key = keyOf(folder) + "/";
-      boolean onTheWay = prefix.startsWith(key) || key.startsWith(prefix) || folder.equals(root);
+    public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
+      String key = keyOf(directory) + "/";
+      boolean onTheWay = prefix.startsWith(key) || key.startsWith(prefix) || directory.equals(root);
       return onTheWay && !key.equals(ObjectKeys.TEMP_FOLDER + "/")
           ? FileVisitResult.CONTINUE
           : FileVisitResult.SKIP_SUBTREE;
@@ -412,7 +414,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
 
     @Override
-    public FileVisitResult postVisitDirectory(Path folder, @Nullable IOException e)
+    public FileVisitResult postVisitDirectory(Path directory, @Nullable IOException e)
         throws IOException {
       if (e != null && !(e instanceof NoSuchFileException)) {
         throw e;
@@ -441,8 +443,8 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private void pruneFolders(Path folder) throws IOException {
-    Path at = folder;
+  private void pruneFolders(Path directory) throws IOException {
+    Path at = directory;
     folders.writeLock().lock();
     try {
       while (!at.equals(root) && isGoneWhenEmpty(at)) {
@@ -454,18 +456,18 @@ public final class LocalObjectStore implements ObjectStore {
     forceFolderIfThere(at);
   }
 
-  private static boolean isGoneWhenEmpty(Path folder) throws IOException {
+  private static boolean isGoneWhenEmpty(Path directory) throws IOException {
     try {
-      Files.deleteIfExists(folder);
+      Files.deleteIfExists(directory);
       return true;
     } catch (DirectoryNotEmptyException e) {
       return false;
     }
   }
 
-  private void forceFolderIfThere(Path folder) throws IOException {
+  private void forceFolderIfThere(Path directory) throws IOException {
     try {
-      sync.force(folder);
+      sync.force(directory);
     } catch (NoSuchFileException e) {
       // Another delete removed it meanwhile and has made that durable further up.
       return;

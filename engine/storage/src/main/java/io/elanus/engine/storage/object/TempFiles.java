@@ -42,24 +42,24 @@ public final class TempFiles implements AutoCloseable {
   private final FileChannel lock;
   private final AtomicLong numbers = new AtomicLong();
 
-  private TempFiles(Path folder, String owner, FileChannel lock) {
-    this.folder = folder;
+  private TempFiles(Path directory, String owner, FileChannel lock) {
+    this.folder = directory;
     this.owner = owner;
     this.lock = lock;
   }
 
-  /// Becomes an owner in `folder`, which exists and holds nothing but temporary files.
-  public static TempFiles open(Path folder) throws IOException {
+  /// Becomes an owner in `directory`, which exists and holds nothing but temporary files.
+  public static TempFiles open(Path directory) throws IOException {
     owning.lock();
     try {
-      removeLeftOvers(folder);
+      removeLeftOvers(directory);
       while (true) {
-        Path file = Files.createTempFile(folder, "", LOCK);
+        Path file = Files.createTempFile(directory, "", LOCK);
         FileChannel lock = tryLock(file);
         if (lock != null) {
           String owner = ownerOf(file);
           owners.add(owner);
-          return new TempFiles(folder, owner, lock);
+          return new TempFiles(directory, owner, lock);
         }
         // Another process took the new file for a left-over.
       }
@@ -94,16 +94,16 @@ public final class TempFiles implements AutoCloseable {
   }
 
   @GuardedBy("owning")
-  private static void removeLeftOvers(Path folder) throws IOException {
+  private static void removeLeftOvers(Path directory) throws IOException {
     Map<String, List<Path>> byOwner;
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       byOwner =
           files.collect(
               Collectors.groupingBy(TempFiles::ownerOf, TreeMap::new, Collectors.toList()));
     }
     byOwner.keySet().removeAll(owners);
     for (Map.Entry<String, List<Path>> left : byOwner.entrySet()) {
-      Path file = folder.resolve(left.getKey() + LOCK);
+      Path file = directory.resolve(left.getKey() + LOCK);
       try (FileChannel lock = tryLock(file)) {
         if (lock != null || !Files.exists(file)) {
           left.getValue().forEach(TempFiles::discard);

@@ -113,9 +113,9 @@ class MetaCoreTest {
 
     core.commit(List.of(later)).forEach(Runnable::run);
 
-    List<MetaCore.Op> refused = new ArrayList<>(group);
-    refused.add(later);
-    for (MetaCore.Op op : refused) {
+    List<MetaCore.Op> rejected = new ArrayList<>(group);
+    rejected.add(later);
+    for (MetaCore.Op op : rejected) {
       assertThatThrownBy(() -> op.future().join())
           .cause()
           .isInstanceOfSatisfying(

@@ -31,15 +31,15 @@ public final class MinHashFunction extends TextFunction {
     this.offsets = new long[params.hashes()];
     MersenneTwister numbers = new MersenneTwister(params.seed());
     for (int i = 0; i < factors.length; i++) {
-      factors[i] = Long.remainderUnsigned(numbers.next(), Signer.PRIME - 1) + 1;
-      offsets[i] = Long.remainderUnsigned(numbers.next(), Signer.PRIME);
+      factors[i] = Long.remainderUnsigned(numbers.next(), MinHasher.PRIME - 1) + 1;
+      offsets[i] = Long.remainderUnsigned(numbers.next(), MinHasher.PRIME);
     }
   }
 
   @Override
   public Column apply(ColumnBatch rows, int from, int to) {
     Column texts = Objects.requireNonNull(rows.column(input().id()));
-    Signer signer = new Signer(params, analyzer, factors, offsets);
+    MinHasher signer = new MinHasher(params, analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), to - from);
     for (int row = from; row < to; row++) {
       out.addBytes(signer.sign(texts.isNull(row) ? "" : texts.textAt(row)));
@@ -50,7 +50,7 @@ public final class MinHashFunction extends TextFunction {
   /// The field has one analyzer, whatever `analyzerName` says.
   @Override
   public Column queries(List<String> texts, String analyzerName) {
-    Signer signer = new Signer(params, analyzer, factors, offsets);
+    MinHasher signer = new MinHasher(params, analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), texts.size());
     for (String text : texts) {
       out.addBytes(signer.sign(text));

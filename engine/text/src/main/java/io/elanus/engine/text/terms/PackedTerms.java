@@ -10,7 +10,7 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /// The terms of the rows of one block, as they are kept and stored: the places of term `i` are the
-/// bytes `starts[i] .. starts[i + 1]` of `places`, written by [Places]. Terms rise.
+/// bytes `starts[i] .. starts[i + 1]` of `places`, written by [PositionPostings]. Terms rise.
 ///
 /// Immutable; the segments hold little-endian numbers, on or off the heap.
 public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegment places) {
@@ -32,12 +32,12 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     return terms.byteSize() + starts.byteSize() + places.byteSize();
   }
 
-  private Places.Reader read(int index) {
-    return new Places.Reader(
+  private PositionPostings.Reader read(int index) {
+    return new PositionPostings.Reader(
         places, starts.getAtIndex(INT, index), starts.getAtIndex(INT, index + 1L));
   }
 
-  Places.@Nullable Reader find(long term) {
+  PositionPostings.@Nullable Reader find(long term) {
     int low = 0;
     int high = count() - 1;
     while (low <= high) {
@@ -67,10 +67,10 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     for (int i = 0; i < runs.size(); i++) {
       heads.add(new Head(runs.get(i).terms.get(LONG, 0), i, 0));
     }
-    Places merged = new Places();
+    PositionPostings merged = new PositionPostings();
     for (Head head = heads.poll(); head != null; head = heads.poll()) {
       PackedTerms run = runs.get(head.run);
-      Places.Reader reader = run.read(head.index);
+      PositionPostings.Reader reader = run.read(head.index);
       while (reader.next()) {
         merged.add(reader.row(), reader.position());
       }
@@ -81,7 +81,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
       }
       if (heads.isEmpty() || heads.element().term != head.term) {
         out.endTerm(head.term);
-        merged = new Places();
+        merged = new PositionPostings();
       }
     }
     return out.build();
@@ -101,7 +101,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
               allocator.allocate(maxPlaceBytes));
     }
 
-    void drain(Places source) {
+    void drain(PositionPostings source) {
       placeBytes += source.drainTo(room.places, placeBytes);
     }
 

@@ -25,12 +25,12 @@ final class TermBlock {
 
   private final SegmentAllocator allocator;
   private final List<PackedTerms> runs = new ArrayList<>();
-  private Map<Long, Places> open = new HashMap<>();
+  private Map<Long, PositionPostings> open = new HashMap<>();
   private long openPlaces;
 
   /// Finds the places of a term in some of the rows.
   private interface Lookup {
-    Places.@Nullable Reader find(long term);
+    PositionPostings.@Nullable Reader find(long term);
   }
 
   TermBlock(SegmentAllocator allocator) {
@@ -50,7 +50,7 @@ final class TermBlock {
     analyzer.tokenizeStored(
         text,
         token -> {
-          open.computeIfAbsent(TermQuery.hash(token.term()), t -> new Places())
+          open.computeIfAbsent(TermQuery.hash(token.term()), t -> new PositionPostings())
               .add(row, token.position());
           openPlaces++;
         });
@@ -71,7 +71,9 @@ final class TermBlock {
   private void endRun() {
     PackedTerms.Builder run =
         new PackedTerms.Builder(
-            open.size(), open.values().stream().mapToLong(Places::length).sum(), allocator);
+            open.size(),
+            open.values().stream().mapToLong(PositionPostings::length).sum(),
+            allocator);
     for (long term : open.keySet().stream().mapToLong(Long::longValue).sorted().toArray()) {
       run.drain(Objects.requireNonNull(open.get(term)));
       run.endTerm(term);
@@ -96,8 +98,8 @@ final class TermBlock {
     return openBytes() + runs.stream().mapToLong(PackedTerms::sizeBytes).sum();
   }
 
-  private Places.@Nullable Reader findOpen(long term) {
-    Places places = open.get(term);
+  private PositionPostings.@Nullable Reader findOpen(long term) {
+    PositionPostings places = open.get(term);
     return places == null ? null : places.read();
   }
 
@@ -121,7 +123,7 @@ final class TermBlock {
   private static void matchSome(Lookup rows, TermQuery.Some query, long[] out) {
     short[] found = query.minimum() > 1 ? new short[ROWS] : null;
     for (long term : query.terms()) {
-      Places.Reader places = rows.find(term);
+      PositionPostings.Reader places = rows.find(term);
       int last = -1;
       while (places != null && places.next()) {
         int row = places.row();
@@ -140,7 +142,7 @@ final class TermBlock {
     }
     Starts[] all = new Starts[n];
     for (int i = 0; i < n; i++) {
-      Places.Reader places = rows.find(query.terms()[i]);
+      PositionPostings.Reader places = rows.find(query.terms()[i]);
       if (places == null) {
         return;
       }
@@ -183,14 +185,14 @@ final class TermBlock {
 
   /// Where a phrase would start in one row if a term of it stood where it does, ascending.
   private static final class Starts {
-    private final Places.Reader places;
+    private final PositionPostings.Reader places;
     private final int offset;
     private boolean more;
     private int row = -1;
     private int[] starts = new int[4];
     private int count;
 
-    Starts(Places.Reader places, int offset) {
+    Starts(PositionPostings.Reader places, int offset) {
       this.places = places;
       this.offset = offset;
       this.more = places.next();

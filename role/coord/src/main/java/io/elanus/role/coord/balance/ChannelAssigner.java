@@ -12,9 +12,9 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.part.CoordinatorDeps;
-import io.elanus.role.coord.part.FencedStore;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
@@ -366,9 +366,9 @@ public final class ChannelAssigner implements AutoCloseable {
         .log("channel not opened, retrying");
     Duration pause =
         Waits.backoff(RETRY_FIRST, RETRY_LIMIT, channel.attempts++, runtime.rng().nextDouble());
-    boolean refused =
+    boolean rejected =
         cause instanceof DbException error && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE;
-    if (refused || !nodes.nodes().contains(node)) {
+    if (rejected || !nodes.nodes().contains(node)) {
       channel.moveTo(ChannelState.UNAVAILABLE);
       later(pause, () -> assign(List.of(channel)));
     } else {

@@ -2,7 +2,7 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendReply;

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: the first of `broadcast` and `close` wins.
 public final class BroadcastHandle implements AutoCloseable {
   private final Broadcaster broadcaster;
-  private final KeyTable.Request guard;
+  private final ResourceLockTable.Request guard;
   private final CallContext context;
   private final AtomicBoolean used = new AtomicBoolean();
 
-  BroadcastHandle(Broadcaster broadcaster, KeyTable.Request guard, CallContext context) {
+  BroadcastHandle(Broadcaster broadcaster, ResourceLockTable.Request guard, CallContext context) {
     this.broadcaster = broadcaster;
     this.guard = guard;
     this.context = context;

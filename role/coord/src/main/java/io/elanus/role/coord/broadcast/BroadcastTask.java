@@ -83,10 +83,10 @@ final class BroadcastTask {
   long sinceNanos;
 
   /// Lock-phase keys; null for replicated tasks.
-  KeyTable.@Nullable Request guard;
+  ResourceLockTable.@Nullable Request guard;
 
   /// Held from the start of its callback to the end.
-  KeyTable.@Nullable Request callbackKeys;
+  ResourceLockTable.@Nullable Request callbackKeys;
 
   /// Its callback in the trace of the request that broadcast it.
   Span callback = Span.NONE;

@@ -14,9 +14,9 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
-import io.elanus.role.coord.part.CoordConfig;
-import io.elanus.role.coord.part.FencedStore;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
@@ -69,7 +69,7 @@ public final class Broadcaster implements AutoCloseable {
 
   private final BroadcasterDeps deps;
   private final Loop loop;
-  private final KeyTable locks = new KeyTable();
+  private final ResourceLockTable locks = new ResourceLockTable();
   private final TreeMap<BroadcastId, BroadcastTask> tasks = new TreeMap<>();
   private final ConcurrentSkipListMap<BroadcastId, CollectionId> changing =
       new ConcurrentSkipListMap<>();
@@ -157,7 +157,7 @@ public final class Broadcaster implements AutoCloseable {
     final CallContext context;
     final long sinceNanos;
     final CompletableFuture<BroadcastHandle> opened;
-    KeyTable.@Nullable Request request;
+    ResourceLockTable.@Nullable Request request;
     Timers.@Nullable Cancellable timer;
     boolean granted;
 
@@ -206,7 +206,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private void timeOut(Waiter waiter) {
-    KeyTable.Request request = waiter.request;
+    ResourceLockTable.Request request = waiter.request;
     if (!waiter.granted && request != null) {
       waiting.remove(waiter);
       request.release();
@@ -215,7 +215,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private void grant(Waiter waiter, ClusterRole wanted) {
-    KeyTable.Request request = waiter.request;
+    ResourceLockTable.Request request = waiter.request;
     if (request == null) {
       throw new IllegalStateException("granted a request that doesn't exist");
     }
@@ -242,7 +242,7 @@ public final class Broadcaster implements AutoCloseable {
         });
   }
 
-  void release(KeyTable.Request guard) {
+  void release(ResourceLockTable.Request guard) {
     active.decrementAndGet();
     try {
       loop.execute(guard::release);
@@ -252,7 +252,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   CompletableFuture<BroadcastResult> broadcast(
-      KeyTable.Request guard, Deadline deadline, BroadcastMessage message) {
+      ResourceLockTable.Request guard, Deadline deadline, BroadcastMessage message) {
     CompletableFuture<BroadcastResult> result = new CompletableFuture<>();
     result.whenComplete((_, _) -> active.decrementAndGet());
     onLoop(
@@ -269,7 +269,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private void create(
-      KeyTable.Request guard,
+      ResourceLockTable.Request guard,
       Deadline deadline,
       BroadcastMessage message,
       CompletableFuture<BroadcastResult> result) {
@@ -296,9 +296,9 @@ public final class Broadcaster implements AutoCloseable {
               }
             },
             loop)
-        .whenComplete((_, refused) -> {
-          if (refused != null) {
-            result.completeExceptionally(closed().causedBy(refused)); // The loop ended meanwhile.
+        .whenComplete((_, rejected) -> {
+          if (rejected != null) {
+            result.completeExceptionally(closed().causedBy(rejected)); // The loop ended meanwhile.
           }
         });
   }
@@ -307,7 +307,7 @@ public final class Broadcaster implements AutoCloseable {
   private void register(
       BroadcastId id,
       VChannel control,
-      KeyTable.Request guard,
+      ResourceLockTable.Request guard,
       Deadline deadline,
       BroadcastMessage message,
       CompletableFuture<BroadcastResult> result) {
@@ -370,7 +370,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private static BroadcastTask newTask(
-      BroadcastId id, VChannel control, KeyTable.Request guard, BroadcastMessage message) {
+      BroadcastId id, VChannel control, ResourceLockTable.Request guard, BroadcastMessage message) {
     BroadcastHeader broadcast =
         new BroadcastHeader(id, message.targets(), guard.keys(), message.ackSyncUp());
     MessageHeader header =
@@ -431,9 +431,9 @@ public final class Broadcaster implements AutoCloseable {
               if (deps.store().isDeposed()) {
                 onDeposed();
               } else if (attempt == 0
-                  && cause instanceof DbException refused
-                  && refused.code() == ErrorCode.TOO_MANY_REQUESTS) {
-                abandon(task, refused);
+                  && cause instanceof DbException rejected
+                  && rejected.code() == ErrorCode.TOO_MANY_REQUESTS) {
+                abandon(task, rejected);
               } else {
                 log.atWarn()
                     .addKeyValue("broadcast", task.id())
@@ -593,9 +593,9 @@ public final class Broadcaster implements AutoCloseable {
               onAcked(task);
             },
             loop)
-        .whenComplete((_, refused) -> {
-          if (refused != null) {
-            answer.completeExceptionally(closed().causedBy(refused));
+        .whenComplete((_, rejected) -> {
+          if (rejected != null) {
+            answer.completeExceptionally(closed().causedBy(rejected));
           }
         });
   }
@@ -743,7 +743,7 @@ public final class Broadcaster implements AutoCloseable {
     long now = deps.threads().clock().nanoTime();
     List<WaitView> views = new ArrayList<>(waiting.size());
     for (Waiter waiter : waiting) {
-      KeyTable.Request request = waiter.request;
+      ResourceLockTable.Request request = waiter.request;
       if (request != null) {
         views.add(WaitView.of(request, now - waiter.sinceNanos));
       }

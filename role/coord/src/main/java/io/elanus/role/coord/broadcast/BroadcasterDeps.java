@@ -3,7 +3,7 @@ package io.elanus.role.coord.broadcast;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.TsoService;
 import java.util.concurrent.CompletableFuture;

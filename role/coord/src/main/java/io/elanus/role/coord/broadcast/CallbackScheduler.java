@@ -2,8 +2,8 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.part.FencedStore;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.message.ResourceKey;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ final class CallbackScheduler {
   private final Consumer<BroadcastTask> finished;
   private final Runnable deposed;
   private final TreeMap<HybridTs, BroadcastTask> queue = new TreeMap<>();
-  private final KeyTable running = new KeyTable();
+  private final ResourceLockTable running = new ResourceLockTable();
   private boolean stopped;
 
   /// `finished` hears of every task that became a tombstone and whose change is visible.
@@ -91,7 +91,7 @@ final class CallbackScheduler {
       BroadcastTask task = tasks.next();
       List<ResourceKey> keys = task.header().keys();
       boolean free = skipped.stream().noneMatch(earlier -> ResourceKeys.conflict(earlier, keys));
-      KeyTable.Request held =
+      ResourceLockTable.Request held =
           free && task.isAcked() ? running.tryAcquire(keys, task.id().toString()) : null;
       if (held == null) {
         skipped.add(keys);
@@ -166,7 +166,7 @@ final class CallbackScheduler {
       return;
     }
     task.callback.with("retries", task.callbackAttempts).end();
-    KeyTable.Request held = task.callbackKeys;
+    ResourceLockTable.Request held = task.callbackKeys;
     finished.accept(task);
     if (held != null) {
       held.release();

@@ -4,7 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.WalMessage;

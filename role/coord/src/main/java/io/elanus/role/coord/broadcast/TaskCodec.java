@@ -10,7 +10,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
 import java.nio.charset.StandardCharsets;

@@ -42,7 +42,7 @@ public record TaskView(
 
   static TaskView of(BroadcastTask task, long nowNanos) {
     Throwable error = task.lastError;
-    KeyTable.Request guard = task.guard;
+    ResourceLockTable.Request guard = task.guard;
     return new TaskView(
         task.id(),
         task.type(),

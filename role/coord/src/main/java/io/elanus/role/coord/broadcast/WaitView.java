@@ -11,7 +11,7 @@ import java.util.List;
 public record WaitView(
     String request, List<ResourceKey> holds, ResourceKey waitsFor, Duration age) {
 
-  static WaitView of(KeyTable.Request request, long ageNanos) {
+  static WaitView of(ResourceLockTable.Request request, long ageNanos) {
     return new WaitView(
         request.owner(), request.held(), request.next(), Duration.ofNanos(ageNanos));
   }

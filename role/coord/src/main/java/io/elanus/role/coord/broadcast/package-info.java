@@ -2,9 +2,9 @@
 /// to all its VChannels, then one callback that changes the catalog. See
 /// docs/protocol/broadcast.md.
 ///
-/// Reading order: [Broadcaster], [BroadcastHandle], [KeyTable], [BroadcastTask], [AppendScheduler],
-/// [CallbackScheduler], [TombstoneKeeper], [IdempotencyIndex], [TaskCodec]. Everything is owned by
-/// one loop.
+/// Reading order: [Broadcaster], [BroadcastHandle], [ResourceLockTable], [BroadcastTask],
+/// [AppendScheduler], [CallbackScheduler], [TombstoneKeeper], [IdempotencyIndex], [TaskCodec].
+/// Everything is owned by one loop.
 ///
 /// Invariants: a persisted task completes; its callback runs after all copies are acknowledged, in
 /// control-channel order among tasks with conflicting keys; its keys are free only when it is done.

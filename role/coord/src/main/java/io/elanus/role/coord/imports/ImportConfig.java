@@ -2,7 +2,7 @@ package io.elanus.role.coord.imports;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import java.time.Duration;
 
 /// Settings of import jobs.

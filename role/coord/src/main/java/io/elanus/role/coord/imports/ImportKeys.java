@@ -1,6 +1,6 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import java.util.Locale;
 
 /// Keys of import jobs in the metadata store.

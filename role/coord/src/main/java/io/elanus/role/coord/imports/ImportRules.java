@@ -2,7 +2,7 @@ package io.elanus.role.coord.imports;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.wire.rows.CsvForm;
+import io.elanus.wire.rows.CsvOptions;
 import io.elanus.wire.rows.FileFormat;
 import java.time.Duration;
 import java.util.List;
@@ -43,7 +43,7 @@ public final class ImportRules {
       }
     }
     files.forEach(FileFormat::of);
-    CsvForm.of(options);
+    CsvOptions.of(options);
     String commits = options.getOrDefault(AUTO_COMMIT, "true");
     if (!commits.equalsIgnoreCase("true") && !commits.equalsIgnoreCase("false")) {
       throw DbException.invalid("options.auto_commit must be one of \"true\" or \"false\"");

@@ -1,10 +1,10 @@
 package io.elanus.role.coord.imports;
 
-import io.elanus.role.coord.load.LoadPart;
-import io.elanus.role.coord.part.CatalogView;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.load.QueryCoord;
+import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.LoopWork;
-import io.elanus.role.coord.segments.SegmentsPart;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.TsoService;
@@ -17,6 +17,6 @@ record ImportWorld(
     FencedStore store,
     CatalogView catalog,
     TsoService tso,
-    SegmentsPart segments,
-    LoadPart loads,
+    DataCoord segments,
+    QueryCoord loads,
     NodeLinks<DataNodeService> nodes) {}

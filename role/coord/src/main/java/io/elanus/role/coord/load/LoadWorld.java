@@ -1,11 +1,11 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.id.CollectionId;
-import io.elanus.role.coord.part.CatalogView;
-import io.elanus.role.coord.part.CoordinatorDeps;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.segments.Backoff;
+import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.LoopWork;
-import io.elanus.role.coord.segments.SegmentsPart;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
@@ -17,7 +17,7 @@ import java.util.function.Predicate;
 final class LoadWorld {
   final LoopWork work;
   final CatalogView catalog;
-  final SegmentsPart segments;
+  final DataCoord segments;
   final NodeLinks<DelegatorService> delegators;
   final NodeLinks<QueryNodeService> queryNodes;
   final ChannelOwners owners;
@@ -33,7 +33,7 @@ final class LoadWorld {
 
   LoadWorld(
       CatalogView catalog,
-      SegmentsPart segments,
+      DataCoord segments,
       CoordinatorDeps.Nodes nodes,
       ChannelOwners owners,
       ReplicaNodes replicaNodes,

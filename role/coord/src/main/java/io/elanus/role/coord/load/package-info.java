@@ -1,4 +1,4 @@
-/// Loads: which collections are served, by which nodes, and how far a load is. [LoadPart] is the
+/// Loads: which collections are served, by which nodes, and how far a load is. [QueryCoord] is the
 /// way in, [CollectionLoad] one load, [ShardLoad] the reconciler of one shard.
 ///
 /// A shard is reconciled, not commanded: whenever something changes (stored data, indexes, nodes,

@@ -1,6 +1,6 @@
 package io.elanus.role.coord.schema;
 
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.KeyShape;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;

@@ -2,7 +2,7 @@ package io.elanus.role.coord.schema;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.error.DbException;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Change;

@@ -7,8 +7,8 @@ import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.part.CatalogView;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.AliasMeta;
@@ -323,10 +323,10 @@ public final class Catalog implements CatalogView {
     return replication;
   }
 
-  /// Error 3000 with `refusal` when clusters replicate: objects in the store are each one's own.
-  void requireAlone(String refusal) {
+  /// Error 3000 with `rejection` when clusters replicate: objects in the store are each one's own.
+  void requireAlone(String rejection) {
     if (replication.clusters().size() > 1) {
-      throw DbException.of(ErrorCode.OPERATION_UNSUPPORTED, refusal);
+      throw DbException.of(ErrorCode.OPERATION_UNSUPPORTED, rejection);
     }
   }
 

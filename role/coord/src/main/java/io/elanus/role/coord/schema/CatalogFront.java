@@ -2,9 +2,9 @@ package io.elanus.role.coord.schema;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.role.coord.imports.ImportsPart;
-import io.elanus.role.coord.part.CoordConfig;
-import io.elanus.role.coord.segments.SegmentsPart;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.imports.ImportCoord;
+import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.wire.message.KeyShape;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.AccessMeta;
@@ -46,7 +46,7 @@ final class CatalogFront implements CatalogService {
   private final ImportDdl imports;
   private final SnapshotDdl snapshots;
   private final FileResourceDdl files;
-  private final ImportsPart jobs;
+  private final ImportCoord jobs;
 
   /// What it takes from the coordinator besides the catalog.
   record Surroundings(
@@ -54,8 +54,8 @@ final class CatalogFront implements CatalogService {
       ReplicationDdl replication,
       GroupViews groups,
       ChannelPlacer placer,
-      SegmentsPart segments,
-      ImportsPart jobs,
+      DataCoord segments,
+      ImportCoord jobs,
       SnapshotDdl.Outside outside) {}
 
   CatalogFront(

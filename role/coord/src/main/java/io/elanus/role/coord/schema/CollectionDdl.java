@@ -10,7 +10,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.KeyShape;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;

@@ -4,7 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.KeyShape;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;

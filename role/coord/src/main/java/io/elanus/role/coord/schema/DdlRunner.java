@@ -8,7 +8,7 @@ import io.elanus.role.coord.broadcast.BroadcastHandle;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.broadcast.BroadcastResult;
 import io.elanus.role.coord.broadcast.Broadcaster;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
@@ -120,7 +120,7 @@ final class DdlRunner {
 
   private CompletableFuture<DdlReply> execute(Ddl ddl, BroadcastHandle handle) {
     CallContext context = ddl.context();
-    Once once = Once.of(catalog, context, ddl.request());
+    DdlIdempotency once = DdlIdempotency.of(catalog, context, ddl.request());
     if (once.isKeyed()) {
       CompletableFuture<BroadcastResult> original = handle.original(once.type(), once.properties());
       if (original != null) {
@@ -176,7 +176,7 @@ final class DdlRunner {
   }
 
   private CompletableFuture<DdlReply> broadcast(
-      CallContext context, BroadcastHandle handle, Plan.Change change, Once once) {
+      CallContext context, BroadcastHandle handle, Plan.Change change, DdlIdempotency once) {
     CompletableFuture<Long> first =
         change.ids() == 0
             ? CompletableFuture.completedFuture(0L)

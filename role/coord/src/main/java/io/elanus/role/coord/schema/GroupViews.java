@@ -2,7 +2,7 @@ package io.elanus.role.coord.schema;
 
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
-import io.elanus.role.coord.load.LoadPart;
+import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 /// their way from.
 ///
 /// Thread-safe.
-record GroupViews(Catalog catalog, ResourceGroups groups, LoadPart loads) {
+record GroupViews(Catalog catalog, ResourceGroups groups, QueryCoord loads) {
   /// One by name, or all when it is empty.
   CompletableFuture<ResourceGroupList> find(String name) {
     return loads

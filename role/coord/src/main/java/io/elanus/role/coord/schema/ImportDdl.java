@@ -4,8 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.imports.ImportRules;
-import io.elanus.role.coord.imports.ImportsPart;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -23,9 +23,9 @@ import java.util.concurrent.atomic.AtomicLong;
 final class ImportDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
-  private final ImportsPart imports;
+  private final ImportCoord imports;
 
-  ImportDdl(Catalog catalog, DdlRunner runner, ImportsPart imports) {
+  ImportDdl(Catalog catalog, DdlRunner runner, ImportCoord imports) {
     this.catalog = catalog;
     this.runner = runner;
     this.imports = imports;

@@ -3,7 +3,7 @@ package io.elanus.role.coord.schema;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.message.KeyShape;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;

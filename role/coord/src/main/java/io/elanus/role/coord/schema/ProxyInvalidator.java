@@ -5,7 +5,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
-import io.elanus.role.coord.part.Waits;
+import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.ProxyCacheService;

@@ -2,8 +2,8 @@ package io.elanus.role.coord.schema;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.NodeId;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.load.ReplicaNodes;
-import io.elanus.role.coord.part.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;

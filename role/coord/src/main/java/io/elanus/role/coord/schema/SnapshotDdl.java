@@ -5,8 +5,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.Clock;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.role.coord.part.Restores;
-import io.elanus.role.coord.segments.SegmentsPart;
+import io.elanus.role.coord.context.Restores;
+import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.KeyShape;
@@ -53,7 +53,7 @@ final class SnapshotDdl {
 
   private final Catalog catalog;
   private final DdlRunner runner;
-  private final SegmentsPart segments;
+  private final DataCoord segments;
   private final CollectionDdl collections;
   private final Restores restores;
   private final ObjectStore objects;
@@ -67,7 +67,7 @@ final class SnapshotDdl {
   SnapshotDdl(
       Catalog catalog,
       DdlRunner runner,
-      SegmentsPart segments,
+      DataCoord segments,
       CollectionDdl collections,
       Restores restores,
       Outside outside) {
@@ -235,12 +235,12 @@ final class SnapshotDdl {
   CompletableFuture<SnapshotExported> export(ExportSnapshot request) {
     CollectionMeta collection = require(request.collectionId());
     SnapshotMeta snapshot = require(catalog, collection, request.name());
-    SnapshotFolder folder = SnapshotFolder.of(objects, request.folder());
+    SnapshotFolder directory = SnapshotFolder.of(objects, request.folder());
     exporting.merge(snapshot.id(), 1, Integer::sum);
     return block(
             () -> {
-              folder.write(snapshot.withPins(List.of()));
-              return new SnapshotExported(folder.uri());
+              directory.write(snapshot.withPins(List.of()));
+              return new SnapshotExported(directory.uri());
             })
         .whenComplete((_, _) ->
             exporting.computeIfPresent(snapshot.id(), (_, times) -> times > 1 ? times - 1 : null));

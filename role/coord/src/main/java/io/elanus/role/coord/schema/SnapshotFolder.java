@@ -34,22 +34,22 @@ final class SnapshotFolder {
   /// Paths of the snapshot's files are relative to the folder.
   private record Manifest(int version, SnapshotMeta snapshot) {}
 
-  private SnapshotFolder(ObjectStore objects, String folder) {
+  private SnapshotFolder(ObjectStore objects, String directory) {
     this.objects = objects;
-    this.folder = folder;
+    this.folder = directory;
   }
 
   /// Error 1100 for a folder that isn't the client's to choose.
   static SnapshotFolder of(ObjectStore objects, String path) {
-    String folder = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
-    if (folder.isEmpty()
-        || folder.contains("://")
-        || isServers(folder)
-        || first(folder).equals(IMPORTS)) {
+    String directory = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
+    if (directory.isEmpty()
+        || directory.contains("://")
+        || isServers(directory)
+        || first(directory).equals(IMPORTS)) {
       throw DbException.invalid(
           "'" + path + "' is no folder for snapshots: give a new one in the server's object store");
     }
-    return new SnapshotFolder(objects, folder);
+    return new SnapshotFolder(objects, directory);
   }
 
   /// Whether what lies there is nobody's but the server's.

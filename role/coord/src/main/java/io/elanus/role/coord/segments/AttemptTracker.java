@@ -6,7 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.role.coord.part.CatalogView;
+import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.service.Done;
 import java.net.ConnectException;
 import java.time.Duration;

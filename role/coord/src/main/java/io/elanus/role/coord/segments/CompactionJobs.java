@@ -6,7 +6,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.DataCoordService.CompactionStarted;
 import io.elanus.wire.service.DataCoordService.CompactionStatus;

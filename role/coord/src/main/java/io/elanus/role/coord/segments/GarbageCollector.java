@@ -5,7 +5,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.role.coord.part.CatalogView;
+import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
@@ -358,24 +358,24 @@ final class GarbageCollector {
     long now = work.nanoTime();
     orphans.keySet().retainAll(found);
     List<String> due = new ArrayList<>();
-    for (String folder : found) {
-      if (named.contains(folder)) {
-        orphans.remove(folder);
+    for (String directory : found) {
+      if (named.contains(directory)) {
+        orphans.remove(directory);
         continue;
       }
-      Long since = orphans.putIfAbsent(folder, now);
+      Long since = orphans.putIfAbsent(directory, now);
       if (since != null && now - since >= config.missingTolerance().toNanos()) {
-        due.add(folder);
+        due.add(directory);
       }
     }
-    for (String folder : due) {
-      LOG.atInfo().addKeyValue("path", folder).log("removing objects that nothing names");
-      orphans.remove(folder);
+    for (String directory : due) {
+      LOG.atInfo().addKeyValue("path", directory).log("removing objects that nothing names");
+      orphans.remove(directory);
       if (removed.size() >= MAX_REMOVED) {
         removed.pollFirst();
       }
-      removed.add(folder);
-      delete(List.of(folder), List.of(folder.substring(0, folder.length() - 1)), () -> {});
+      removed.add(directory);
+      delete(List.of(directory), List.of(directory.substring(0, directory.length() - 1)), () -> {});
     }
   }
 

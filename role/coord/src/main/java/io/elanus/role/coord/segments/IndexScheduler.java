@@ -8,7 +8,7 @@ import io.elanus.base.id.IndexId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.Timers;
-import io.elanus.role.coord.part.CatalogView;
+import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;

@@ -5,7 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;

@@ -3,7 +3,7 @@ package io.elanus.role.coord.segments;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.part.FencedStore;
+import io.elanus.role.coord.context.FencedStore;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;

@@ -19,7 +19,7 @@ import io.elanus.base.trace.Span;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.testkit.RecordedTraces.Recorded;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.KeyShape;
@@ -257,10 +257,10 @@ class BroadcasterTest {
     BroadcastWorld.Life life = life();
     world.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
 
-    CompletableFuture<BroadcastResult> refused = life.send("a", "7");
+    CompletableFuture<BroadcastResult> rejected = life.send("a", "7");
     life.threads.pump();
 
-    assertCode(refused, ErrorCode.TOO_MANY_REQUESTS);
+    assertCode(rejected, ErrorCode.TOO_MANY_REQUESTS);
     life.threads.await(life.send("a", "8"));
     assertThat(life.applied).containsExactly("8");
   }

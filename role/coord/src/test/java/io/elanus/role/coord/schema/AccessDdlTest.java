@@ -9,7 +9,7 @@ import io.elanus.base.secret.Bcrypt;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.CoordinatorWorld;
 import io.elanus.role.coord.CoordinatorWorld.Life;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;

@@ -24,7 +24,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.CoordinatorWorld;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -54,9 +54,9 @@ class CatalogRulesTest {
   private final CoordinatorWorld.Life life = world.start();
 
   private void assertRefused(DdlRequest request, int code, String text) {
-    DbException refused = life.refused(request);
-    assertThat(refused.code().number()).as("%s", refused).isEqualTo(code);
-    assertThat(refused).hasMessageContaining(text);
+    DbException rejected = life.refused(request);
+    assertThat(rejected.code().number()).as("%s", rejected).isEqualTo(code);
+    assertThat(rejected).hasMessageContaining(text);
   }
 
   private static FieldSchema field(String name, DataType type, boolean nullable) {

@@ -64,9 +64,9 @@ class DropFieldDdlTest {
   }
 
   private void assertRefused(DdlRequest request, String text) {
-    DbException refused = life.refused(request);
-    assertThat(refused.code()).isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(refused).hasMessageContaining(text);
+    DbException rejected = life.refused(request);
+    assertThat(rejected.code()).isEqualTo(ErrorCode.PARAMETER_INVALID);
+    assertThat(rejected).hasMessageContaining(text);
   }
 
   @Test

@@ -13,7 +13,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.role.coord.CoordinatorWorld;
 import io.elanus.role.coord.CoordinatorWorld.Life;
-import io.elanus.role.coord.part.CoordConfig;
+import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;

@@ -45,15 +45,15 @@ class SnapshotFolderTest {
   @Test
   void aSnapshotIsReadFromItsFolderWhenTheFirstFilesAreGone() {
     SnapshotMeta snapshot = snapshot();
-    SnapshotFolder folder = SnapshotFolder.of(objects, "backups/monday/");
-    folder.write(snapshot);
-    folder.write(snapshot); // Nothing new.
+    SnapshotFolder directory = SnapshotFolder.of(objects, "backups/monday/");
+    directory.write(snapshot);
+    directory.write(snapshot); // Nothing new.
     objects.deleteAll("segments/");
     objects.deleteAll("deltas/");
 
-    SnapshotMeta read = SnapshotFolder.ofUri(objects, folder.uri()).read();
+    SnapshotMeta read = SnapshotFolder.ofUri(objects, directory.uri()).read();
 
-    assertThat(folder.uri()).isEqualTo("backups/monday/snapshot.json");
+    assertThat(directory.uri()).isEqualTo("backups/monday/snapshot.json");
     assertThat(read).isEqualTo(snapshot.at(path -> "backups/monday/" + path));
     String path = read.contents().segments().getFirst().path();
     assertThat(objects.get(path + "/f100.col")).containsExactly(1, 2, 3);
@@ -86,18 +86,18 @@ class SnapshotFolderTest {
   void anExportThatMissesFilesHasNoManifest() {
     SnapshotMeta snapshot = snapshot();
     objects.deleteAll("deltas/");
-    SnapshotFolder folder = SnapshotFolder.of(objects, "b");
+    SnapshotFolder directory = SnapshotFolder.of(objects, "b");
 
-    assertThatThrownBy(() -> folder.write(snapshot))
+    assertThatThrownBy(() -> directory.write(snapshot))
         .extracting("code")
         .isEqualTo(ErrorCode.IO_KEY_NOT_FOUND);
-    assertThatThrownBy(folder::read).extracting("code").isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
+    assertThatThrownBy(directory::read).extracting("code").isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
   }
 
   @Test
   void aFolderHoldsSnapshotsOfOneCollection() {
     SnapshotMeta snapshot = snapshot();
-    SnapshotFolder folder = SnapshotFolder.of(objects, "b");
+    SnapshotFolder directory = SnapshotFolder.of(objects, "b");
     CollectionMeta before = snapshot.collection();
     CollectionMeta other =
         new CollectionMeta(
@@ -108,12 +108,12 @@ class SnapshotFolderTest {
             before.options(),
             HybridTs.ZERO,
             HybridTs.ZERO);
-    folder.write(new SnapshotMeta(6, "s", "", other, List.of(), snapshot.contents(), List.of()));
+    directory.write(new SnapshotMeta(6, "s", "", other, List.of(), snapshot.contents(), List.of()));
 
-    assertThatThrownBy(() -> folder.write(snapshot))
+    assertThatThrownBy(() -> directory.write(snapshot))
         .extracting("code")
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(folder.read().id()).isEqualTo(6);
+    assertThat(directory.read().id()).isEqualTo(6);
   }
 
   @Test

@@ -18,17 +18,17 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.MemoryMetaStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.PartContext;
 import io.elanus.role.coord.imports.ImportConfig;
-import io.elanus.role.coord.imports.ImportsPart;
+import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.load.LoadConfig;
-import io.elanus.role.coord.load.LoadPart;
+import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.load.ReplicaNodes;
-import io.elanus.role.coord.part.CoordConfig;
-import io.elanus.role.coord.part.CoordinatorDeps;
-import io.elanus.role.coord.part.FencedStore;
-import io.elanus.role.coord.part.PartContext;
+import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.SegmentsConfig;
-import io.elanus.role.coord.segments.SegmentsPart;
 import io.elanus.testkit.FaultyMetaStore;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.CollectionMeta;
@@ -103,9 +103,9 @@ public final class DataWorld {
   public List<ReplicaNodes.Share> replicaNodes = List.of();
 
   public SegmentsConfig config = SegmentsConfig.DEFAULT;
-  public SegmentsPart segments;
-  public LoadPart loads;
-  public ImportsPart imports;
+  public DataCoord segments;
+  public QueryCoord loads;
+  public ImportCoord imports;
   public FencedStore store;
 
   /// A collection with `shards` shards (1 or 2) and the partitions 11 and 12; parts started.
@@ -169,12 +169,12 @@ public final class DataWorld {
     return new PartContext(deps, store, catalog, tso);
   }
 
-  private SegmentsPart makeSegments() {
-    return new SegmentsPart(context(store), config);
+  private DataCoord makeSegments() {
+    return new DataCoord(context(store), config);
   }
 
-  private LoadPart makeLoads() {
-    return new LoadPart(
+  private QueryCoord makeLoads() {
+    return new QueryCoord(
         context(new FencedStore(meta)),
         segments,
         pchannel -> owner,
@@ -188,8 +188,8 @@ public final class DataWorld {
         LoadConfig.DEFAULT);
   }
 
-  private ImportsPart makeImports() {
-    return new ImportsPart(context(store), segments, loads, ImportConfig.DEFAULT);
+  private ImportCoord makeImports() {
+    return new ImportCoord(context(store), segments, loads, ImportConfig.DEFAULT);
   }
 
   private void start() {

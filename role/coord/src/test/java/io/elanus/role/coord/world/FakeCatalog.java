@@ -1,7 +1,7 @@
 package io.elanus.role.coord.world;
 
 import io.elanus.base.id.CollectionId;
-import io.elanus.role.coord.part.CatalogView;
+import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.meta.IndexMeta;

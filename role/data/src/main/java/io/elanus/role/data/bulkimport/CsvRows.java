@@ -3,7 +3,7 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
-import io.elanus.wire.rows.CsvForm;
+import io.elanus.wire.rows.CsvOptions;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -20,13 +20,13 @@ import tools.jackson.databind.node.ObjectNode;
 /// Confined to the caller.
 final class CsvRows implements RowSource {
   private final CollectionSchema schema;
-  private final CsvForm form;
+  private final CsvOptions form;
   private final BatchMemory memory;
   private final CsvRecords records;
   private final List<String> columns;
   private long rows;
 
-  CsvRows(InputStream in, CollectionSchema schema, CsvForm form, BatchMemory memory) {
+  CsvRows(InputStream in, CollectionSchema schema, CsvOptions form, BatchMemory memory) {
     this.schema = schema;
     this.form = form;
     this.memory = memory;

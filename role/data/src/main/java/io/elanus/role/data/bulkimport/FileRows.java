@@ -10,7 +10,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.rows.CsvForm;
+import io.elanus.wire.rows.CsvOptions;
 import io.elanus.wire.rows.FileFormat;
 import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.rows.RowGroups;
@@ -72,7 +72,7 @@ final class FileRows implements AutoCloseable {
       case JSON -> opened(files.open(path), in -> new JsonRows(in, false, schema, memory));
       case JSON_LINES -> opened(files.open(path), in -> new JsonRows(in, true, schema, memory));
       case CSV -> {
-        CsvForm form = CsvForm.of(unit.options());
+        CsvOptions form = CsvOptions.of(unit.options());
         yield opened(files.open(path), in -> new CsvRows(in, schema, form, memory));
       }
       case PARQUET -> new ParquetRows(files, path, schema, memory);

@@ -20,8 +20,8 @@ import java.nio.file.Path;
 public final class FolderFiles implements ImportFiles {
   private final Path folder;
 
-  public FolderFiles(Path folder) {
-    this.folder = folder;
+  public FolderFiles(Path directory) {
+    this.folder = directory;
   }
 
   private Path resolve(String path) {

@@ -40,7 +40,7 @@ final class Clustering {
   private final Compact request;
   private final CollectionSchema schema;
   private final FieldSchema field;
-  private final Gone gone;
+  private final DeadRowFilter gone;
   private final Workspace workspace;
 
   Clustering(ObjectStore store, Compact request, FieldId sortedBy, Workspace workspace) {
@@ -53,7 +53,7 @@ final class Clustering {
       throw DbException.invalid("compaction sorted by an unknown field", "a field", sortedBy);
     }
     this.field = known;
-    this.gone = Gone.of(request);
+    this.gone = DeadRowFilter.of(request);
   }
 
   List<SegmentMeta> run() {

@@ -63,7 +63,7 @@ public final class Compactor {
     CollectionSchema schema = request.collection().schema();
     SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
     try (Inputs inputs = new Inputs(store, workspace)) {
-      List<LiveRows> live = inputs.live(request.inputs(), Gone.of(request));
+      List<LiveRows> live = inputs.live(request.inputs(), DeadRowFilter.of(request));
       inputs.verify();
       for (LiveRows input : live) {
         input.segment().follow(schema);

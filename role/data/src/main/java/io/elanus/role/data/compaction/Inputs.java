@@ -31,7 +31,7 @@ final class Inputs implements AutoCloseable {
   }
 
   /// Returns the rows of segments of one partition that are neither deleted nor expired.
-  List<LiveRows> live(List<SegmentMeta> metas, Gone gone) {
+  List<LiveRows> live(List<SegmentMeta> metas, DeadRowFilter gone) {
     List<SealedSegment> segments = metas.stream().map(meta -> open(meta.path())).toList();
     gone.applyTo(segments, metas.getFirst().place().partitionId(), store, workspace);
     return segments.stream()
@@ -41,7 +41,7 @@ final class Inputs implements AutoCloseable {
         .toList();
   }
 
-  LiveRows live(SegmentMeta meta, Gone gone) {
+  LiveRows live(SegmentMeta meta, DeadRowFilter gone) {
     return live(List.of(meta), gone).getFirst();
   }
 

@@ -41,7 +41,7 @@ public final class SnapshotCopy {
 
   private List<SegmentMeta> copy(RestoreSegment request, String path) {
     RestoreSegment.Origin from = request.from();
-    Gone gone = Gone.of(from.collection(), from.deltas(), from.readTs());
+    DeadRowFilter gone = DeadRowFilter.of(from.collection(), from.deltas(), from.readTs());
     try (Inputs inputs = new Inputs(store, workspace)) {
       LiveRows rows = inputs.live(from.segment(), gone).asOf(from.readTs());
       if (rows.rows().length == 0) {

@@ -446,21 +446,21 @@ class ImportTaskTest {
 
   @Test
   void readsNothingOutsideOfTheFolder(@TempDir Path temp) throws IOException {
-    Path folder = temp.resolve("in");
-    Files.createDirectories(folder.resolve("sub"));
+    Path directory = temp.resolve("in");
+    Files.createDirectories(directory.resolve("sub"));
     Files.writeString(temp.resolve("secret.json"), "[]");
-    Files.writeString(folder.resolve("sub/a.json"), "[" + rows(2, ",").replace('\'', '"') + "]");
-    Files.createSymbolicLink(folder.resolve("link.json"), temp.resolve("secret.json"));
-    ImportTask task = new ImportTask(new FolderFiles(folder), store, embeddings, LIMITS);
+    Files.writeString(directory.resolve("sub/a.json"), "[" + rows(2, ",").replace('\'', '"') + "]");
+    Files.createSymbolicLink(directory.resolve("link.json"), temp.resolve("secret.json"));
+    ImportTask task = new ImportTask(new FolderFiles(directory), store, embeddings, LIMITS);
 
     assertThat(
             task.check(new CheckFile(collection(false), unit("sub/a.json")), Workspace.UNTRACKED)
                 .rows())
         .isEqualTo(2);
-    List<String> refused = new ArrayList<>(List.of("../secret.json", "link.json", "none.json"));
-    refused.add(temp.resolve("secret.json").toString());
-    refused.add("sub/../../secret.json");
-    for (String path : refused) {
+    List<String> rejected = new ArrayList<>(List.of("../secret.json", "link.json", "none.json"));
+    rejected.add(temp.resolve("secret.json").toString());
+    rejected.add("sub/../../secret.json");
+    for (String path : rejected) {
       assertThatThrownBy(
               () -> task.check(new CheckFile(collection(false), unit(path)), Workspace.UNTRACKED))
           .as(path)

@@ -41,7 +41,7 @@ final class Authorizer {
   private final CatalogService catalog;
 
   /// A lookup's result, and the caller's rights that were in force throughout the lookup.
-  record Lookup<T>(Rights rights, T found) {}
+  record Lookup<T>(EffectivePrivileges rights, T found) {}
 
   Authorizer(
       AccessConfig config,
@@ -58,10 +58,10 @@ final class Authorizer {
     return caller.user().equals(UserMeta.ROOT) && !config.rootShouldBindRole();
   }
 
-  CompletableFuture<Rights> rights(CallContext context) {
+  CompletableFuture<EffectivePrivileges> rights(CallContext context) {
     Caller caller = context.caller();
     return isRoot(caller)
-        ? CompletableFuture.completedFuture(Rights.ALL)
+        ? CompletableFuture.completedFuture(EffectivePrivileges.ALL)
         : policies.get(context).thenApply(known -> known.rightsOf(caller.user()));
   }
 
@@ -71,7 +71,7 @@ final class Authorizer {
   <T> CompletableFuture<Lookup<T>> lookUp(
       CallContext context, Supplier<CompletableFuture<T>> lookup) {
     return isRoot(context.caller())
-        ? lookup.get().thenApply(found -> new Lookup<>(Rights.ALL, found))
+        ? lookup.get().thenApply(found -> new Lookup<>(EffectivePrivileges.ALL, found))
         : lookUp(context, lookup, 1);
   }
 
@@ -82,7 +82,7 @@ final class Authorizer {
         .thenCompose(_ -> lookup.get())
         .thenCompose(found -> {
           if (policies.isCurrent(before)) {
-            Rights rights = before.join().rightsOf(context.caller().user());
+            EffectivePrivileges rights = before.join().rightsOf(context.caller().user());
             return CompletableFuture.completedFuture(new Lookup<>(rights, found));
           }
           if (attempt == MAX_ATTEMPTS) {
@@ -95,7 +95,8 @@ final class Authorizer {
   }
 
   /// Requires `rule` of the caller's rights; a denial names `database`.
-  CompletableFuture<Void> require(CallContext context, String database, Predicate<Rights> rule) {
+  CompletableFuture<Void> require(
+      CallContext context, String database, Predicate<EffectivePrivileges> rule) {
     return rights(context).thenAccept(rights -> check(context, database, rule.test(rights)));
   }
 
@@ -129,7 +130,8 @@ final class Authorizer {
         context, ANY, rights -> rights.hasRole(name) || isClusterWide(context, rights, name));
   }
 
-  private static boolean isClusterWide(CallContext context, Rights rights, String object) {
+  private static boolean isClusterWide(
+      CallContext context, EffectivePrivileges rights, String object) {
     String privilege = context.caller().operation().privilege();
     return rights.isAdmin()
         || (Privileges.isClusterWide(privilege) && rights.permit(privilege, ANY, object));
@@ -181,7 +183,7 @@ final class Authorizer {
                 optional(
                     collections.byName(context, database, name).thenApply(CachedCollection::meta)))
         .thenAccept(lookup -> {
-          Rights rights = lookup.rights();
+          EffectivePrivileges rights = lookup.rights();
           CollectionMeta meta = lookup.found().orElse(null);
           if (meta == null) {
             check(
@@ -234,7 +236,7 @@ final class Authorizer {
         .thenAccept(allowed -> check(context, context.caller().database(), allowed));
   }
 
-  static boolean discloses(CallContext context, Rights rights, CollectionMeta meta) {
+  static boolean discloses(CallContext context, EffectivePrivileges rights, CollectionMeta meta) {
     return rights.discloses(context.caller().operation(), meta.owner().databaseName(), meta.name());
   }
 

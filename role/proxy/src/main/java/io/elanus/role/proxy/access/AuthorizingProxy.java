@@ -165,7 +165,7 @@ final class AuthorizingProxy implements ProxyApi {
     return ifNamed(context, database, collection)
         .thenCompose(_ -> authorizer.lookUp(context, () -> proxy.aliases(context, request)))
         .thenApply(lookup -> {
-          Rights rights = lookup.rights();
+          EffectivePrivileges rights = lookup.rights();
           return new CatalogService.AliasList(
               lookup.found().aliases().stream()
                   .filter(view ->
@@ -242,10 +242,10 @@ final class AuthorizingProxy implements ProxyApi {
 
   @Override
   public CompletableFuture<CatalogService.SnapshotExported> exportSnapshot(
-      CallContext context, CollectionTarget target, String name, String folder) {
+      CallContext context, CollectionTarget target, String name, String directory) {
     return authorizer
         .collection(context, target.database(), target.collection())
-        .thenCompose(_ -> proxy.exportSnapshot(context, target, name, folder));
+        .thenCompose(_ -> proxy.exportSnapshot(context, target, name, directory));
   }
 
   @Override
@@ -453,7 +453,8 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   /// Any grant in a database suffices: SDKs describe a database to switch to it.
-  private static boolean allowsDatabase(CallContext context, Rights rights, String database) {
+  private static boolean allowsDatabase(
+      CallContext context, EffectivePrivileges rights, String database) {
     return rights.seesDatabase(database)
         || rights.discloses(operation(context), database, GrantMeta.ANY);
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: by the concurrent map.
 final class Policies {
   private final AccessMeta access;
-  private final ConcurrentMap<String, Rights> rights = new ConcurrentHashMap<>();
+  private final ConcurrentMap<String, EffectivePrivileges> rights = new ConcurrentHashMap<>();
 
   Policies(AccessMeta access) {
     this.access = access;
@@ -23,9 +23,11 @@ final class Policies {
   }
 
   /// Those of a user who is gone are nobody's.
-  Rights rightsOf(String name) {
+  EffectivePrivileges rightsOf(String name) {
     UserMeta user = user(name);
-    return user == null ? Rights.NONE : rights.computeIfAbsent(name, _ -> Rights.of(user, access));
+    return user == null
+        ? EffectivePrivileges.NONE
+        : rights.computeIfAbsent(name, _ -> EffectivePrivileges.of(user, access));
   }
 
   boolean seesEverything(String name, AccessConfig config) {

@@ -9,7 +9,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.wire.meta.ExpiryRules;
 import io.elanus.wire.meta.Warmup;
-import io.elanus.wire.rows.ClientTexts;
+import io.elanus.wire.rows.StringEncodedTypes;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -464,7 +464,7 @@ public final class SchemaRules {
     }
     if (value instanceof FieldSchema.DefaultValue.Text(String shape) && type == DataType.GEOMETRY) {
       checkLength(shape, MAX_DEFAULT_SHAPE_BYTES);
-      ClientTexts.binary(shape);
+      StringEncodedTypes.binary(shape);
     }
   }
 

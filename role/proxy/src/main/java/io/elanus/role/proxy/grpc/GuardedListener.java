@@ -66,9 +66,9 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
         last.thenCompose(listener ->
             guard
                 .apply(message)
-                .thenApply(refusal -> {
-                  if (refusal.isPresent()) {
-                    return refuse(call, refusal.get());
+                .thenApply(rejection -> {
+                  if (rejection.isPresent()) {
+                    return refuse(call, rejection.get());
                   }
                   listener.onMessage(message);
                   return listener;

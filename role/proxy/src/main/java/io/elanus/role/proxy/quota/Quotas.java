@@ -122,7 +122,7 @@ public final class Quotas implements AutoCloseable {
   /// Runs `work` when the request fits its quotas. `collection` finds the collection that it names;
   /// of one that can't be found, the work itself tells.
   public <T> CompletableFuture<T> admitted(
-      Demand demand,
+      QuotaRequest demand,
       Supplier<CompletableFuture<CollectionMeta>> collection,
       Supplier<CompletableFuture<T>> work) {
     if (!isEnabled()) {
@@ -141,7 +141,7 @@ public final class Quotas implements AutoCloseable {
         });
   }
 
-  private void admit(Demand demand, @Nullable CollectionMeta collection) {
+  private void admit(QuotaRequest demand, @Nullable CollectionMeta collection) {
     count(demand.type(), "total");
     try {
       Usage seen = usage;
@@ -164,7 +164,8 @@ public final class Quotas implements AutoCloseable {
         .increment();
   }
 
-  private static List<PartitionId> partitions(Demand demand, @Nullable CollectionMeta collection) {
+  private static List<PartitionId> partitions(
+      QuotaRequest demand, @Nullable CollectionMeta collection) {
     List<PartitionId> found = new ArrayList<>();
     for (String name : demand.partitions()) {
       PartitionMeta partition = collection == null ? null : collection.partition(name);
@@ -177,7 +178,7 @@ public final class Quotas implements AutoCloseable {
 
   /// Why the request is denied whatever came before it; null when it isn't.
   private @Nullable String denial(
-      Demand demand,
+      QuotaRequest demand,
       Usage seen,
       @Nullable CollectionMeta collection,
       List<PartitionId> partitions) {
@@ -231,7 +232,7 @@ public final class Quotas implements AutoCloseable {
   private record Taken(TokenBucket bucket, double cost) {}
 
   private void take(
-      Demand demand,
+      QuotaRequest demand,
       Usage seen,
       @Nullable CollectionMeta collection,
       List<PartitionId> partitions) {
@@ -259,7 +260,7 @@ public final class Quotas implements AutoCloseable {
     }
   }
 
-  private void take(List<Taken> taken, Demand demand, String what, double rate) {
+  private void take(List<Taken> taken, QuotaRequest demand, String what, double rate) {
     if (Double.isInfinite(rate)) {
       return;
     }

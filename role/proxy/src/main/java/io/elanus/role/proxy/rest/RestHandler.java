@@ -56,7 +56,7 @@ public final class RestHandler implements HttpHandler {
   }
 
   final Map<String, Route> routes = new TreeMap<>();
-  private final FirstVersion first;
+  private final RestV1Routes first;
   private final byte[] document;
   private final ProxyApi proxy;
   private final RestLogin login;
@@ -100,7 +100,7 @@ public final class RestHandler implements HttpHandler {
     new SegmentRoute(proxy).register(routes);
     new QuotaRoute(proxy).register(routes);
     routes.replaceAll(this::withCaller);
-    this.first = new FirstVersion(routes, withCaller("/entities/delete", entities::deleteByKeys));
+    this.first = new RestV1Routes(routes, withCaller("/entities/delete", entities::deleteByKeys));
     this.document = JSON.writeValueAsBytes(new OpenApi().document(PREFIX, routes.keySet()));
   }
 
@@ -119,7 +119,7 @@ public final class RestHandler implements HttpHandler {
     }
     Span span = tracer.begin(call.path(), call.header("traceparent"));
     HttpCall traced = call.within(span);
-    Visit visit = new Visit(accessLog, clock, traced);
+    RestAccessLogEntry visit = new RestAccessLogEntry(accessLog, clock, traced);
     return span.until(
         login
             .user(traced)
@@ -155,7 +155,8 @@ public final class RestHandler implements HttpHandler {
         : first.route(method, path);
   }
 
-  private CompletableFuture<ObjectNode> run(Route route, HttpCall call, String user, Visit visit) {
+  private CompletableFuture<ObjectNode> run(
+      Route route, HttpCall call, String user, RestAccessLogEntry visit) {
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : large;
     return CompletableFuture.supplyAsync(
             () -> call.context().reserve(parsedBytes(call.body())), executor)

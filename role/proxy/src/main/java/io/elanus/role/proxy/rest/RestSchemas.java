@@ -12,9 +12,9 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.check.StructRules;
-import io.elanus.wire.rows.ClientTexts;
 import io.elanus.wire.rows.JsonText;
 import io.elanus.wire.rows.RestValues;
+import io.elanus.wire.rows.StringEncodedTypes;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -186,7 +186,7 @@ final class RestSchemas {
     if (type.isFloating() && node.isNumber()) {
       return new FieldSchema.DefaultValue.Real(JsonText.real(node));
     }
-    if ((type == DataType.VARCHAR || ClientTexts.has(type)) && node.isString()) {
+    if ((type == DataType.VARCHAR || StringEncodedTypes.has(type)) && node.isString()) {
       return new FieldSchema.DefaultValue.Text(node.stringValue());
     }
     throw DbException.invalid("convert defaultValue fail", type.wireName(), node);

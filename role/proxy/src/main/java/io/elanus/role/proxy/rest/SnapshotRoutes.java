@@ -36,10 +36,10 @@ final class SnapshotRoutes {
     CollectionTarget target =
         new CollectionTarget(call.database(), call.required("collectionName"), List.of());
     String name = call.required("snapshotName");
-    String folder = call.required("targetS3Path");
+    String directory = call.required("targetS3Path");
     SnapshotRules.refuseExternal(call.text("externalSpec", ""));
     return proxy
-        .exportSnapshot(call.context(), target, name, folder)
+        .exportSnapshot(call.context(), target, name, directory)
         .thenApply(exported ->
             RestHandler.data(NODES.objectNode().put("snapshotMetadataURI", exported.uri())));
   }

@@ -26,10 +26,10 @@ final class AnalyzerTask {
   /// The heap per character of the parameters, as dictionaries, and of typical texts, as tokens.
   private static final long CHAR_BYTES = 48;
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ReadSteps steps;
 
-  AnalyzerTask(Parts parts, ReadSteps steps) {
+  AnalyzerTask(ProxyDeps parts, ReadSteps steps) {
     this.parts = parts;
     this.steps = steps;
   }

@@ -194,7 +194,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
       return new BucketTree.Metric(function, BucketTree.SCORE);
     }
     FieldSchema field = field(source, schema, "metric field");
-    TablePlan.checkFunction(function, field);
+    AggregationPlan.checkFunction(function, field);
     return new BucketTree.Metric(function, field);
   }
 

@@ -12,7 +12,7 @@ import io.elanus.role.proxy.check.PropertyRules;
 import io.elanus.role.proxy.check.SafetyOptions;
 import io.elanus.role.proxy.check.SchemaRules;
 import io.elanus.role.proxy.check.SnapshotRules;
-import io.elanus.wire.rows.ClientTexts;
+import io.elanus.wire.rows.StringEncodedTypes;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -31,14 +31,14 @@ final class DdlTask {
   /// It is stored with each broadcast and copied to every channel.
   private static final int MAX_IDEMPOTENCY_KEY = 256;
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final SchemaRules schemas;
   private final FunctionChanges functions;
-  private final AccessForm access;
+  private final RbacValidator access;
 
-  DdlTask(Parts parts) {
+  DdlTask(ProxyDeps parts) {
     this.parts = parts;
-    this.access = new AccessForm(parts);
+    this.access = new RbacValidator(parts);
     ProxyConfig.Schema schema = parts.config().schema();
     this.schemas =
         new SchemaRules(
@@ -67,7 +67,7 @@ final class DdlTask {
                 .catalog()
                 .ddl(context, ready)
                 .exceptionally(failure -> {
-                  throw Parts.named(failure);
+                  throw ProxyDeps.named(failure);
                 }));
   }
 
@@ -255,7 +255,7 @@ final class DdlTask {
     FieldSchema.DefaultValue value = field.defaultValue();
     if (field.type() == DataType.TIMESTAMPTZ
         && value instanceof FieldSchema.DefaultValue.Text(String text)) {
-      value = new FieldSchema.DefaultValue.Whole(ClientTexts.micros(text, zone));
+      value = new FieldSchema.DefaultValue.Whole(StringEncodedTypes.micros(text, zone));
     }
     return new FieldSchema(
         field.id(),

@@ -26,11 +26,11 @@ import java.util.concurrent.CompletableFuture;
 final class DeleteTask {
   private static final int MAX_PASSES = 8;
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ShardReads reads;
   private final WalWriter writer;
 
-  DeleteTask(Parts parts, ShardReads reads, WalWriter writer) {
+  DeleteTask(ProxyDeps parts, ShardReads reads, WalWriter writer) {
     this.parts = parts;
     this.reads = reads;
     this.writer = writer;

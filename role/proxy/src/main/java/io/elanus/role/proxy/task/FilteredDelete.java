@@ -24,7 +24,7 @@ import java.util.stream.IntStream;
 ///
 /// Thread-safe.
 final class FilteredDelete {
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ShardReads reads;
 
   private final ReadModifyWrite update;
@@ -34,7 +34,7 @@ final class FilteredDelete {
 
   private volatile boolean skippedKeys;
 
-  FilteredDelete(Parts parts, ShardReads reads, WalWriter.Write write) {
+  FilteredDelete(ProxyDeps parts, ShardReads reads, WalWriter.Write write) {
     this.parts = parts;
     this.reads = reads;
 

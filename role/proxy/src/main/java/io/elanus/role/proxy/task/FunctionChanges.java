@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 final class FunctionChanges {
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final SchemaRules schemas;
 
-  FunctionChanges(Parts parts, SchemaRules schemas) {
+  FunctionChanges(ProxyDeps parts, SchemaRules schemas) {
     this.parts = parts;
     this.schemas = schemas;
   }

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 /// Finds grants of a role.
 ///
 /// Thread-safe: stateless.
-record GrantLookUp(Parts parts) {
+record GrantLookUp(ProxyDeps parts) {
   CompletableFuture<Collection<GrantMeta>> of(
       CallContext context, String role, GrantMeta.Scope on) {
     Names.access(role, "role name");

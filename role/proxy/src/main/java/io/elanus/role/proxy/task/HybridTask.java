@@ -30,12 +30,12 @@ import org.jspecify.annotations.Nullable;
 final class HybridTask {
   private static final int MAX_SEARCHES = 1024;
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ShardReads reads;
   private final SearchTask search;
   private final SearchPlan.Maker plans;
 
-  HybridTask(Parts parts, ShardReads reads, SearchTask search, SearchPlan.Maker plans) {
+  HybridTask(ProxyDeps parts, ShardReads reads, SearchTask search, SearchPlan.Maker plans) {
     this.parts = parts;
     this.reads = reads;
     this.search = search;

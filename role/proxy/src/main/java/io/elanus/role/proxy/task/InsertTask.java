@@ -27,10 +27,10 @@ import java.util.function.Function;
 final class InsertTask {
   static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final WalWriter writer;
 
-  InsertTask(Parts parts, WalWriter writer) {
+  InsertTask(ProxyDeps parts, WalWriter writer) {
     this.parts = parts;
     this.writer = writer;
   }
@@ -78,7 +78,7 @@ final class InsertTask {
   /// refreshed and the work done again. A client that named the schema it means has to decide
   /// itself, unless a part of its write was taken.
   static CompletableFuture<WriteReply> withFreshSchema(
-      Parts parts,
+      ProxyDeps parts,
       WalWriter.Write write,
       WriteRequest request,
       long schemaTimestamp,
@@ -105,7 +105,7 @@ final class InsertTask {
     return error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH;
   }
 
-  private static void forget(Parts parts, WriteRequest request, CachedCollection collection) {
+  private static void forget(ProxyDeps parts, WriteRequest request, CachedCollection collection) {
     parts
         .caches()
         .collections()
@@ -179,7 +179,7 @@ final class InsertTask {
   /// Reserves the memory for completing and routing the rows, then fills in defaults and the
   /// outputs of functions.
   static CompletableFuture<ColumnBatch> computed(
-      Parts parts, CallContext context, CachedCollection collection, RowAssembly rows) {
+      ProxyDeps parts, CallContext context, CachedCollection collection, RowAssembly rows) {
     rows.checkComplete();
     rows.checkRows();
     WriteFootprint footprint = WriteFootprint.of(collection, rows);

@@ -18,10 +18,10 @@ import java.util.function.Function;
 /// Look-ups that resolve names first.
 ///
 /// Thread-safe: stateless.
-record LookUps(Parts parts) {
+record LookUps(ProxyDeps parts) {
   <T> CompletableFuture<T> named(CompletableFuture<T> answer) {
     return answer.exceptionally(failure -> {
-      throw Parts.named(failure);
+      throw ProxyDeps.named(failure);
     });
   }
 

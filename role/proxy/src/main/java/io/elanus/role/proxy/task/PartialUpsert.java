@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to its request; [#run] is called again after a schema change.
 final class PartialUpsert {
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final WalWriter.Write write;
   private final WriteRequest.Upsert request;
   private final ShardReads reads;
@@ -37,7 +37,8 @@ final class PartialUpsert {
   record Input(
       CachedCollection collection, PartitionId partition, RowAssembly rows, PrimaryKeys keys) {}
 
-  PartialUpsert(Parts parts, ShardReads reads, WalWriter.Write write, WriteRequest.Upsert request) {
+  PartialUpsert(
+      ProxyDeps parts, ShardReads reads, WalWriter.Write write, WriteRequest.Upsert request) {
     this.parts = parts;
     this.write = write;
     this.request = request;
@@ -54,7 +55,7 @@ final class PartialUpsert {
                   .generate(write.context(), parts.services().tso())
               : CompletableFuture.completedFuture(input.keys());
     }
-    StoredRows stored = new StoredRows(parts, reads, write.context());
+    PartialUpdateMerger stored = new PartialUpdateMerger(parts, reads, write.context());
     long bytes = InsertTask.sizeBytes(request.columns());
     return newKeys.thenCompose(keys -> {
       ReadModifyWrite.Step step =
@@ -72,7 +73,7 @@ final class PartialUpsert {
 
   private CompletableFuture<Map<VChannel, List<Message>>> prepare(
       CallContext context,
-      StoredRows stored,
+      PartialUpdateMerger stored,
       Input input,
       PrimaryKeys keys,
       Set<VChannel> shards,

@@ -29,7 +29,7 @@ import io.elanus.role.proxy.cache.RouteCache;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.consistency.GuaranteeTs;
 import io.elanus.role.proxy.model.Models;
-import io.elanus.role.proxy.quota.Demand;
+import io.elanus.role.proxy.quota.QuotaRequest;
 import io.elanus.role.proxy.quota.Quotas;
 import io.elanus.role.proxy.quota.RateClass;
 import io.elanus.wire.meta.AccessMeta;
@@ -59,7 +59,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
   private static final int HEAVY_QUEUE = 1024;
 
   private final ProxyServices services;
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ReadSteps readSteps;
   private final Retry retry;
   private final ProxyMetrics metrics;
@@ -89,9 +89,9 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     FairPool heavyWork = new FairPool(threads, "proxy/convert", 2, HEAVY_QUEUE);
     this.retry = new Retry(threads, threads.blocking("proxy/retry"));
     this.parts =
-        new Parts(
+        new ProxyDeps(
             services,
-            new Parts.Caches(
+            new ProxyDeps.Caches(
                 new CollectionCache(services.catalog(), threads.clock(), metrics::cacheLooked),
                 new RouteCache(services.query(), services.data(), threads.clock())),
             new TimestampBatcher(services.tso(), metrics.timestampBatches()),
@@ -110,7 +110,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     ShardReads reads = new ShardReads(parts, readSteps);
     SearchPlan.Maker plans =
         new SearchPlan.Maker(
-            config, new SearchParamTexts(), surroundings.rng().split("proxy/search-iterator"));
+            config, new SearchParamsCache(), surroundings.rng().split("proxy/search-iterator"));
     this.access =
         new UserAccess(
             services.catalog(), threads, surroundings.metrics(), config.access(), this::ddl);
@@ -137,7 +137,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
 
   /// Runs `work` when `demand` fits its quotas; null stands for a request without one.
   private <T> CompletableFuture<T> admitted(
-      CallContext context, @Nullable Demand demand, Supplier<CompletableFuture<T>> work) {
+      CallContext context, @Nullable QuotaRequest demand, Supplier<CompletableFuture<T>> work) {
     return demand == null
         ? work.get()
         : quotas.admitted(
@@ -167,7 +167,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     return metrics.measure(
         DdlTask.operation(request),
         context,
-        () -> admitted(context, Demand.of(request), () -> ddl.run(context, request)));
+        () -> admitted(context, QuotaRequest.of(request), () -> ddl.run(context, request)));
   }
 
   @Override
@@ -317,7 +317,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
 
   @Override
   public CompletableFuture<CatalogService.SnapshotExported> exportSnapshot(
-      CallContext context, CollectionTarget target, String name, String folder) {
+      CallContext context, CollectionTarget target, String name, String directory) {
     return metrics.measure(
         "ExportSnapshot",
         context,
@@ -331,7 +331,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
                         .catalog()
                         .exportSnapshot(
                             context,
-                            new CatalogService.ExportSnapshot(cached.id(), name, folder))));
+                            new CatalogService.ExportSnapshot(cached.id(), name, directory))));
   }
 
   @Override
@@ -425,7 +425,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
         id ->
             admitted(
                 context,
-                Demand.one(RateClass.DDL_FLUSH, database, collection),
+                QuotaRequest.one(RateClass.DDL_FLUSH, database, collection),
                 () -> services.data().flush(context, new DataCoordService.FlushCollection(id))));
   }
 
@@ -498,7 +498,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
         id ->
             admitted(
                 context,
-                Demand.one(RateClass.DDL_COMPACTION, database, ""),
+                QuotaRequest.one(RateClass.DDL_COMPACTION, database, ""),
                 () ->
                     services
                         .data()
@@ -572,14 +572,15 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
         .thenApply(reply -> counted("delete_vectors_count", reply.deleted(), reply));
   }
 
-  private static Demand write(RateClass type, WriteRequest request, long bytes) {
+  private static QuotaRequest write(RateClass type, WriteRequest request, long bytes) {
     List<String> partitions =
         request.partition().isEmpty() ? List.of() : List.of(request.partition());
-    return new Demand(type, request.database(), request.collection(), partitions, bytes);
+    return new QuotaRequest(type, request.database(), request.collection(), partitions, bytes);
   }
 
-  private static Demand read(RateClass type, ReadTarget target, int cost) {
-    return new Demand(type, target.database(), target.collection(), target.partitions(), cost);
+  private static QuotaRequest read(RateClass type, ReadTarget target, int cost) {
+    return new QuotaRequest(
+        type, target.database(), target.collection(), target.partitions(), cost);
   }
 
   private static int queries(SearchRequest request) {

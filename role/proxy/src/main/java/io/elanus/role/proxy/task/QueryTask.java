@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
 final class QueryTask {
   private static final String COUNT = "count(*)";
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ShardReads reads;
   private final TableReads tables;
 
-  QueryTask(Parts parts, ShardReads reads) {
+  QueryTask(ProxyDeps parts, ShardReads reads) {
     this.parts = parts;
     this.reads = reads;
     this.tables = new TableReads(parts, reads);
@@ -45,7 +45,7 @@ final class QueryTask {
       List<PartitionId> partitions,
       Page page,
       TimeView times,
-      @Nullable TablePlan table) {
+      @Nullable AggregationPlan table) {
     /// Whether only the number of rows is asked for.
     boolean counting() {
       return table == null && outputs.names().isEmpty() && !outputs.primaryKey();
@@ -79,7 +79,7 @@ final class QueryTask {
     return reads
         .guarantee(context, collection, request.consistency(), plan.page().iterating())
         .thenCompose(guarantee -> {
-          TablePlan table = plan.table();
+          AggregationPlan table = plan.table();
           if (table != null) {
             return table(context, collection, plan, table, guarantee, request);
           }
@@ -96,7 +96,7 @@ final class QueryTask {
     SearchPlan.checkCollectionId(collection, params);
     List<String> asked = request.target().outputFields();
     TimeView times = TimeView.of(collection, params);
-    TablePlan table = TablePlan.read(params, asked, collection.schema());
+    AggregationPlan table = AggregationPlan.read(params, asked, collection.schema());
     boolean counting =
         asked.size() == 1
             && asked.get(0).strip().equalsIgnoreCase(COUNT)
@@ -129,7 +129,7 @@ final class QueryTask {
     return new Plan(filter, withKey, partitions, page, times, table);
   }
 
-  private static void checkTable(TablePlan table, Page page) {
+  private static void checkTable(AggregationPlan table, Page page) {
     if (page.iterating()) {
       throw DbException.invalid(
           (table.order().isEmpty() ? "GROUP BY" : "ORDER BY") + " with iterator is not supported");
@@ -143,7 +143,7 @@ final class QueryTask {
       CallContext context,
       CachedCollection collection,
       Plan plan,
-      TablePlan table,
+      AggregationPlan table,
       ReadRequest.Guarantee guarantee,
       QueryRequest request) {
     TableReads.Source source =

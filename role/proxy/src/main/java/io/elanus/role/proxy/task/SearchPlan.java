@@ -145,10 +145,10 @@ record SearchPlan(
     private final ProxyConfig config;
     private static final Set<String> HINTS = Set.of("iterative_filter", "disable");
 
-    private final SearchParamTexts texts;
+    private final SearchParamsCache texts;
     private final Rng rng;
 
-    Maker(ProxyConfig config, SearchParamTexts texts, Rng rng) {
+    Maker(ProxyConfig config, SearchParamsCache texts, Rng rng) {
       this.config = config;
       this.texts = texts;
       this.rng = rng;

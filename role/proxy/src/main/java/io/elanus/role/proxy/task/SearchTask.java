@@ -51,19 +51,19 @@ final class SearchTask {
 
   private static final int FIRST_TIES = 16_384;
 
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ShardReads reads;
   private final SearchPlan.Maker plans;
   private final GroupedReads grouped = new GroupedReads(this);
   private final BucketedReads bucketed = new BucketedReads(this);
-  private final StoredQueries stored;
+  private final SearchByPrimaryKey stored;
   private final TermWeights weights;
 
-  SearchTask(Parts parts, ShardReads reads, SearchPlan.Maker plans) {
+  SearchTask(ProxyDeps parts, ShardReads reads, SearchPlan.Maker plans) {
     this.parts = parts;
     this.reads = reads;
     this.plans = plans;
-    this.stored = new StoredQueries(parts, reads);
+    this.stored = new SearchByPrimaryKey(parts, reads);
     this.weights = new TermWeights(reads);
   }
 

@@ -33,11 +33,11 @@ import java.util.function.Predicate;
 ///
 /// Thread-safe.
 final class ShardReads {
-  private final Parts parts;
+  private final ProxyDeps parts;
 
   private final ReadSteps steps;
 
-  ShardReads(Parts parts, ReadSteps steps) {
+  ShardReads(ProxyDeps parts, ReadSteps steps) {
     this.parts = parts;
     this.steps = steps;
   }

@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class TableReads {
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final ShardReads reads;
 
-  TableReads(Parts parts, ShardReads reads) {
+  TableReads(ProxyDeps parts, ShardReads reads) {
     this.parts = parts;
     this.reads = reads;
   }
@@ -98,9 +98,9 @@ final class TableReads {
 
   /// The rows of the page in their order, with the fields `outputs`.
   CompletableFuture<Read> ordered(
-      CallContext context, Source source, TablePlan plan, List<FieldId> outputs) {
+      CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
     List<FieldId> fields = new ArrayList<>();
-    for (TablePlan.Order next : plan.order()) {
+    for (AggregationPlan.Order next : plan.order()) {
       add(fields, source.collection.schema().field(next.name()));
     }
     return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
@@ -131,9 +131,9 @@ final class TableReads {
         });
   }
 
-  private static Ranked page(Source source, TablePlan plan, Ranked all) {
+  private static Ranked page(Source source, AggregationPlan plan, Ranked all) {
     List<RowOrder.By> by = new ArrayList<>();
-    for (TablePlan.Order next : plan.order()) {
+    for (AggregationPlan.Order next : plan.order()) {
       FieldSchema field = source.collection.schema().field(next.name());
       Column column = all.column(Objects.requireNonNull(field));
       by.add(new RowOrder.By(column, next.descending(), next.nullsFirst()));
@@ -155,7 +155,11 @@ final class TableReads {
   }
 
   CompletableFuture<Grouped> grouped(
-      CallContext context, Source source, TablePlan plan, List<String> outputs, TimeView times) {
+      CallContext context,
+      Source source,
+      AggregationPlan plan,
+      List<String> outputs,
+      TimeView times) {
     List<FieldId> fields = new ArrayList<>();
     plan.groupBy().forEach(field -> add(fields, field));
     plan.aggregates().forEach(aggregate -> add(fields, aggregate.field()));
@@ -171,7 +175,7 @@ final class TableReads {
   }
 
   private List<NamedColumn> group(
-      Source source, TablePlan plan, List<String> outputs, TimeView times, Ranked rows) {
+      Source source, AggregationPlan plan, List<String> outputs, TimeView times, Ranked rows) {
     List<Column> by = plan.groupBy().stream().map(rows::column).toList();
     Aggregation groups =
         new Aggregation(by, rows.keys().size(), parts.config().requests().maxGroups());
@@ -182,7 +186,7 @@ final class TableReads {
       columns.put(field.name(), groups.valuesOf(by.get(i)));
       fields.put(field.name(), field);
     }
-    for (TablePlan.Aggregate aggregate : plan.aggregates()) {
+    for (AggregationPlan.Aggregate aggregate : plan.aggregates()) {
       FieldSchema field = aggregate.field();
       Column values = field == null ? null : rows.column(field);
       Column results = groups.apply(aggregate.function(), values);
@@ -191,7 +195,7 @@ final class TableReads {
       fields.put(aggregate.name(), isOfField ? field : null);
     }
     List<RowOrder.By> order = new ArrayList<>();
-    for (TablePlan.Order next : plan.order()) {
+    for (AggregationPlan.Order next : plan.order()) {
       Column column = Objects.requireNonNull(columns.get(next.name()));
       order.add(new RowOrder.By(column, next.descending(), next.nullsFirst()));
     }

@@ -20,7 +20,7 @@ final class TextQueries {
   private TextQueries() {}
 
   static CompletableFuture<SearchRequest> embedded(
-      Parts parts, CachedCollection collection, SearchRequest request, Deadline deadline) {
+      ProxyDeps parts, CachedCollection collection, SearchRequest request, Deadline deadline) {
     SearchRequest.Queries queries = request.queries();
     if (queries.type() != DataType.VARCHAR) {
       return CompletableFuture.completedFuture(request);
@@ -42,7 +42,10 @@ final class TextQueries {
 
   /// The same for each part of a hybrid search.
   static CompletableFuture<List<SearchRequest>> embedded(
-      Parts parts, CachedCollection collection, List<SearchRequest> requests, Deadline deadline) {
+      ProxyDeps parts,
+      CachedCollection collection,
+      List<SearchRequest> requests,
+      Deadline deadline) {
     List<CompletableFuture<SearchRequest>> all = new ArrayList<>(requests.size());
     requests.forEach(request -> all.add(embedded(parts, collection, request, deadline)));
     return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))

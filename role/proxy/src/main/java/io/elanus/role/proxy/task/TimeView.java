@@ -8,8 +8,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.cache.CachedCollection;
-import io.elanus.wire.rows.ClientTexts;
 import io.elanus.wire.rows.NamedColumn;
+import io.elanus.wire.rows.StringEncodedTypes;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
@@ -68,7 +68,8 @@ record TimeView(ZoneId zone, List<ChronoField> parts) {
       return new NamedColumn(field.name(), false, DataType.ARRAY, partsOf(stored), DataType.INT64);
     }
     return NamedColumn.of(
-        field, ClientTexts.has(field.type()) ? ClientTexts.shown(stored, zone) : stored);
+        field,
+        StringEncodedTypes.has(field.type()) ? StringEncodedTypes.shown(stored, zone) : stored);
   }
 
   private Column partsOf(Column stored) {

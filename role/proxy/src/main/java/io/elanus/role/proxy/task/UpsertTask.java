@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class UpsertTask {
-  private final Parts parts;
+  private final ProxyDeps parts;
   private final WalWriter writer;
   private final ShardReads reads;
 
-  UpsertTask(Parts parts, WalWriter writer, ShardReads reads) {
+  UpsertTask(ProxyDeps parts, WalWriter writer, ShardReads reads) {
     this.parts = parts;
     this.writer = writer;
     this.reads = reads;

@@ -62,14 +62,14 @@ class AccessLogTest {
   }
 
   @Test
-  void aFullFileIsPutAside(@TempDir Path folder) throws IOException {
+  void aFullFileIsPutAside(@TempDir Path directory) throws IOException {
     TestThreads threads = new TestThreads();
     AccessLogConfig.Files config =
         ConfigBinder.bind(
             AccessLogConfig.Files.class,
             Settings.of(
                 Map.of(
-                    "proxy.accessLog.localPath", folder.resolve("new").toString(),
+                    "proxy.accessLog.localPath", directory.resolve("new").toString(),
                     "proxy.accessLog.filename", "access.log",
                     "proxy.accessLog.maxSize", "1")));
     LogFile file = new LogFile(config, threads.loop("log", 10), threads.clock());
@@ -79,8 +79,8 @@ class AccessLogTest {
     threads.pump();
     file.close();
 
-    assertThat(folder.resolve("new/access.log")).hasContent("next\n");
-    try (var files = Files.list(folder.resolve("new"))) {
+    assertThat(directory.resolve("new/access.log")).hasContent("next\n");
+    try (var files = Files.list(directory.resolve("new"))) {
       assertThat(files).hasSize(2);
     }
   }

@@ -359,14 +359,14 @@ class TextEmbeddingsTest {
   }
 
   @Test
-  void aModelOfTheServerNeedsNoService(@TempDir Path folder) throws IOException {
+  void aModelOfTheServerNeedsNoService(@TempDir Path directory) throws IOException {
     FunctionSchema function =
         function("onnx", Map.of("model_name", "embedder", "search_prompt", "b "));
     assertThatThrownBy(() -> vector(function, "a", false))
         .hasMessageContaining("the setting elanus.model.folder names no folder");
 
-    TinyModels.copy("embedder", folder);
-    settings.put("elanus.model.folder", folder.toString());
+    TinyModels.copy("embedder", directory);
+    settings.put("elanus.model.folder", directory.toString());
 
     assertThat(vector(function, "a", false)).containsExactly(1, 0);
     assertThat(vector(function, "a", true))

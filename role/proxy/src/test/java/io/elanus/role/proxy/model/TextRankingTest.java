@@ -160,9 +160,9 @@ class TextRankingTest {
   }
 
   @Test
-  void aModelOfTheServerNeedsNoService(@TempDir Path folder) throws IOException {
-    TinyModels.copy("reranker", folder);
-    settings.put("elanus.model.folder", folder.toString());
+  void aModelOfTheServerNeedsNoService(@TempDir Path directory) throws IOException {
+    TinyModels.copy("reranker", directory);
+    settings.put("elanus.model.folder", directory.toString());
 
     List<Float> scores =
         scores(

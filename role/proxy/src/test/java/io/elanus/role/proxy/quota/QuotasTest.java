@@ -84,7 +84,7 @@ class QuotasTest {
   private String ask(Quotas quotas, RateClass type, double cost) {
     return quotas
         .admitted(
-            new Demand(type, "default", "c", List.of(), cost),
+            new QuotaRequest(type, "default", "c", List.of(), cost),
             () -> CompletableFuture.completedFuture(collection),
             () -> CompletableFuture.completedFuture("done"))
         .join();

@@ -13,8 +13,8 @@ import io.elanus.base.trace.Span;
 import io.elanus.base.work.Execution;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.SegmentWork;
-import io.elanus.role.query.search.Spread;
 import io.elanus.role.query.search.Target;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
@@ -190,7 +190,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
       SegmentWork prepared = prepare(targets(compiled), compiled);
 
       askOthers();
-      Spread.run(execution, prepared, this::partEnded);
+      ParallelRunner.run(execution, prepared, this::partEnded);
     } catch (RuntimeException | Error e) {
       partEnded(e);
     }

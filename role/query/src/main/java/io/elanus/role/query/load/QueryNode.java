@@ -25,10 +25,10 @@ import io.elanus.role.query.reduce.RowMerge;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.query.search.HitRules;
 import io.elanus.role.query.search.Outputs;
+import io.elanus.role.query.search.ParallelRunner;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
 import io.elanus.role.query.search.SegmentWork;
-import io.elanus.role.query.search.Spread;
 import io.elanus.role.query.search.Target;
 import io.elanus.role.query.search.TermCount;
 import io.elanus.wire.message.Message;
@@ -307,7 +307,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
             scanned.completeExceptionally(failure);
           }
         };
-    execution.whenReserved(0, false, () -> Spread.run(execution, job.run(), onEnded), onEnded);
+    execution.whenReserved(
+        0, false, () -> ParallelRunner.run(execution, job.run(), onEnded), onEnded);
     return execution.finishAfter(result, job::sizeBytes).whenComplete((_, _) -> releaseAll(held));
   }
 

@@ -2,7 +2,7 @@ package io.elanus.role.query.search;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.segment.HitPlaces;
+import io.elanus.engine.segment.HitIdMapping;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.role.query.reduce.HitSource;
@@ -14,7 +14,7 @@ final class LocalHits implements HitSource {
   private final Segment segment;
   private final TopK[] outs;
   private final HitRules rules;
-  private final HitPlaces places;
+  private final HitIdMapping places;
 
   LocalHits(Segment segment, SearchSpec spec, TopK[] outs, HitRules rules) {
     this.segment = segment;

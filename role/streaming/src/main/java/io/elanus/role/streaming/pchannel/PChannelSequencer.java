@@ -167,9 +167,9 @@ public final class PChannelSequencer {
     try {
       AppendChecks.checkShape(request);
       Throwable reason = closeReason;
-      DbException refused = reason != null ? notHere(reason) : queue.offer(append);
-      if (refused != null) {
-        reply.completeExceptionally(refused);
+      DbException rejected = reason != null ? notHere(reason) : queue.offer(append);
+      if (rejected != null) {
+        reply.completeExceptionally(rejected);
         return reply;
       }
     } catch (DbException e) {

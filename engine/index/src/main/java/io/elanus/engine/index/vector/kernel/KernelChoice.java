@@ -27,7 +27,7 @@ final class KernelChoice {
   }
 
   static VectorKernels best() {
-    return USES_SIMD ? Simd.kernels() : new PlainKernels();
+    return USES_SIMD ? Simd.kernels() : new ScalarKernels();
   }
 
   static CodeKernels bestCodes() {

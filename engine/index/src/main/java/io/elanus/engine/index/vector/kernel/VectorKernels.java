@@ -7,7 +7,7 @@ package io.elanus.engine.index.vector.kernel;
 /// implementations agree to rounding only.
 ///
 /// Thread-safe: stateless.
-public sealed interface VectorKernels permits SimdKernels, PlainKernels {
+public sealed interface VectorKernels permits SimdKernels, ScalarKernels {
   /// The fastest kernels of this process, chosen once; a constant, so calls through it inline.
   VectorKernels BEST = KernelChoice.best();
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// vectors. Distances follow from those and the squared length that [#encode] answers.
 ///
 /// Thread-safe: immutable once trained.
-public abstract sealed class Quantizer permits BitQuantizer, NumberQuantizer, ProductQuantizer {
+public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, ProductQuantizer {
   /// Trains a quantizer whose codebooks live in `workspace`.
   ///
   /// @param sample at least one float32 vector; overwritten by the training
@@ -19,7 +19,7 @@ public abstract sealed class Quantizer permits BitQuantizer, NumberQuantizer, Pr
     return switch (coding.kind()) {
       case SQ4U, SQ6 -> BitQuantizer.train(coding.kind(), sample, workspace.cancellation());
       case SQ8, FP16, BF16 ->
-          NumberQuantizer.train(coding.kind(), sample, workspace.cancellation());
+          ScalarQuantizer.train(coding.kind(), sample, workspace.cancellation());
       case PQ -> ProductQuantizer.trained(coding, sample, seed, workspace);
       case RABITQ -> BitQuantizer.rotated(sample.dim(), seed);
     };
@@ -40,7 +40,7 @@ public abstract sealed class Quantizer permits BitQuantizer, NumberQuantizer, Pr
       case SQ4U, SQ6, RABITQ ->
           new BitQuantizer(coding.kind(), dim, trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
       case SQ8, FP16, BF16 ->
-          new NumberQuantizer(
+          new ScalarQuantizer(
               coding.kind(), dim, trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
       case PQ -> new ProductQuantizer(coding, dim, trained);
     };

@@ -1,6 +1,6 @@
 /// Short codes for vectors, the same for inverted lists and graphs. [Coding] says which,
 /// [Quantizer] turns vectors into codes and scores codes against an aimed query ([CodeQuery]).
-/// Kinds: [NumberQuantizer] (narrower numbers), [BitQuantizer] (few bits a dimension, one of them
+/// Kinds: [ScalarQuantizer] (narrower numbers), [BitQuantizer] (few bits a dimension, one of them
 /// RaBitQ), [ProductQuantizer] (PQ and PRQ).
 @NullMarked
 package io.elanus.engine.index.vector.quantize;

@@ -106,7 +106,7 @@ class VectorKernelsTest {
 
   @Test
   void plainKernelsAgreeWithDoubleSumsForEveryDimension() {
-    checkAgainstDoubles(new PlainKernels());
+    checkAgainstDoubles(new ScalarKernels());
   }
 
   @Test

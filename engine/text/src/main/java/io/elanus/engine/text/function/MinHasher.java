@@ -1,0 +1,129 @@
+package io.elanus.engine.text.function;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.text.analyzer.Analyzer;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
+
+/// Computes signatures: of each shingle a 32-bit hash, and for each place of the signature the
+/// least of the hashes after a permutation `(factor × hash + offset) mod (2^61 - 1)` of which 32
+/// bits stay. A text without shingles has all bits set.
+///
+/// Confined to the caller.
+final class MinHasher {
+  /// 2^61 - 1.
+  static final long PRIME = (1L << 61) - 1;
+
+  private final MinHashParams params;
+  private final Analyzer analyzer;
+  private final long[] factors;
+  private final long[] offsets;
+  private final MessageDigest sha1;
+  private final Cancellation cancellation = WorkScope.cancellation();
+
+  /// The terms of a text one after another, and where each ends.
+  private byte[] terms = new byte[256];
+
+  private int[] ends = new int[64];
+  private int count;
+
+  private long[] hashes = new long[64];
+
+  MinHasher(MinHashParams params, Analyzer analyzer, long[] factors, long[] offsets) {
+    this.params = params;
+    this.analyzer = analyzer;
+    this.factors = factors;
+    this.offsets = offsets;
+    try {
+      this.sha1 = MessageDigest.getInstance("SHA-1");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e); // Every Java platform has it.
+    }
+  }
+
+  /// The bytes of a BINARY_VECTOR, each number little-endian.
+  byte[] sign(String text) {
+    int shingles = params.ofBytes() ? hashBytes(text) : hashTerms(text);
+    ByteBuffer out = ByteBuffer.allocate(4 * factors.length).order(ByteOrder.LITTLE_ENDIAN);
+    for (int i = 0; i < factors.length; i++) {
+      cancellation.check();
+      out.putInt(least(factors[i], offsets[i], shingles));
+    }
+    return out.array();
+  }
+
+  private int least(long factor, long offset, int shingles) {
+    long least = 0xFFFFFFFFL;
+    for (int i = 0; i < shingles; i++) {
+      long value = factor * hashes[i] + offset;
+      value = (value & PRIME) + (value >>> 61);
+      value = value >= PRIME ? value - PRIME : value;
+      least = Math.min(least, value & 0xFFFFFFFFL);
+    }
+    return (int) least;
+  }
+
+  /// Hashes all runs of `shingle` bytes, or all bytes when there are fewer.
+  private int hashBytes(String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    int length = Math.min(params.shingle(), bytes.length);
+    int shingles = bytes.length == 0 ? 0 : bytes.length - length + 1;
+    ensureHashes(shingles);
+    for (int i = 0; i < shingles; i++) {
+      hashes[i] = hash(bytes, i, length);
+    }
+    return shingles;
+  }
+
+  /// The same of terms.
+  private int hashTerms(String text) {
+    count = 0;
+    analyzer.tokenize(text, token -> add(token.term().getBytes(StandardCharsets.UTF_8)));
+    int length = Math.min(params.shingle(), count);
+    int shingles = count == 0 ? 0 : count - length + 1;
+    ensureHashes(shingles);
+    for (int i = 0; i < shingles; i++) {
+      int from = i == 0 ? 0 : ends[i - 1];
+      hashes[i] = hash(terms, from, ends[i + length - 1] - from);
+    }
+    return shingles;
+  }
+
+  private void add(byte[] term) {
+    int from = count == 0 ? 0 : ends[count - 1];
+    int end = from + term.length;
+    if (end > terms.length) {
+      WorkScope.reserve(2L * end);
+      terms = Arrays.copyOf(terms, Math.max(end, 2 * terms.length));
+    }
+    if (count == ends.length) {
+      WorkScope.reserve(2L * Integer.BYTES * count);
+      ends = Arrays.copyOf(ends, 2 * count);
+    }
+    System.arraycopy(term, 0, terms, from, term.length);
+    ends[count++] = end;
+  }
+
+  private void ensureHashes(int shingles) {
+    if (shingles > hashes.length) {
+      int capacity = Math.max(shingles, 2 * hashes.length);
+      WorkScope.reserve((long) Long.BYTES * (capacity - hashes.length));
+      hashes = new long[capacity];
+    }
+  }
+
+  private long hash(byte[] bytes, int from, int length) {
+    cancellation.check();
+    if (!params.isSha1()) {
+      return Xxh3.hash(bytes, from, length) & 0xFFFFFFFFL;
+    }
+    sha1.update(bytes, from, length);
+    // Signed, as Milvus computes it: signatures must be the same.
+    return ByteBuffer.wrap(sha1.digest()).order(ByteOrder.LITTLE_ENDIAN).getInt();
+  }
+}

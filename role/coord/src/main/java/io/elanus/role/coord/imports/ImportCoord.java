@@ -1,0 +1,511 @@
+package io.elanus.role.coord.imports;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.broadcast.AckCallback.Effect;
+import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.broadcast.Acked;
+import io.elanus.role.coord.context.CoordinatorPart;
+import io.elanus.role.coord.context.PartContext;
+import io.elanus.role.coord.context.Restores;
+import io.elanus.role.coord.load.QueryCoord;
+import io.elanus.role.coord.segments.DataCoord;
+import io.elanus.role.coord.segments.ImportHolds;
+import io.elanus.role.coord.segments.NodeSlots;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.Message.CreateCollection.Restore;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CatalogService.FindImports;
+import io.elanus.wire.service.CatalogService.ImportList;
+import io.elanus.wire.service.CatalogService.RestoreList;
+import io.elanus.wire.service.CatalogService.RestoreStatus;
+import io.elanus.wire.service.DataNodeService.StopImport;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Import jobs of the active coordinator. A job is made by the ack callback of its Import message
+/// and goes on until it has ended, over any number of restarts. [#open] it before the [DataCoord]
+/// that it is built with starts: garbage collection has to know what jobs need.
+///
+/// Thread-safe: jobs are owned by the data loop.
+public final class ImportCoord implements CoordinatorPart, Restores {
+  private static final Logger LOG = LoggerFactory.getLogger(ImportCoord.class);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
+
+  private final ImportWorld world;
+  private final ImportConfig config;
+  private final Duration keptFor;
+  private final NodeSlots slots;
+  private final TreeMap<Long, ImportRun> runs = new TreeMap<>();
+
+  /// Jobs that are stored: a callback that runs again must not put them back to their beginning.
+  private final Set<Long> known = new ConcurrentSkipListSet<>();
+
+  /// Snapshots that unfinished jobs restore, by job.
+  private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
+
+  private final AtomicInteger unfinished = new AtomicInteger();
+  private boolean started;
+
+  public ImportCoord(
+      PartContext context, DataCoord segments, QueryCoord loads, ImportConfig config) {
+    this.world =
+        new ImportWorld(
+            segments.work(),
+            context.store(),
+            context.catalog(),
+            context.tso(),
+            segments,
+            loads,
+            context.deps().nodes().dataNodes());
+    this.config = config;
+    this.keptFor = config.keptFor(context.deps().config().broadcasts());
+    this.slots = new NodeSlots(world.work(), world.nodes());
+    segments.attach(new Holds());
+  }
+
+  public ImportConfig config() {
+    return config;
+  }
+
+  /// Reads the stored jobs; none goes on before [#start].
+  public CompletableFuture<Void> open() {
+    return world
+        .store()
+        .prefix(ImportKeys.JOBS)
+        .thenCompose(jobs ->
+            world
+                .work()
+                .submit(() -> {
+                  for (KeyValue entry : jobs.entries()) {
+                    enter(WireJson.read(entry.value(), ImportJob.class));
+                  }
+                  return CompletableFuture.completedFuture(null);
+                }))
+        .thenCompose(_ -> restore(ImportKeys.FILES, ImportedFile.class, ImportRun::restore))
+        .thenCompose(_ -> restore(ImportKeys.BEGUN, BegunFile.class, ImportRun::restore))
+        .thenCompose(_ ->
+            restore(
+                ImportKeys.ENDS,
+                Message.EndImport.class,
+                (run, end) -> run.restoreEnd(end.commit())));
+  }
+
+  /// Hands what is stored below `prefix` to its jobs.
+  private <T> CompletableFuture<Void> restore(
+      String prefix, Class<T> type, BiConsumer<ImportRun, T> restored) {
+    return world
+        .store()
+        .prefix(prefix)
+        .thenCompose(found ->
+            world
+                .work()
+                .submit(() -> {
+                  for (KeyValue entry : found.entries()) {
+                    ImportRun run = runs.get(ImportKeys.jobOf(entry.key()));
+                    if (run != null) {
+                      restored.accept(run, WireJson.read(entry.value(), type));
+                    }
+                  }
+                  return CompletableFuture.completedFuture(null);
+                }));
+  }
+
+  private ImportRun enter(ImportJob job) {
+    ImportRun run = new ImportRun(world, slots, job, this::finished);
+    runs.put(job.id(), run);
+    known.add(job.id());
+    if (!job.phase().isFinished()) {
+      unfinished.incrementAndGet();
+      if (job.source() != null && job.source().exported() == null) {
+        restoring.put(job.id(), job.source().snapshotId());
+      }
+    }
+    return run;
+  }
+
+  @Override
+  public CompletableFuture<Void> start() {
+    return world
+        .work()
+        .submit(() -> {
+          started = true;
+          List<CompletableFuture<Void>> stamps =
+              runs.values().stream().map(ImportRun::stamp).toList();
+          return CompletableFuture.allOf(stamps.toArray(new CompletableFuture<?>[0]));
+        })
+        .thenCompose(_ ->
+            world
+                .work()
+                .submit(() -> {
+                  for (ImportRun run : List.copyOf(runs.values())) {
+                    if (run.job().phase().isFinished()) {
+                      forgetLater(run);
+                    } else {
+                      run.step();
+                    }
+                  }
+                  return CompletableFuture.completedFuture(null);
+                }));
+  }
+
+  @Override
+  public void close() {
+    world
+        .work()
+        .post(() -> {
+          slots.close();
+          runs.values().forEach(ImportRun::close);
+        });
+  }
+
+  // The broadcast.
+
+  public void register(AckCallbacks registry) {
+    registry
+        .on(Message.Import.class, this::acked)
+        .on(Message.EndImport.class, (message, _) -> ended(message));
+  }
+
+  /// On the broadcaster's loop: stores the job, then gives it its timestamp before anybody hears of
+  /// it.
+  Effect acked(Message.Import message, Acked acked) {
+    ImportJob job = ImportJob.pending(order(message), null);
+    Txn.Builder txn = Txn.builder();
+    put(job, txn);
+    return new Effect(txn, () -> created(job));
+  }
+
+  private void put(ImportJob job, Txn.Builder txn) {
+    if (!known.contains(job.id())) {
+      txn.put(ImportKeys.job(job.id()), WireJson.write(job));
+    }
+  }
+
+  /// Begins with the new collection, in one transaction.
+  @Override
+  public Supplier<CompletableFuture<Void>> begin(
+      CollectionMeta collection, Restore order, Txn.Builder txn) {
+    SnapshotMeta exported = order.exported();
+    List<List<String>> segments =
+        (exported == null ? world.catalog().snapshots(order.source()) : List.of(exported))
+            .stream()
+                .filter(snapshot -> snapshot.id() == order.snapshotId())
+                .flatMap(snapshot -> snapshot.contents().segments().stream())
+                .map(segment -> List.of(segment.path()))
+                .toList();
+    ImportJob job =
+        ImportJob.pending(
+            new ImportJob.Order(
+                order.jobId(),
+                new ImportStatus.Target(collection.id(), collection.name()),
+                Message.Import.HASHED,
+                segments,
+                Map.of(),
+                world.work().wallMs(),
+                0),
+            new ImportJob.Source(
+                order.source(), order.snapshotId(), order.snapshotName(), exported));
+    put(job, txn);
+    return () -> created(job);
+  }
+
+  @Override
+  public boolean isRestoring(long snapshotId) {
+    return restoring.containsValue(snapshotId);
+  }
+
+  /// The client's word is stored with the broadcast's end, which may be the last that this
+  /// coordinator does: the next one keeps it.
+  Effect ended(Message.EndImport message) {
+    Txn.Builder txn = Txn.builder();
+    if (known.contains(message.jobId())) {
+      txn.put(ImportKeys.end(message.jobId()), WireJson.write(message));
+    }
+    return new Effect(txn, () -> end(message));
+  }
+
+  private CompletableFuture<Void> end(Message.EndImport message) {
+    return world
+        .work()
+        .submit(() -> {
+          ImportRun run = runs.get(message.jobId());
+          return run == null ? CompletableFuture.completedFuture(null) : run.end(message.commit());
+        });
+  }
+
+  private ImportJob.Order order(Message.Import message) {
+    CollectionMeta collection = world.catalog().collection(message.collectionId());
+    long now = world.work().wallMs();
+    long timeoutMs = ImportRules.timeout(message.options()).toMillis();
+    return new ImportJob.Order(
+        message.jobId(),
+        new ImportStatus.Target(
+            message.collectionId(), collection == null ? "" : collection.name()),
+        message.partitionId(),
+        message.files(),
+        message.options(),
+        now,
+        timeoutMs == 0 ? 0 : now + timeoutMs);
+  }
+
+  private CompletableFuture<Void> created(ImportJob job) {
+    known.add(job.id());
+    return world
+        .work()
+        .submit(() -> {
+          ImportRun before = runs.get(job.id());
+          // From here on no delta log goes that the timestamp may turn out to be below.
+          ImportRun run = before == null ? enter(job) : before;
+          return run.stamp().thenApply(_ -> run);
+        })
+        .thenAccept(run ->
+            world
+                .work()
+                .post(() -> {
+                  if (started) {
+                    run.step();
+                  }
+                }));
+  }
+
+  // The end of a job.
+
+  private void finished(ImportRun run) {
+    unfinished.decrementAndGet();
+    restoring.remove(run.job().id());
+    if (run.job().registered() == 0) {
+      run.discardAll();
+    }
+    if (run.job().phase() == ImportPhase.FAILED) {
+      stopWriting(run.job().ts());
+    }
+    world.segments().importEnded(run.collection());
+    forgetLater(run);
+  }
+
+  /// A file that models embed may keep its DataNode busy for hours.
+  private void stopWriting(HybridTs ts) {
+    for (NodeId node : world.nodes().nodes()) {
+      world
+          .work()
+          .call(
+              "stop import",
+              STOP_TIMEOUT,
+              context -> world.nodes().node(node).stopImport(context, new StopImport(ts)),
+              _ -> {}); // Then it ends by itself, and nobody takes its result.
+    }
+  }
+
+  private void forgetLater(ImportRun run) {
+    world.work().after(keptFor, () -> forget(run.job().id()));
+  }
+
+  private void forget(long id) {
+    runs.remove(id);
+    known.remove(id);
+    // A record that stays is found by the next start.
+    world
+        .store()
+        .commit(
+            Txn.builder()
+                .delete(ImportKeys.job(id))
+                .delete(ImportKeys.end(id))
+                .deletePrefix(ImportKeys.files(id))
+                .deletePrefix(ImportKeys.begun(id)));
+  }
+
+  /// What garbage collection must leave alone.
+  private final class Holds implements ImportHolds {
+    @Override
+    public boolean needs(DeltaLogMeta delta) {
+      for (ImportRun run : runs.values()) {
+        HybridTs ts = run.job().ts();
+        if (run.mayHaveDeletes()
+            && run.collection().equals(delta.collectionId())
+            && (ts.equals(HybridTs.ZERO) || delta.maxTs().isAfter(ts))) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    @Override
+    public Set<String> paths() {
+      TreeSet<String> paths = new TreeSet<>();
+      for (ImportRun run : runs.values()) {
+        if (!run.job().phase().isFinished()) {
+          run.segments().stream().map(SegmentMeta::path).forEach(paths::add);
+        }
+      }
+      return paths;
+    }
+
+    @Override
+    public Set<SegmentId> unready() {
+      TreeSet<SegmentId> unready = new TreeSet<>();
+      for (ImportRun run : runs.values()) {
+        run.unready().stream().map(SegmentMeta::id).forEach(unready::add);
+      }
+      return unready;
+    }
+  }
+
+  // Events of the catalog.
+
+  @Override
+  public void collectionDropped(CollectionMeta collection) {
+    stepAll(collection.id());
+  }
+
+  @Override
+  public void partitionDropped(CollectionMeta collection, PartitionMeta partition) {
+    stepAll(collection.id());
+  }
+
+  private void stepAll(CollectionId id) {
+    world
+        .work()
+        .post(() -> {
+          for (ImportRun run : List.copyOf(runs.values())) {
+            if (started && run.collection().equals(id)) {
+              run.step();
+            }
+          }
+        });
+  }
+
+  // Requests.
+
+  /// Takes the place of one more job until it is [#leave left], which the job itself does not end;
+  /// error 2101 when there are as many as there may be. Before any look-up of idempotency keys: a
+  /// retry may be refused too (rule B-24).
+  public void admit() {
+    if (unfinished.incrementAndGet() > config.maxJobs()) {
+      unfinished.decrementAndGet();
+      throw DbException.of(
+          ErrorCode.IMPORT_SYSTEM_FAILED,
+          "The number of jobs has reached the limit, please try again later.");
+    }
+  }
+
+  public void leave() {
+    unfinished.decrementAndGet();
+  }
+
+  /// A client's retry was answered with an earlier job's id; a failed one keeps being answered, so
+  /// its state is logged (rule B-24).
+  public void answeredAgain(long jobId) {
+    world
+        .work()
+        .post(() -> {
+          ImportRun run = runs.get(jobId);
+          LOG.atInfo()
+              .addKeyValue("job", jobId)
+              .addKeyValue("phase", run == null ? "forgotten" : run.job().phase())
+              .addKeyValue("reason", run == null ? "" : run.job().reason())
+              .log("import answered as its original");
+        });
+  }
+
+  /// The collection of a job that is still to be committed, or aborted; none when it is already.
+  /// Error 2100 when it can't be.
+  public CompletableFuture<Optional<CollectionId>> ending(long jobId, boolean commit) {
+    return world
+        .work()
+        .submit(() -> {
+          ImportRun run = find(jobId, "job " + jobId + " not found");
+          return CompletableFuture.completedFuture(
+              run.mayEnd(commit) ? Optional.of(run.collection()) : Optional.empty());
+        });
+  }
+
+  private ImportRun find(long jobId, String missing) {
+    ImportRun run = runs.get(jobId);
+    if (run == null) {
+      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, missing);
+    }
+    return run;
+  }
+
+  public CompletableFuture<ImportList> list(FindImports request) {
+    return world
+        .work()
+        .submit(() ->
+            CompletableFuture.completedFuture(
+                new ImportList(
+                    found(request, false, "import job does not exist, jobID=").stream()
+                        .map(ImportRun::status)
+                        .toList())));
+  }
+
+  public CompletableFuture<RestoreList> restores(FindImports request) {
+    return world
+        .work()
+        .submit(() ->
+            CompletableFuture.completedFuture(
+                new RestoreList(
+                    found(request, true, "restore job not found: jobID=").stream()
+                        .map(this::restore)
+                        .toList())));
+  }
+
+  private RestoreStatus restore(ImportRun run) {
+    CollectionMeta collection = world.catalog().collection(run.collection());
+    ImportJob.Source source = run.job().source();
+    return new RestoreStatus(
+        run.status(),
+        collection == null ? "" : collection.owner().databaseName(),
+        source == null ? "" : source.name());
+  }
+
+  private List<ImportRun> found(FindImports request, boolean restored, String missing) {
+    CollectionId wanted = request.collectionId();
+    List<ImportRun> found =
+        runs.values().stream()
+            .filter(run -> (run.job().source() != null) == restored)
+            .filter(run -> request.jobId() == 0 || request.jobId() == run.job().id())
+            .toList();
+    if (found.isEmpty() && request.jobId() != 0) {
+      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, missing + request.jobId());
+    }
+    return found.stream()
+        .filter(run -> wanted == null || run.collection().equals(wanted))
+        .filter(run -> isIn(request.database(), run))
+        .toList();
+  }
+
+  /// The database of a dropped collection is unknown, so its jobs match every database.
+  private boolean isIn(String database, ImportRun run) {
+    CollectionMeta collection = world.catalog().collection(run.collection());
+    return database.isEmpty()
+        || collection == null
+        || collection.owner().databaseName().equals(database);
+  }
+}

@@ -1,0 +1,30 @@
+package io.elanus.role.coord.context;
+
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
+import io.elanus.base.loop.Loop;
+import io.elanus.testkit.TestThreads;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import org.junit.jupiter.api.Test;
+
+class WaitsTest {
+  private final Loop loop = new TestThreads().loop("narrow", 1);
+  private final Executor executor = Waits.unlessClosed(loop);
+
+  @Test
+  void aTaskThatAFullMailboxRefusesIsNotDroppedInSilence() {
+    executor.execute(() -> {});
+
+    assertThatExceptionOfType(RejectedExecutionException.class)
+        .isThrownBy(() -> executor.execute(() -> {}));
+  }
+
+  @Test
+  void aTaskThatComesAfterItsLoopHasEndedIsNoFault() {
+    loop.close();
+
+    assertThatNoException().isThrownBy(() -> executor.execute(() -> {}));
+  }
+}

@@ -1,0 +1,58 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.service.DataNodeService.Compact;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// What no read at or after `readTs` finds any more: rows that are deleted, and rows that have
+/// expired, by the collection's time to live or by their own field.
+///
+/// Immutable.
+record DeadRowFilter(
+    List<DeltaLogMeta> deltas, HybridTs readTs, long ttlMs, @Nullable FieldSchema expiryField) {
+
+  static DeadRowFilter of(Compact request) {
+    return of(request.collection(), request.deltas(), request.outputs().getFirst().readTs());
+  }
+
+  static DeadRowFilter of(CollectionMeta collection, List<DeltaLogMeta> deltas, HybridTs readTs) {
+    String expiry = collection.expiryField();
+    return new DeadRowFilter(
+        deltas,
+        readTs,
+        collection.ttlMs(),
+        expiry == null ? null : collection.schema().field(expiry));
+  }
+
+  /// Applies the deletes to segments of one partition, with one delta log in memory at a time.
+  void applyTo(
+      List<SealedSegment> segments, PartitionId partition, ObjectStore store, Workspace workspace) {
+    for (DeltaLogMeta meta : deltas) {
+      try (Workspace phase = workspace.phase()) {
+        Deletes log = Deletes.read(store, meta, readTs, phase);
+        for (SealedSegment segment : segments) {
+          phase.check();
+          log.applyTo(segment, partition);
+        }
+      }
+    }
+  }
+
+  boolean hasExpired(SealedSegment segment, int row) {
+    long now = readTs.physicalMs();
+    if (ttlMs > 0 && new HybridTs(segment.rowTsAt(row)).physicalMs() + ttlMs <= now) {
+      return true;
+    }
+    Column own = expiryField == null ? null : segment.column(expiryField.id());
+    return own != null && !own.isNull(row) && own.longAt(row) <= now * 1000;
+  }
+}

@@ -1,0 +1,204 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.proxy.reduce.Aggregation;
+import io.elanus.role.proxy.reduce.RowOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// What a query does with its rows besides answering them: `group_by_fields`, functions of groups
+/// among the output fields, `order_by_fields` (expression contract, section 10).
+///
+/// Immutable.
+record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<Order> order) {
+  // Blanks around the field are taken off later: with them the pattern would have many ways to
+  // fail.
+  private static final Pattern AGGREGATE =
+      Pattern.compile("(count|sum|avg|min|max)\\s*\\((.+)\\)", Pattern.CASE_INSENSITIVE);
+
+  /// A function of a group; `field` is null for `count(*)`. `name` is the client's text.
+  record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {}
+
+  /// An output or field by name.
+  record Order(String name, boolean descending, boolean nullsFirst) {}
+
+  /// Null when the query answers its rows as they are.
+  static @Nullable AggregationPlan read(
+      Map<String, String> params, List<String> outputs, CollectionSchema schema) {
+    List<FieldSchema> groupBy = new ArrayList<>();
+    for (String name : names(params, "group_by_fields")) {
+      groupBy.add(groupField(name, schema));
+    }
+    List<Aggregate> aggregates = new ArrayList<>();
+    for (String output : outputs) {
+      Aggregate aggregate = aggregate(output.strip(), schema);
+      if (aggregate != null) {
+        aggregates.add(aggregate);
+      } else if (!groupBy.isEmpty() && groupBy.stream().noneMatch(f -> isNamed(f, output))) {
+        throw DbException.invalid(
+            "output field " + output + " is neither a group by field nor an aggregate");
+      }
+    }
+    if (!aggregates.isEmpty() && aggregates.size() < outputs.size() && groupBy.isEmpty()) {
+      throw DbException.invalid(
+          "an output field beside aggregates is not allowed without group_by_fields");
+    }
+    List<Order> order = orders(params, "must be");
+    AggregationPlan plan = new AggregationPlan(groupBy, aggregates, order);
+    if (!plan.isGrouped() && order.isEmpty()) {
+      return null;
+    }
+    order.forEach(next -> plan.check(next, schema));
+    return plan;
+  }
+
+  boolean isGrouped() {
+    return !groupBy.isEmpty() || !aggregates.isEmpty();
+  }
+
+  private static boolean isNamed(FieldSchema field, String name) {
+    return field.name().equals(name.strip());
+  }
+
+  private static List<String> names(Map<String, String> params, String key) {
+    List<String> names = new ArrayList<>();
+    for (String name : Params.text(params, key).split(",", -1)) {
+      if (!name.isBlank()) {
+        names.add(name.strip());
+      }
+    }
+    return names;
+  }
+
+  private static FieldSchema groupField(String name, CollectionSchema schema) {
+    FieldSchema field = schema.field(name);
+    if (field == null) {
+      throw DbException.invalid("field " + name + " not exist");
+    }
+    return switch (field.type()) {
+      case INT8, INT16, INT32, INT64, VARCHAR, TIMESTAMPTZ -> field;
+      default ->
+          throw DbException.invalid(
+              "group by field " + name + " has unsupported data type " + field.type().wireName());
+    };
+  }
+
+  private static @Nullable Aggregate aggregate(String output, CollectionSchema schema) {
+    Matcher matcher = AGGREGATE.matcher(output);
+    if (schema.field(output) != null || !matcher.matches()) {
+      return null;
+    }
+    String name = matcher.group(1).toLowerCase(Locale.ROOT);
+    Aggregation.Function function = Aggregation.Function.valueOf(name.toUpperCase(Locale.ROOT));
+    String target = matcher.group(2).strip();
+    if (target.equals("*")) {
+      if (function != Aggregation.Function.COUNT) {
+        throw DbException.invalid(name + "(*) is not supported, only count(*) is allowed");
+      }
+      return new Aggregate(output, function, null);
+    }
+    FieldSchema field = schema.field(target);
+    if (field == null) {
+      throw DbException.invalid(
+          "target field " + target + " for aggregation:" + name + " does not exist");
+    }
+    checkFunction(function, field);
+    return new Aggregate(output, function, field);
+  }
+
+  static void checkFunction(Aggregation.Function function, FieldSchema field) {
+    if (!takes(function, field)) {
+      throw DbException.invalid(
+          "aggregation operator "
+              + function.name().toLowerCase(Locale.ROOT)
+              + " does not support data type "
+              + field.type().wireName());
+    }
+  }
+
+  private static boolean takes(Aggregation.Function function, FieldSchema field) {
+    return switch (function) {
+      case COUNT -> true;
+      case SUM, AVG ->
+          switch (field.type()) {
+            case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> true;
+            default -> false;
+          };
+      case MIN, MAX -> RowOrder.isOrdered(field.type()) && field.type() != DataType.BOOL;
+    };
+  }
+
+  /// `order_by_fields`, as `field[:direction[:nulls]]` with commas; empty without any. `wanted`
+  /// stands before the legal directions in the error about another one.
+  static List<Order> orders(Map<String, String> params, String wanted) {
+    return names(params, "order_by_fields").stream().map(text -> order(text, wanted)).toList();
+  }
+
+  private static Order order(String text, String wanted) {
+    int place = text.lastIndexOf(']') + 1; // Keys of a JSON place may hold a colon.
+    String[] parts = text.substring(place).split(":", -1);
+    parts[0] = text.substring(0, place) + parts[0];
+    String name = parts[0].strip();
+    String direction = parts.length < 2 ? "" : parts[1].strip().toLowerCase(Locale.ROOT);
+    boolean descending =
+        switch (direction) {
+          case "", "asc", "ascending" -> false;
+          case "desc", "descending" -> true;
+          default ->
+              throw DbException.invalid(
+                  "invalid order direction '"
+                      + direction
+                      + "' for field '"
+                      + name
+                      + "', "
+                      + wanted
+                      + " 'asc' or 'desc'");
+        };
+    String nulls = parts.length < 3 ? "" : parts[2].strip().toLowerCase(Locale.ROOT);
+    return switch (nulls) {
+      case "" -> new Order(name, descending, descending);
+      case "nulls_first" -> new Order(name, descending, true);
+      case "nulls_last" -> new Order(name, descending, false);
+      default ->
+          throw DbException.invalid(
+              "invalid null ordering '" + nulls + "', must be 'nulls_first' or 'nulls_last'");
+    };
+  }
+
+  private void check(Order next, CollectionSchema schema) {
+    if (isGrouped()) {
+      boolean known =
+          groupBy.stream().anyMatch(field -> isNamed(field, next.name))
+              || aggregates.stream().anyMatch(aggregate -> aggregate.name.equals(next.name));
+      if (!known) {
+        throw DbException.invalid(
+            "ORDER BY field '"
+                + next.name
+                + "' is not valid: with groups it can only be a group by field or an aggregate of"
+                + " the output");
+      }
+      return;
+    }
+    FieldSchema field = schema.field(next.name);
+    if (field == null) {
+      throw DbException.invalid(
+          "order_by field '" + next.name + "' does not exist in collection schema");
+    }
+    if (!RowOrder.isOrdered(field.type())) {
+      throw DbException.invalid(
+          "order_by field '"
+              + next.name
+              + "' has type "
+              + field.type().wireName()
+              + " which is not sortable");
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.work.FairPool;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.role.proxy.cache.RouteCache;
+import io.elanus.role.proxy.consistency.GuaranteeTs;
+import io.elanus.role.proxy.model.Models;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// What the tasks of one proxy share.
+///
+/// Immutable.
+record ProxyDeps(
+    ProxyServices services,
+    Caches caches,
+    TimestampBatcher timestamps,
+    Retry retry,
+    GuaranteeTs guarantees,
+    ProxyConfig config,
+    Models models,
+    AnalyzerFiles files,
+    FairPool heavyWork) {
+
+  private static final long INLINE_BYTES = 1 << 20;
+
+  record Caches(CollectionCache collections, RouteCache routes) {}
+
+  /// The collection of a name or alias; a missing name blames the caller, who wrote it. A name that
+  /// was authorized keeps leading to the same collection for the rest of the request.
+  CompletableFuture<CachedCollection> collection(
+      CallContext context, String database, String name) {
+    CompletableFuture<CachedCollection> found = resolve(context, database, name);
+    return found.isDone() && !found.isCompletedExceptionally()
+        ? found
+        : found.exceptionally(failure -> {
+          throw named(failure);
+        });
+  }
+
+  private CompletableFuture<CachedCollection> resolve(
+      CallContext context, String database, String name) {
+    CollectionCache collections = caches.collections();
+    Long bound = context.caller().boundId(database, name);
+    if (bound == null) {
+      return collections.byName(context, database, name);
+    }
+    if (bound != Caller.ABSENT) {
+      return collections.byId(context, new CollectionId(bound));
+    }
+    // The lookup tells a missing database from a missing collection; what it finds is too new.
+    return collections
+        .byName(context, database, name)
+        .thenApply(_ -> {
+          throw DbException.withFields(
+              ErrorCode.COLLECTION_NOT_FOUND, "database", database, "collection", name);
+        });
+  }
+
+  /// The name of the collection that is called so, or the given one when there is none.
+  CompletableFuture<String> realName(CallContext context, String database, String name) {
+    return caches
+        .collections()
+        .byName(context, database, name)
+        .thenApply(found -> found.meta().name())
+        .exceptionally(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.COLLECTION_NOT_FOUND) {
+            throw error;
+          }
+          return name;
+        });
+  }
+
+  /// Runs small work here, large work and that of functions on the pool: event loops stay free, and
+  /// the first text of an analyzer may load a dictionary.
+  <T> CompletableFuture<T> onFittingThread(
+      CallContext context,
+      CachedCollection collection,
+      long bytes,
+      Supplier<CompletableFuture<T>> work) {
+    if (!collection.analysesTexts() && bytes <= INLINE_BYTES) {
+      return work.get();
+    }
+    return onPool(context, collection, work);
+  }
+
+  private <T> CompletableFuture<T> onPool(
+      CallContext context, CachedCollection collection, Supplier<CompletableFuture<T>> work) {
+    return CompletableFuture.supplyAsync(
+            () -> {
+              context.cancellation().check();
+              return work.get();
+            },
+            task -> heavyWork.execute(collection.id(), context.cancellation(), task))
+        .thenCompose(Function.identity());
+  }
+
+  /// Runs `step`, which reserves its own memory, in a scope through which it sees the request's
+  /// cancellation.
+  <T> T cancellable(CallContext context, CachedCollection collection, Supplier<T> step) {
+    try (var _ =
+        context.reservingIn(Reservation.UNTRACKED).execution(heavyWork, collection.id()).enter()) {
+      return step.get();
+    }
+  }
+
+  /// Runs `work` once the request has reserved the `bytes` that it allocates.
+  <T> CompletableFuture<T> withMemory(
+      CallContext context,
+      CachedCollection collection,
+      long bytes,
+      Supplier<CompletableFuture<T>> work) {
+    CompletableFuture<Void> reserved = context.reserve(bytes);
+    return reserved.isDone() && bytes <= INLINE_BYTES
+        ? reserved.thenCompose(_ -> work.get())
+        : reserved.thenCompose(_ -> onPool(context, collection, work));
+  }
+
+  /// Marks errors about a name that the caller gave as the caller's.
+  static DbException named(Throwable failure) {
+    DbException error = io.elanus.wire.status.WireStatus.classify(failure);
+    ErrorCode code = error.code();
+    boolean aboutName =
+        code == ErrorCode.COLLECTION_NOT_FOUND
+            || code == ErrorCode.DATABASE_NOT_FOUND
+            || code == ErrorCode.ALIAS_NOT_FOUND
+            || code == ErrorCode.PARTITION_NOT_FOUND;
+    return aboutName ? error.asInput() : error;
+  }
+}

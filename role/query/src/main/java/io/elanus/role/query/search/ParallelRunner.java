@@ -1,0 +1,94 @@
+package io.elanus.role.query.search;
+
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.work.Execution;
+import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/// Runs the units of a [SegmentWork] on the calling thread and on idle threads of the pool. While
+/// other tasks are queued, a thread goes back into the queue after each time slice.
+///
+/// Thread-safe: units are handed out by an atomic counter.
+public final class ParallelRunner implements Runnable {
+  static final Duration TIME_SLICE = Duration.ofMillis(20);
+
+  private final Execution execution;
+  private final SegmentWork work;
+  private final int units;
+  private final AtomicInteger next = new AtomicInteger();
+  private final AtomicInteger ended = new AtomicInteger();
+  private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+  private final Consumer<@Nullable Throwable> onEnded;
+
+  private ParallelRunner(
+      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+    this.execution = execution;
+    this.work = work;
+    this.units = work.units();
+    this.onEnded = onEnded;
+  }
+
+  /// Runs `work` once its memory is free. To be called on a thread of the execution's pool.
+  ///
+  /// @param onEnded is called once, when no unit runs any more, with the first failure or null
+  public static void run(
+      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+    if (work.units() == 0) {
+      onEnded.accept(null);
+      return;
+    }
+    ParallelRunner spread = new ParallelRunner(execution, work, onEnded);
+    execution.whenReserved(
+        execution.estimateFromBound(work.maxBytes()), true, spread::start, onEnded);
+  }
+
+  private void start() {
+    int helpers = Math.min(work.helpers(), units - 1);
+    while (helpers > 0 && execution.executeIfIdle(this)) {
+      helpers--;
+    }
+    run();
+  }
+
+  @Override
+  public void run() {
+    Clock clock = execution.pool().clock();
+    Deadline slice = Deadline.after(clock, TIME_SLICE);
+    for (int unit = next.getAndIncrement(); unit < units; unit = next.getAndIncrement()) {
+      if (failure.get() == null) {
+        runUnit(unit);
+      }
+      if (ended.incrementAndGet() == units) {
+        onEnded.accept(failure.get());
+      } else if (execution.pool().queued() > 0 && slice.hasPassed(clock) && requeue()) {
+        return;
+      }
+    }
+  }
+
+  private void runUnit(int unit) {
+    try (var _ = execution.enter()) {
+      execution.cancellation().check();
+      work.unit(unit);
+    } catch (Throwable e) {
+      failure.compareAndSet(null, e);
+    }
+  }
+
+  private boolean requeue() {
+    if (failure.get() != null || next.get() >= units) {
+      return false;
+    }
+    try {
+      execution.execute(this);
+      return true;
+    } catch (RejectedExecutionException e) {
+      return false; // Work in progress is not dropped because the queue is full.
+    }
+  }
+}

@@ -1,0 +1,370 @@
+package io.elanus.server.node;
+
+import io.elanus.base.loop.SystemThreads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
+import io.elanus.base.time.SystemClock;
+import io.elanus.base.trace.Tracer;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.role.proxy.accesslog.AccessLog;
+import io.elanus.role.proxy.accesslog.AccessLogConfig;
+import io.elanus.role.proxy.accesslog.LogFile;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.grpc.AccessLogInterceptor;
+import io.elanus.role.proxy.grpc.CallContextInterceptor;
+import io.elanus.role.proxy.grpc.CallerInterceptor;
+import io.elanus.role.proxy.grpc.LoginInterceptor;
+import io.elanus.role.proxy.grpc.MilvusServiceHandler;
+import io.elanus.role.proxy.grpc.NodeFacts;
+import io.elanus.role.proxy.rest.RestHandler;
+import io.elanus.server.health.ManagementAuthentication;
+import io.elanus.server.health.ManagementHandler;
+import io.elanus.server.rpc.Admission;
+import io.elanus.server.rpc.BrowserGuard;
+import io.elanus.server.rpc.EventLoops;
+import io.elanus.server.rpc.HttpPort;
+import io.elanus.server.rpc.PortConfig;
+import io.elanus.server.rpc.PortServer;
+import io.elanus.server.rpc.TlsIdentity;
+import io.elanus.wire.http.HttpHandler;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.ServerInterceptors;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
+import io.grpc.protobuf.services.HealthStatusManager;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What every server process has, whatever its roles: threads, network, meters, ports for clients
+/// and for management, the first fault, and a list of what has to be closed.
+///
+/// Thread-safe once it is started; set up by one thread.
+final class ServerRuntime implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ServerRuntime.class);
+
+  /// What the contract's clients see as the server's version.
+  private static final String CONTRACT_VERSION = "v2.6.17";
+
+  /// How often, and how long the log may take to answer.
+  private static final Duration LOG_CHECK = Duration.ofSeconds(5);
+
+  /// Lines of the access log that may wait for the disk.
+  private static final int ACCESS_LINES = 10_000;
+
+  /// How soon renewed certificates are seen.
+  private static final Duration TLS_CHECK = Duration.ofSeconds(10);
+
+  private final NodeSettings settings;
+  private final Tracer tracer;
+  private final MemoryBudget memory;
+  private final ListenAddress clients;
+  private final ListenAddress management;
+  private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
+  private volatile @Nullable Throwable logFailure;
+  private final AtomicBoolean closed = new AtomicBoolean();
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private final Rng rng =
+      new Rng(SystemClock.INSTANCE.nanoTime() ^ SystemClock.INSTANCE.wallMs() << 20);
+  private final PrometheusMeterRegistry metrics =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+  private @Nullable SystemThreads threads;
+  private @Nullable EventLoops loops;
+  private @Nullable RestHandler rest;
+  private @Nullable TlsIdentity tls;
+  private int port = -1;
+  private int managementPort = -1;
+  private @Nullable String servedData;
+
+  /// `tracer` is closed with the process, after everything that records with it.
+  ServerRuntime(NodeSettings settings, Tracer tracer) {
+    this.settings = settings;
+    this.tracer = keep(tracer);
+    this.memory = settings.memory().newBudget();
+    MemoryMetrics.register(settings.memory(), memory, metrics);
+    PortConfig config = settings.edge().port();
+    this.clients = new ListenAddress("client", config.bind(), config.port(), "--port", "--bind");
+    this.management =
+        new ListenAddress(
+            "management",
+            settings.edge().server().managementBind(),
+            settings.edge().server().managementPort(),
+            "--management-port",
+            "--management-bind");
+  }
+
+  /// Refuses addresses that can't be had and certificates that can't be shown, before anything is
+  /// stored or recovered.
+  void checkAddresses(boolean withClients) throws StartupException {
+    if (withClients) {
+      clients.check();
+      readCertificates();
+    }
+    if (management.port() < 0) {
+      return;
+    }
+    if (withClients && management.port() > 0 && management.port() == clients.port()) {
+      throw new StartupException(
+          "client and management port are both "
+              + clients.port()
+              + "; choose another with --port or --management-port",
+          null);
+    }
+    management.check();
+  }
+
+  private void readCertificates() throws StartupException {
+    if (!settings.edge().tls().isOn()) {
+      return;
+    }
+    try {
+      tls = new TlsIdentity(settings.edge().tls());
+    } catch (IOException e) {
+      throw new StartupException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /// `resource` is closed with the process, before whatever was kept earlier.
+  <T extends AutoCloseable> T keep(T resource) {
+    open.add(resource);
+    return resource;
+  }
+
+  /// The process's threads, begun at the first call.
+  SystemThreads threads() {
+    SystemThreads running = threads;
+    if (running == null) {
+      running = keep(new SystemThreads("elanus", this::onFault));
+      threads = running;
+    }
+    return running;
+  }
+
+  /// The process's network threads, begun at the first call.
+  EventLoops loops() {
+    EventLoops running = loops;
+    if (running == null) {
+      int count = settings.edge().port().netThreads();
+      running =
+          keep(
+              new EventLoops(
+                  "elanus",
+                  count > 0 ? count : Math.max(1, Runtime.getRuntime().availableProcessors() / 2)));
+      loops = running;
+    }
+    return running;
+  }
+
+  MemoryBudget memory() {
+    return memory;
+  }
+
+  Admission admission(Executor large) {
+    return new Admission(threads().clock(), rng, memory, large);
+  }
+
+  Rng rng() {
+    return rng;
+  }
+
+  Tracer tracer() {
+    return tracer;
+  }
+
+  MeterRegistry metrics() {
+    return metrics;
+  }
+
+  private AccessLog accessLog() throws StartupException {
+    AccessLogConfig config = settings.edge().accessLog();
+    if (!config.files().on()) {
+      return AccessLog.OFF;
+    }
+    try {
+      return new AccessLog(
+          config.formats(),
+          keep(
+              new LogFile(
+                  config.files(),
+                  threads().blockingLoop("proxy/access-log", ACCESS_LINES),
+                  threads().clock())));
+    } catch (IOException e) {
+      throw new StartupException("the access log can't be written: " + e, e);
+    }
+  }
+
+  /// Opens the client port.
+  ///
+  /// @param deployMode as the contract names it: `STANDALONE` or `DISTRIBUTED`
+  void openClients(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
+    PortConfig config = settings.edge().port();
+    EventLoops network = loops();
+    Executor large = threads().pool("proxy/large", 2, 1024);
+    HealthStatusManager health = new HealthStatusManager();
+    health.setStatus("", ServingStatus.SERVING);
+    NodeFacts facts =
+        new NodeFacts(
+            CONTRACT_VERSION,
+            BuildVersion.PRODUCT,
+            deployMode,
+            nodeId,
+            config.bind(),
+            this::health);
+    AccessLog accessLog = accessLog();
+    ServerServiceDefinition milvus =
+        ServerInterceptors.interceptForward(
+            new MilvusServiceHandler(proxy, facts),
+            new CallContextInterceptor(
+                threads().clock(), rng, tracer, settings.edge().proxy().times().defaultTimeout()),
+            new AccessLogInterceptor(accessLog, threads().clock()),
+            new LoginInterceptor(proxy.access()),
+            new CallerInterceptor(proxy));
+    RestHandler restCalls =
+        new RestHandler(
+            proxy,
+            tracer,
+            threads().clock(),
+            large,
+            accessLog,
+            settings.edge().proxy().rest().int64AsNumber());
+    rest = restCalls;
+    TlsIdentity identity = tls;
+    if (identity != null) {
+      keep(
+          threads().timers().every(TLS_CHECK, threads().blocking("server/tls"), identity::refresh)
+              ::cancel);
+    }
+    try {
+      PortServer server =
+          keep(
+              new PortServer(
+                  config,
+                  identity,
+                  network,
+                  List.of(milvus, health.getHealthService().bindService()),
+                  guarded(clients, restCalls),
+                  admission(large),
+                  settings.edge().proxy().times().defaultTimeout()));
+      port = server.port();
+    } catch (IOException e) {
+      throw clients.refused(e);
+    }
+  }
+
+  /// Opens the management port unless the settings want none; after that for clients, if any.
+  void openManagement(ManagementHandler.Sources sources, Authenticator authenticator)
+      throws StartupException {
+    if (management.port() < 0) {
+      return;
+    }
+    EventLoops network = loops();
+    ManagementHandler pages =
+        new ManagementHandler(sources, rest, metrics, threads().blocking("server/management"));
+    HttpHandler handler = guarded(management, new ManagementAuthentication(authenticator, pages));
+    try {
+      HttpPort http =
+          keep(
+              new HttpPort(
+                  management.host(),
+                  management.port(),
+                  network,
+                  handler,
+                  admission(Runnable::run)));
+      managementPort = http.port();
+    } catch (IOException e) {
+      throw management.refused(e);
+    }
+  }
+
+  private HttpHandler guarded(ListenAddress address, HttpHandler handler) throws StartupException {
+    return new BrowserGuard(
+        settings.edge().security().browsers(), address.host(), address.isLoopback(), handler);
+  }
+
+  void onFault(String component, Throwable thrown) {
+    fault.compareAndSet(null, thrown);
+    log.atError().setCause(thrown).addKeyValue("component", component).log("component failed");
+  }
+
+  /// Lets [#health] tell, from now on, whether the log can be reached.
+  void watch(WalBackend wal) {
+    SystemThreads running = threads();
+    wal.reach(LOG_CHECK)
+        .whenComplete((_, failure) -> {
+          logFailure = failure == null ? null : WireStatus.classify(failure);
+          running.timers().after(LOG_CHECK, running.blocking("server/log-check"), () -> watch(wal));
+        });
+  }
+
+  /// Abnormal from the first fault on, and while the log can't be reached.
+  NodeFacts.Health health() {
+    Throwable found = fault.get();
+    found = found == null ? logFailure : found;
+    return found == null
+        ? new NodeFacts.Health(true, List.of())
+        : new NodeFacts.Health(false, List.of(String.valueOf(found.getMessage())));
+  }
+
+  /// The address that clients reach.
+  String address() {
+    return settings.edge().port().bind();
+  }
+
+  /// What clients connect to, for example `http://127.0.0.1:19530`.
+  String uri() {
+    return (tls == null ? "http://" : "https://") + address() + ":" + port;
+  }
+
+  /// The client port, -1 when there is none.
+  int port() {
+    return port;
+  }
+
+  /// The management port, -1 when there is none.
+  int managementPort() {
+    return managementPort;
+  }
+
+  /// Notes in the log that the process serves now, and later that it stopped.
+  ///
+  /// @param data where its data is
+  void serving(String data, long startedInMs) {
+    servedData = data;
+    log.atInfo()
+        .addKeyValue("port", port)
+        .addKeyValue("data", data)
+        .addKeyValue("ms", startedInMs)
+        .log("serving");
+  }
+
+  /// Stops taking requests, then everything behind, last opened first. Idempotent.
+  @Override
+  public void close() {
+    if (!closed.compareAndSet(false, true)) {
+      return;
+    }
+    for (AutoCloseable resource : open.reversed()) {
+      try {
+        resource.close();
+      } catch (Exception e) {
+        // The next ones must be closed all the same: a folder's lock is the last.
+        log.atWarn().setCause(e).log("a component did not close cleanly");
+      }
+    }
+    metrics.close();
+    if (servedData != null) {
+      log.atInfo().addKeyValue("data", servedData).log("stopped");
+    }
+  }
+}

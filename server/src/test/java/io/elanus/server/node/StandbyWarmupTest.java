@@ -1,0 +1,16 @@
+package io.elanus.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class StandbyWarmupTest {
+  @Test
+  void takesOverInMemoryAndLeavesNoThread() {
+    assertThat(StandbyWarmup.run()).isTrue();
+
+    assertThat(Thread.getAllStackTraces().keySet())
+        .extracting(Thread::getName)
+        .noneMatch(name -> name.startsWith(StandbyWarmup.THREADS));
+  }
+}

@@ -1,0 +1,139 @@
+package io.elanus.wire.rows;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.WellKnownText;
+import io.elanus.base.time.TimestampText;
+import io.elanus.base.work.WorkScope;
+import java.io.IOException;
+import java.io.StringWriter;
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import org.locationtech.jts.geom.Geometry;
+import org.locationtech.jts.geom.PrecisionModel;
+import org.locationtech.jts.io.ByteOrderValues;
+import org.locationtech.jts.io.OrdinateFormat;
+import org.locationtech.jts.io.ParseException;
+import org.locationtech.jts.io.WKBReader;
+import org.locationtech.jts.io.WKBWriter;
+import org.locationtech.jts.io.WKTReader;
+import org.locationtech.jts.io.WKTWriter;
+
+/// Fields that clients write and read as texts and that are stored as something else: TIMESTAMPTZ
+/// as microseconds since 1970, GEOMETRY as well-known binary.
+///
+/// Thread-safe: stateless.
+public final class StringEncodedTypes {
+  private static final int MAX_DIMENSIONS = 3;
+
+  /// Lets a text keep every digit: the writer cuts small numbers after 16 places otherwise.
+  private static final PrecisionModel ALL_DIGITS =
+      new PrecisionModel() {
+        @Override
+        public int getMaximumSignificantDigits() {
+          return OrdinateFormat.MAX_FRACTION_DIGITS;
+        }
+      };
+
+  private StringEncodedTypes() {}
+
+  public static boolean has(DataType type) {
+    return type == DataType.TIMESTAMPTZ || type == DataType.GEOMETRY;
+  }
+
+  /// The texts of such a field as they are stored; error 1100 for one that can't be read. A
+  /// timestamp without an offset is local time of `zone`.
+  static Column stored(FieldSchema field, Column texts, ZoneId zone) {
+    ColumnBuilder out = new ColumnBuilder(field.type(), 0, texts.rows());
+    for (int i = 0; i < texts.rows(); i++) {
+      if (texts.isNull(i)) {
+        out.addNull();
+      } else if (field.type() == DataType.TIMESTAMPTZ) {
+        out.addInteger(rowMicros(texts.textAt(i), zone));
+      } else {
+        out.addBytes(binary(texts.textAt(i)));
+      }
+    }
+    return out.build();
+  }
+
+  /// Clients know a refused row by the end of this text, whatever the fault.
+  private static long rowMicros(String text, ZoneId zone) {
+    try {
+      return TimestampText.micros(text, zone);
+    } catch (DateTimeException e) {
+      throw DbException.invalid(
+              e.getMessage()
+                  + ": got invalid timestamptz string '"
+                  + text
+                  + "': invalid timezone name; must be a valid IANA Time Zone ID"
+                  + " (e.g., 'Asia/Shanghai' or 'UTC')")
+          .causedBy(e);
+    }
+  }
+
+  /// Microseconds of a client's timestamp; error 1100 when it is none.
+  public static long micros(String text, ZoneId zone) {
+    try {
+      return TimestampText.micros(text, zone);
+    } catch (DateTimeException e) {
+      throw DbException.invalid("got invalid timestamptz string '" + text + "': " + e.getMessage())
+          .causedBy(e);
+    }
+  }
+
+  /// A client's shape as it is stored; error 1100 when it is none.
+  public static byte[] binary(String text) {
+    Geometry shape;
+    try {
+      WellKnownText.checkDepth(text);
+      shape = new WKTReader().read(text);
+    } catch (ParseException | IllegalArgumentException e) {
+      throw DbException.invalid(
+              "invalid Geometry data, transform to wkb failed: syntax error: " + e.getMessage())
+          .causedBy(e);
+    }
+    return new WKBWriter(MAX_DIMENSIONS, ByteOrderValues.LITTLE_ENDIAN).write(shape);
+  }
+
+  /// A stored column as texts for clients, timestamps with the time of `zone`.
+  public static Column shown(Column stored, ZoneId zone) {
+    ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, stored.rows());
+    for (int i = 0; i < stored.rows(); i++) {
+      if (stored.isNull(i)) {
+        out.addNull();
+      } else if (stored.type() == DataType.TIMESTAMPTZ) {
+        out.addText(TimestampText.of(stored.integerAt(i), zone));
+      } else {
+        out.addText(wellKnownText(stored.bytesAt(i)));
+      }
+    }
+    return out.build();
+  }
+
+  private static String wellKnownText(byte[] binary) {
+    WKTWriter writer = new WKTWriter(MAX_DIMENSIONS);
+    writer.setPrecisionModel(ALL_DIGITS);
+    // A coordinate can take hundreds of digits.
+    StringWriter text =
+        new StringWriter() {
+          @Override
+          public void write(String part) {
+            WorkScope.reserve(3L * part.length());
+            super.write(part);
+          }
+        };
+    try (var _ = WorkScope.temporary()) {
+      WorkScope.reserve(WellKnownText.BINARY_EXPANSION * binary.length);
+      writer.write(new WKBReader().read(binary), text);
+      return text.toString();
+    } catch (ParseException | IOException e) {
+      throw DbException.described(ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
+          .causedBy(e);
+    }
+  }
+}
