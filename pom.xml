@@ -66,13 +66,16 @@
     <commons-cli.version>1.11.0</commons-cli.version>
     <snakeyaml.version>2.10</snakeyaml.version>
     <bcrypt.version>0.10.2</bcrypt.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
+    <commons-csv.version>1.14.1</commons-csv.version>
+    <hash4j.version>0.31.0</hash4j.version>
     <re2j.version>1.8</re2j.version>
     <jts.version>1.20.0</jts.version>
     <lucene.version>10.4.0</lucene.version>
     <icu4j.version>77.1</icu4j.version>
     <jieba.version>1.0.2</jieba.version>
     <language.detector.version>0.6</language.detector.version>
-    <!-- From 1.29 on its library for Linux reports to Microsoft (docs/decision/0013). -->
+    <!-- From 1.29 on its library for Linux reports to Microsoft (docs/internals/decisions/0013). -->
     <onnxruntime.version>1.28.0</onnxruntime.version>
     <tokenizers.version>0.40.0</tokenizers.version>
     <milvus.sdk.version>2.6.22</milvus.sdk.version>
@@ -115,6 +118,9 @@
       <dependency><groupId>commons-cli</groupId><artifactId>commons-cli</artifactId><version>${commons-cli.version}</version></dependency>
       <dependency><groupId>org.snakeyaml</groupId><artifactId>snakeyaml-engine</artifactId><version>${snakeyaml.version}</version></dependency>
       <dependency><groupId>at.favre.lib</groupId><artifactId>bcrypt</artifactId><version>${bcrypt.version}</version></dependency>
+      <dependency><groupId>org.bouncycastle</groupId><artifactId>bcpkix-jdk18on</artifactId><version>${bouncycastle.version}</version></dependency>
+      <dependency><groupId>org.apache.commons</groupId><artifactId>commons-csv</artifactId><version>${commons-csv.version}</version></dependency>
+      <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId><version>${hash4j.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
       <dependency><groupId>org.locationtech.jts</groupId><artifactId>jts-core</artifactId><version>${jts.version}</version></dependency>
       <dependency><groupId>org.apache.lucene</groupId><artifactId>lucene-analysis-common</artifactId><version>${lucene.version}</version></dependency>

@@ -50,7 +50,7 @@ record GivenSettings(Settings settings, Set<String> ignored) {
       throw new StartupException(
           "unknown setting "
               + String.join(", ", mistaken)
-              + " in --set; docs/settings.md lists them",
+              + " in --set; docs/reference/settings.md lists them",
           null);
     }
     Set<String> ignored = fromFile.unknownKeys(known);

@@ -56,7 +56,8 @@ class CommandLineTest {
 
   @Test
   void unknownSettingOnTheCommandLineIsRefused() {
-    assertOneLine(standalone("--set", "no.such.key=1"), "no.such.key", "docs/settings.md");
+    assertOneLine(
+        standalone("--set", "no.such.key=1"), "no.such.key", "docs/reference/settings.md");
   }
 
   @Test

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/// docs/protocol/broadcast.md shows the table of messages as the code has it.
+/// docs/internals/broadcast.md shows the table of messages as the code has it.
 class MessageTableTest {
   @Test
   void pageShowsEveryMessageAsItsEntrySays() throws IOException {
-    Path page = Path.of("..").toAbsolutePath().normalize().resolve("docs/protocol/broadcast.md");
+    Path page = Path.of("..").toAbsolutePath().normalize().resolve("docs/internals/broadcast.md");
     String table =
         "| message | number, version | locks on the WAL | targets | acknowledged by | resource keys | replicated |\n"
             + "| --- | --- | --- | --- | --- | --- | --- |\n"

@@ -8,14 +8,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/// docs/settings.md is what the code says: keys, defaults, units. A change of one needs the other.
+/// docs/reference/settings.md is what the code says: keys, defaults, units. A change of one needs
+/// the other.
 class SettingsPageTest {
   @Test
   void pageShowsEveryKeyWithItsDefault() throws IOException {
-    Path page = Path.of("..").toAbsolutePath().normalize().resolve("docs/settings.md");
+    Path page = Path.of("..").toAbsolutePath().normalize().resolve("docs/reference/settings.md");
 
     assertThat(Files.readString(page))
-        .as("write it anew: bin/elanus settings > docs/settings.md")
+        .as("write it anew: bin/elanus settings > docs/reference/settings.md")
         .isEqualTo(SettingsPage.render(GivenSettings.records(ClusterEngines.RECORDS)));
   }
 }

@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/// Every rule of docs/spec names a test that exists, and the rules that this release promises are
-/// all there.
+/// Every rule of docs/internals/spec names a test that exists, and the rules that this release
+/// promises are all there.
 class SpecCoverageTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final Pattern ROW = Pattern.compile("^\\| ([A-Z]-\\d+) \\|.*$");
@@ -32,7 +32,7 @@ class SpecCoverageTest {
 
   private static Map<String, List<String>> rules() throws IOException {
     Map<String, List<String>> rules = new TreeMap<>();
-    try (Stream<Path> pages = Files.list(ROOT.resolve("docs/spec"))) {
+    try (Stream<Path> pages = Files.list(ROOT.resolve("docs/internals/spec"))) {
       for (Path page : pages.filter(p -> p.toString().endsWith(".md")).sorted().toList()) {
         for (String line : Files.readAllLines(page)) {
           Matcher row = ROW.matcher(line);

@@ -29,7 +29,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /// Records encoded by earlier builds still decode with no value lost. Java names are part of the
 /// formats and unknown JSON members are ignored, so a rename would otherwise lose data silently.
-/// docs/format/README.md says how to change a format.
+/// docs/internals/format/README.md says how to change a format.
 class GoldenRecordsTest {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -94,7 +94,9 @@ class GoldenRecordsTest {
         losses.add(place + e);
       }
     }
-    assertThat(losses).as("values lost from %s (see docs/format/README.md)", file).isEmpty();
+    assertThat(losses)
+        .as("values lost from %s (see docs/internals/format/README.md)", file)
+        .isEmpty();
   }
 
   @ParameterizedTest

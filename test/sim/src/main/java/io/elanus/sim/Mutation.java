@@ -86,7 +86,7 @@ enum Mutation {
     this.firstSeed = firstSeed;
   }
 
-  /// The rule that is broken; docs/spec says what it is.
+  /// The rule that is broken; docs/internals/spec says what it is.
   String rule() {
     return rule;
   }

@@ -41,7 +41,7 @@ class MutationTest {
 
   @Test
   void theSpecListsEveryMutation() throws IOException {
-    String spec = Files.readString(Path.of("../../docs/spec/README.md"));
+    String spec = Files.readString(Path.of("../../docs/internals/spec/README.md"));
     Set<String> listed = new TreeSet<>();
     Matcher row = ROW.matcher(spec);
     while (row.find()) {

@@ -24,7 +24,7 @@ import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
 /// The log of a cluster: Kafka 4, a topic of one partition for each PChannel and a small one beside
-/// it for its epochs. How writers are fenced is in docs/decision/0008.
+/// it for its epochs. How writers are fenced is in docs/internals/decisions/0008.
 ///
 /// Connects when the first log is opened.
 ///

@@ -14,8 +14,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /// The embedded [WalBackend]: a folder per PChannel with segment files and a mark, written by one
-/// loop with one fsync for everything that waits. The format is docs/format/wal-record.md,
-/// [SegmentHeader], [Frame] and [DurableMark].
+/// loop with one fsync for everything that waits. The format is
+/// docs/internals/format/wal-record.md, [SegmentHeader], [Frame] and [DurableMark].
 ///
 /// What is promised after a crash: every answered record is there. An unanswered append may be
 /// there, wholly or its first records. A log that lost an answered record refuses to open (or to be

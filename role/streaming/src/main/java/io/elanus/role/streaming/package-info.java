@@ -3,7 +3,7 @@
 ///
 /// Reading order: [StreamingNode] (the services), `pchannel` (the write path), `shard`, `txn` and
 /// `timetick` (what it decides), `tail` (delivery), `flush` (to the object store), `recovery` (what
-/// survives a crash). Protocols: docs/protocol/timetick.md, docs/protocol/recovery.md.
+/// survives a crash). Protocols: docs/internals/timetick.md, docs/internals/recovery.md.
 ///
 /// Invariants: one writer a PChannel and term; the state of a PChannel is the fold of its log; the
 /// log keeps whatever is not yet in the object store.

@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/// The table of WAL messages, shown in docs/protocol/broadcast.md. An entry has the stored number,
+/// The table of WAL messages, shown in docs/internals/broadcast.md. An entry has the stored number,
 /// the version of the body, the body, and what the message locks on the WAL (rule W-08); one of a
 /// broadcast also has its targets, [Acks] when they are not FAST, and the shapes that its resource
 /// keys may have. Numbers are part of the stored format and never reused.

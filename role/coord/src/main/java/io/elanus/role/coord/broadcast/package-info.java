@@ -1,6 +1,6 @@
 /// Every DDL and DCL of the cluster is one broadcast: an atomic, recoverable append of one message
 /// to all its VChannels, then one callback that changes the catalog. See
-/// docs/protocol/broadcast.md.
+/// docs/internals/broadcast.md.
 ///
 /// Reading order: [Broadcaster], [BroadcastHandle], [ResourceLockTable], [BroadcastTask],
 /// [AppendScheduler], [CallbackScheduler], [TombstoneKeeper], [IdempotencyIndex], [TaskCodec].

@@ -1,4 +1,4 @@
-/// Import jobs of the active coordinator (docs/protocol/import.md). Reading order: [ImportCoord],
+/// Import jobs of the active coordinator (docs/internals/import.md). Reading order: [ImportCoord],
 /// [ImportJob] (what is stored), [ImportRun] (one job on its way), [ImportRules] (what is refused).
 @NullMarked
 package io.elanus.role.coord.imports;

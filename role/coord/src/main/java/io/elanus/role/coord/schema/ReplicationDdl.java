@@ -9,7 +9,7 @@ import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest.AlterReplication;
 import java.util.concurrent.CompletableFuture;
 
-/// Changes which clusters copy whose log; see docs/protocol/replication.md.
+/// Changes which clusters copy whose log; see docs/internals/replication.md.
 ///
 /// Thread-safe: checks run on the broadcaster's loop.
 final class ReplicationDdl {

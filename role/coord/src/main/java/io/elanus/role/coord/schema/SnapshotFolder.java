@@ -14,7 +14,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /// A snapshot with all its files in a folder of the object store, where nothing else lies
-/// (docs/format/snapshot-folder.md). It needs neither its collection nor its server any more.
+/// (docs/internals/format/snapshot-directory.md). It needs neither its collection nor its server
+/// any more.
 ///
 /// Confined to the caller, which it blocks.
 final class SnapshotFolder {

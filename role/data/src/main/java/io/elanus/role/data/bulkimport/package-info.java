@@ -1,4 +1,4 @@
-/// Bulk import (docs/protocol/import.md): files in, segments out. Reading order: [ImportTask],
+/// Bulk import (docs/internals/import.md): files in, segments out. Reading order: [ImportTask],
 /// [FileRows] (a unit of files as checked rows), [RowSource] and its formats [JsonRows], [CsvRows],
 /// [NpyRows] and [ParquetRows], [ImportFiles] (where files lie).
 @NullMarked

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Rejects options that promise a protection that this server does not provide. Other unknown
-/// options are stored without effect; see docs/compatibility.md.
+/// options are stored without effect; see docs/reference/compatibility.md.
 ///
 /// Thread-safe: stateless.
 public final class SafetyOptions {

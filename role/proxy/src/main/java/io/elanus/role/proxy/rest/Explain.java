@@ -8,7 +8,7 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Reads with `"explain": true` answer what they did beside their rows: the steps of the request's
-/// trace, with how long each took and what is known of it (docs/operations.md).
+/// trace, with how long each took and what is known of it (docs/guides/operations.md).
 ///
 /// Thread-safe: immutable.
 record Explain(Clock clock) {

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The transactions of a PChannel that are not committed yet (rule W-07). Their messages wait here,
 /// not on the log: a commit is one append, so the log holds each transaction in one piece and a
-/// reader, a checkpoint or a recovery never meets an open one (docs/decision/0007).
+/// reader, a checkpoint or a recovery never meets an open one (docs/internals/decisions/0007).
 ///
 /// Thread-safe: guarded by `lock`.
 final class OpenTxns implements TxnService {
