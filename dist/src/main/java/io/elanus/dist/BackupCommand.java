@@ -1,7 +1,7 @@
 package io.elanus.dist;
 
 import io.elanus.dist.client.CollectionBackup;
-import io.elanus.server.node.StartupException;
+import io.elanus.server.config.StartupException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -32,16 +32,16 @@ final class BackupCommand {
 
   static int run(String command, List<String> args)
       throws UsageException, IOException, StartupException, InterruptedException {
-    boolean takes = command.equals("backup");
-    String other = takes ? "to" : "from";
-    CommandLine line = parse(command, other, args);
+    boolean isBackup = command.equals("backup");
+    String directoryOption = isBackup ? "to" : "from";
+    CommandLine line = parse(command, directoryOption, args);
     if (line.hasOption("help")) {
       System.out.println(HELP);
       return 0;
     }
-    String directory = line.getOptionValue(other);
+    String directory = line.getOptionValue(directoryOption);
     if (directory == null || !line.getArgList().isEmpty()) {
-      throw new UsageException("needs --" + other + " FOLDER and nothing else", command);
+      throw new UsageException("needs --" + directoryOption + " FOLDER and nothing else", command);
     }
     if (line.hasOption("collection")) {
       Logging.toConsole();
@@ -50,22 +50,23 @@ final class BackupCommand {
               line.getOptionValue("uri", "127.0.0.1:19530"),
               line.getOptionValue("login", ""),
               line.getOptionValue("collection"))) {
-        Main.say(takes ? backup.take(directory) : backup.restore(directory, Main::say));
+        Main.printMessage(
+            isBackup ? backup.create(directory) : backup.restore(directory, Main::printMessage));
         return 0;
       }
     }
     Path data = Path.of(line.getOptionValue("data", "./elanus-data"));
-    Backup backup = new Backup(Path.of(directory));
-    Main.say(takes ? backup.take(data) : backup.restore(data));
+    DataDirectoryBackup backup = new DataDirectoryBackup(Path.of(directory));
+    Main.printMessage(isBackup ? backup.create(data) : backup.restore(data));
     return 0;
   }
 
-  private static CommandLine parse(String command, String other, List<String> args)
+  private static CommandLine parse(String command, String directoryOption, List<String> args)
       throws UsageException {
     Options options =
         new Options()
             .addOption(Option.builder().longOpt("data").hasArg().get())
-            .addOption(Option.builder().longOpt(other).hasArg().get())
+            .addOption(Option.builder().longOpt(directoryOption).hasArg().get())
             .addOption(Option.builder().longOpt("collection").hasArg().get())
             .addOption(Option.builder().longOpt("uri").hasArg().get())
             .addOption(Option.builder().longOpt("login").hasArg().get())

@@ -32,13 +32,13 @@ final class Logging {
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX,UTC} %-5level %logger{24} %msg %kvp%n";
 
   /// Libraries whose notices would drown ours.
-  private static final List<String> LOUD =
+  private static final List<String> VERBOSE_LIBRARIES =
       List.of("io.netty", "io.grpc", "io.vertx", "io.etcd", "org.apache.kafka", "software.amazon");
 
   private Logging() {}
 
   /// Drops what is said of a server that only exists for a [StandbyWarmup].
-  private static final class Rehearsed extends TurboFilter {
+  private static final class WarmupFilter extends TurboFilter {
     @Override
     public FilterReply decide(
         @Nullable Marker marker,
@@ -48,7 +48,7 @@ final class Logging {
         Object @Nullable [] arguments,
         @Nullable Throwable thrown) {
       return level == Level.INFO
-              && Thread.currentThread().getName().startsWith(StandbyWarmup.THREADS)
+              && Thread.currentThread().getName().startsWith(StandbyWarmup.THREAD_PREFIX)
           ? FilterReply.DENY
           : FilterReply.NEUTRAL;
     }
@@ -60,27 +60,27 @@ final class Logging {
   }
 
   /// Everything to the console, where those who run many processes collect it.
-  static void toConsoleFully() {
+  static void allToConsole() {
     toConsole(Level.TRACE);
   }
 
-  private static void toConsole(Level shown) {
+  private static void toConsole(Level threshold) {
     LoggerContext context = context();
     context.reset();
     Logger root = root(context);
     String level = System.getenv("ELANUS_LOG_LEVEL");
     root.setLevel(
         Level.toLevel(level == null ? "INFO" : level.toUpperCase(Locale.ROOT), Level.INFO));
-    for (String loud : LOUD) {
-      context.getLogger(loud).setLevel(Level.WARN);
+    for (String library : VERBOSE_LIBRARIES) {
+      context.getLogger(library).setLevel(Level.WARN);
     }
-    context.addTurboFilter(new Rehearsed());
+    context.addTurboFilter(new WarmupFilter());
     ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
     console.setContext(context);
     console.setTarget("System.err");
     console.setEncoder(encoder(context));
     ThresholdFilter filter = new ThresholdFilter();
-    filter.setLevel(shown.toString());
+    filter.setLevel(threshold.toString());
     filter.start();
     console.addFilter(filter);
     console.start();

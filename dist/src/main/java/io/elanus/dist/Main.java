@@ -1,6 +1,6 @@
 package io.elanus.dist;
 
-import io.elanus.server.node.SettingsPage;
+import io.elanus.server.config.SettingsPage;
 import java.util.List;
 import java.util.Optional;
 
@@ -35,11 +35,11 @@ public final class Main {
   static int run(String... args) {
     try {
       return dispatch(List.of(args));
-    } catch (UsageException wrong) {
-      say(String.valueOf(wrong.getMessage()));
+    } catch (UsageException e) {
+      printMessage(String.valueOf(e.getMessage()));
       return UsageException.EXIT_CODE;
     } catch (Exception fault) {
-      say(String.valueOf(fault.getMessage()));
+      printMessage(String.valueOf(fault.getMessage()));
       return 1;
     }
   }
@@ -59,7 +59,7 @@ public final class Main {
       case "settings" ->
           print(
               rest,
-              SettingsPage.render(GivenSettings.records(ClusterEngines.RECORDS)).stripTrailing());
+              SettingsPage.render(UserSettings.records(ClusterEngines.RECORDS)).stripTrailing());
       case "version", "--version", "-V" -> print(rest, Version.text());
       case "help", "--help", "-h" -> print(List.of(), HELP);
       case "" -> throw new UsageException("no command given", "");
@@ -76,7 +76,7 @@ public final class Main {
   }
 
   /// One line for the user, beside what is asked for.
-  static void say(String line) {
+  static void printMessage(String line) {
     System.err.println("elanus: " + line);
   }
 

@@ -1,8 +1,8 @@
 package io.elanus.dist;
 
 import io.elanus.base.error.DbException;
+import io.elanus.server.config.StartupException;
 import io.elanus.server.node.ClusterNode;
-import io.elanus.server.node.StartupException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 /// Confined to the main thread.
 final class RoleCommand {
   /// The process lost its place in the cluster; started anew it gets another.
-  static final int EXIT_LOST = 3;
+  static final int EXIT_SESSION_LOST = 3;
 
   private RoleCommand() {}
 
@@ -28,31 +28,36 @@ final class RoleCommand {
     try {
       node = start(kind, options.get());
     } catch (StartupException | DbException e) {
-      Main.say(String.valueOf(e.getMessage()));
+      Main.printMessage(String.valueOf(e.getMessage()));
       return 1;
     }
     ShutdownSignal signal = ShutdownSignal.closing(node);
     System.out.println(readyLine(kind, node));
     CompletableFuture<Void> ended = signal.closed();
     node.lost()
-        .whenComplete((_, why) -> {
-          Main.say("the others take this process for gone (" + why.getMessage() + "): stopping");
-          ended.completeExceptionally(why);
+        .whenComplete((_, cause) -> {
+          Main.printMessage(
+              "the others take this process for gone (" + cause.getMessage() + "): stopping");
+          ended.completeExceptionally(cause);
         });
-    return ended.handle((_, lost) -> lost == null ? 0 : EXIT_LOST).join();
+    return ended.handle((_, lost) -> lost == null ? 0 : EXIT_SESSION_LOST).join();
   }
 
   private static ClusterNode start(ServerKind kind, ServerOptions options) throws StartupException {
-    Logging.toConsoleFully();
-    GivenSettings given = GivenSettings.read(options, ClusterEngines.RECORDS);
-    given.warnWhenOpen("elanus.management.bind");
+    Logging.allToConsole();
+    UserSettings settings = UserSettings.read(options, ClusterEngines.RECORDS);
+    settings.warnIfExposed("elanus.management.bind");
     if (kind.hasClients()) {
-      given.warnWhenOpen("proxy.bind");
+      settings.warnIfExposed("proxy.bind");
     }
-    given.logIgnored();
-    ClusterEngines engines = new ClusterEngines(given.settings());
+    settings.logIgnored();
+    ClusterEngines engines = new ClusterEngines(settings.settings());
     return ClusterNode.start(
-        kind.roles(), given.settings(), given.tracer(kind), engines.description(), engines::open);
+        kind.roles(),
+        settings.settings(),
+        settings.tracer(kind),
+        engines.description(),
+        engines::open);
   }
 
   private static String readyLine(ServerKind kind, ClusterNode node) {
@@ -65,7 +70,7 @@ final class RoleCommand {
         + ", others reach it at "
         + node.internalAddress()
         + ", "
-        + node.startedInMs()
+        + node.startupMs()
         + " ms";
   }
 }

@@ -19,13 +19,13 @@ enum ServerKind {
   QUERYNODE("Runs a query node of a cluster: searches in stored data.", Role.QUERY_NODE),
   DATANODE("Runs a data node of a cluster: index builds, compactions and imports.", Role.DATA_NODE);
 
-  private final String what;
+  private final String description;
 
   /// Null stands for every role.
   private final @Nullable Role role;
 
-  ServerKind(String what, @Nullable Role role) {
-    this.what = what;
+  ServerKind(String description, @Nullable Role role) {
+    this.description = description;
     this.role = role;
   }
 
@@ -39,8 +39,8 @@ enum ServerKind {
   }
 
   /// One sentence for the help.
-  String what() {
-    return what;
+  String description() {
+    return description;
   }
 
   List<Role> roles() {

@@ -74,8 +74,8 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
         .addOption(Option.builder("h").longOpt("help").desc("Shows this help.").get());
   }
 
-  private static Option option(String name, String value, String what) {
-    return Option.builder().longOpt(name).hasArg().argName(value).desc(what).get();
+  private static Option option(String name, String value, String description) {
+    return Option.builder().longOpt(name).hasArg().argName(value).desc(description).get();
   }
 
   /// Reads the arguments; none when help was asked for.
@@ -96,8 +96,8 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
           "unexpected argument '" + line.getArgList().getFirst() + "'", kind.command());
     }
     Map<String, String> set = new LinkedHashMap<>();
-    String[] given = line.getOptionValues("set");
-    for (String pair : given == null ? new String[0] : given) {
+    String[] pairs = line.getOptionValues("set");
+    for (String pair : pairs == null ? new String[0] : pairs) {
       int equals = pair.indexOf('=');
       if (equals < 1) {
         throw new UsageException("--set needs KEY=VALUE, got '" + pair + "'", kind.command());
@@ -125,7 +125,7 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
           .get()
           .printHelp(
               "elanus " + kind.command() + " [OPTIONS]",
-              kind.what() + " Stops cleanly on SIGTERM or Ctrl-C.",
+              kind.description() + " Stops cleanly on SIGTERM or Ctrl-C.",
               options(kind),
               "",
               false);

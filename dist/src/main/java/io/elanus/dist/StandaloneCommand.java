@@ -1,8 +1,8 @@
 package io.elanus.dist;
 
 import io.elanus.base.error.DbException;
+import io.elanus.server.config.StartupException;
 import io.elanus.server.node.StandaloneNode;
-import io.elanus.server.node.StartupException;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,7 +23,7 @@ final class StandaloneCommand {
     try {
       node = start(options.get());
     } catch (StartupException | DbException e) {
-      Main.say(String.valueOf(e.getMessage()));
+      Main.printMessage(String.valueOf(e.getMessage()));
       return 1;
     }
     ShutdownSignal signal = ShutdownSignal.closing(node);
@@ -35,16 +35,16 @@ final class StandaloneCommand {
   /// Sets up logs and starts a server.
   static StandaloneNode start(ServerOptions options) throws StartupException {
     Logging.toConsole();
-    GivenSettings given = GivenSettings.read(options, List.of());
+    UserSettings settings = UserSettings.read(options, List.of());
     return StandaloneNode.start(
         options.data(),
-        given.settings(),
-        given.tracer(ServerKind.STANDALONE),
+        settings.settings(),
+        settings.tracer(ServerKind.STANDALONE),
         () -> {
           Logging.toFile(options.data());
-          given.warnWhenOpen("proxy.bind");
-          given.warnWhenOpen("elanus.management.bind");
-          given.logIgnored();
+          settings.warnIfExposed("proxy.bind");
+          settings.warnIfExposed("elanus.management.bind");
+          settings.logIgnored();
         });
   }
 
@@ -54,9 +54,9 @@ final class StandaloneCommand {
         + " (gRPC and REST), "
         + Main.managementPort(node.managementAddress(), node.managementPort())
         + ", data in "
-        + node.dataFolder()
+        + node.dataLocation()
         + ", "
-        + node.startedInMs()
+        + node.startupMs()
         + " ms";
   }
 }

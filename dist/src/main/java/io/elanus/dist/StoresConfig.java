@@ -33,17 +33,17 @@ record StoresConfig(
 
   StoresConfig {
     if (!REMOTE.contains(storageType) && !storageType.equals("local")) {
-      throw refused("common.storageType", "remote, minio or local", storageType);
+      throw invalidSetting("common.storageType", "remote, minio or local", storageType);
     }
     if (!LOGS.contains(logType)) {
-      throw refused("mq.type", "kafka or default", logType);
+      throw invalidSetting("mq.type", "kafka or default", logType);
     }
   }
 
-  private static DbException refused(String key, String expected, String got) {
+  private static DbException invalidSetting(String key, String expected, String actual) {
     return DbException.described(
         ErrorCode.PARAMETER_INVALID,
-        "setting " + key + ": expected " + expected + ", got '" + got + "'");
+        "setting " + key + ": expected " + expected + ", got '" + actual + "'");
   }
 
   boolean isRemote() {

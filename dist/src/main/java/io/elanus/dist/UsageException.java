@@ -8,7 +8,7 @@ final class UsageException extends Exception {
 
   /// Says what is wrong with a command's arguments and where help is; command "" is `elanus`
   /// itself.
-  UsageException(String what, String command) {
-    super(what + "; see 'elanus " + (command.isEmpty() ? "" : command + " ") + "--help'");
+  UsageException(String problem, String command) {
+    super(problem + "; see 'elanus " + (command.isEmpty() ? "" : command + " ") + "--help'");
   }
 }

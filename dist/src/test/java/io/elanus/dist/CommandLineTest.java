@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// What cannot start says so in one line and answers a code other than zero.
 class CommandLineTest {
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   private record Outcome(int code, String err) {}
 
@@ -36,7 +36,7 @@ class CommandLineTest {
     String[] args = new String[more.length + 5];
     args[0] = "standalone";
     args[1] = "--data";
-    args[2] = folder.resolve("data").toString();
+    args[2] = directory.resolve("data").toString();
     args[3] = "--management-port";
     args[4] = "-1";
     System.arraycopy(more, 0, args, 5, more.length);
@@ -50,18 +50,18 @@ class CommandLineTest {
   }
 
   @Test
-  void unknownOptionIsRefused() {
+  void rejectsUnknownOption() {
     assertOneLine(run("standalone", "--no-such-option"), "--no-such-option", "--help");
   }
 
   @Test
-  void unknownSettingOnTheCommandLineIsRefused() {
+  void rejectsUnknownSetting() {
     assertOneLine(
         standalone("--set", "no.such.key=1"), "no.such.key", "docs/reference/settings.md");
   }
 
   @Test
-  void badValueOfASettingIsRefused() {
+  void rejectsInvalidSettingValue() {
     assertOneLine(standalone("--set", "proxy.port=many"), "proxy.port", "many");
   }
 
@@ -76,8 +76,8 @@ class CommandLineTest {
   }
 
   @Test
-  void foreignFolderIsLeftAlone() throws IOException {
-    Path data = Files.createDirectories(folder.resolve("data"));
+  void rejectsForeignDirectory() throws IOException {
+    Path data = Files.createDirectories(directory.resolve("data"));
     Files.writeString(data.resolve("letter.txt"), "dear all");
 
     assertOneLine(standalone("--port", "0"), "not empty", "--data");
@@ -85,8 +85,8 @@ class CommandLineTest {
   }
 
   @Test
-  void newerFormatIsRefused() throws IOException {
-    Path data = Files.createDirectories(folder.resolve("data"));
+  void rejectsNewerFormat() throws IOException {
+    Path data = Files.createDirectories(directory.resolve("data"));
     Files.writeString(data.resolve("FORMAT"), "999\n");
 
     assertOneLine(standalone("--port", "0"), "format 999", "newer version");
@@ -95,24 +95,25 @@ class CommandLineTest {
 
   @Test
   void missingConfigFileIsNamed() {
-    assertOneLine(standalone("--config", folder.resolve("none.yaml").toString()), "none.yaml");
+    assertOneLine(standalone("--config", directory.resolve("none.yaml").toString()), "none.yaml");
   }
 
   @Test
-  void refusalsLeaveNoTrace() throws IOException {
+  void failedStartupCreatesNoFiles() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       assertThat(standalone("--port", Integer.toString(taken.getLocalPort())).code()).isEqualTo(1);
     }
     assertThat(standalone("--set", "proxy.port=many").code()).isEqualTo(1);
-    assertThat(standalone("--config", folder.resolve("none.yaml").toString()).code()).isEqualTo(1);
+    assertThat(standalone("--config", directory.resolve("none.yaml").toString()).code())
+        .isEqualTo(1);
     assertThat(standalone("--port", "0", "--bind", "300.1.1.1").code()).isEqualTo(1);
 
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
-  void aServerThatIsRefusedWritesNothingIntoTheRunningOnesLog() throws Exception {
-    Path data = folder.resolve("data");
+  void secondServerDoesNotWriteToLockedDirectory() throws Exception {
+    Path data = directory.resolve("data");
     ServerOptions options =
         ServerOptions.parse(
                 ServerKind.STANDALONE,
@@ -131,14 +132,14 @@ class CommandLineTest {
   }
 
   @Test
-  void anAddressThatIsNoneIsNotCalledATakenPort() {
+  void reportsInvalidBindAddress() {
     assertOneLine(standalone("--port", "0", "--bind", "300.1.1.1"), "300.1.1.1", "--bind");
     assertOneLine(standalone("--port", "0", "--bind", "192.0.2.1"), "192.0.2.1", "this machine");
     assertOneLine(standalone("--port", "0", "--bind", ""), "--bind");
   }
 
   @Test
-  void onePortForTwoPurposesIsRefused() throws IOException {
+  void rejectsEqualClientAndManagementPorts() throws IOException {
     int free;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       free = socket.getLocalPort();
@@ -149,7 +150,7 @@ class CommandLineTest {
         run(
             "standalone",
             "--data",
-            folder.resolve("d").toString(),
+            directory.resolve("d").toString(),
             "--port",
             port,
             "--management-port",
@@ -159,16 +160,16 @@ class CommandLineTest {
 
   @Test
   void brokenYamlIsNamedWithLineAndColumn() throws IOException {
-    Path config = Files.writeString(folder.resolve("c.yaml"), "proxy:\n  port: [1\n  x: 2\n");
+    Path config = Files.writeString(directory.resolve("c.yaml"), "proxy:\n  port: [1\n  x: 2\n");
 
     assertOneLine(standalone("--config", config.toString()), "c.yaml", "line 3", "column");
   }
 
   @Test
-  void settingsOfTheFileThatHaveNoEffectAreNamed() throws IOException {
+  void warnsAboutUnknownKeysInConfigFile() throws IOException {
     Path config =
         Files.writeString(
-            folder.resolve("c.yaml"), "proxy: {port: many}\nminio.ssl: true\npulsar.port: 1\n");
+            directory.resolve("c.yaml"), "proxy: {port: many}\nminio.ssl: true\npulsar.port: 1\n");
 
     Outcome outcome = standalone("--config", config.toString());
 
@@ -176,7 +177,7 @@ class CommandLineTest {
   }
 
   @Test
-  void aProcessOfAClusterSaysWhichStoreItCannotReach() {
+  void reportsUnreachableMetadataStore() {
     Outcome outcome =
         run(
             "datanode",
@@ -191,31 +192,31 @@ class CommandLineTest {
   }
 
   @Test
-  void anAddressThatOthersCannotUseIsRefused() {
+  void rejectsWildcardAdvertisedAddress() {
     assertOneLine(
         run("querynode", "--management-port", "-1", "--set", "elanus.cluster.address=0.0.0.0"),
         "elanus.cluster.address");
   }
 
   @Test
-  void storesThatAreNotSupportedAreRefused() {
+  void rejectsUnsupportedStores() {
     assertOneLine(run("proxy", "--set", "mq.type=pulsar"), "mq.type", "kafka", "pulsar");
     assertOneLine(run("proxy", "--set", "etcd.ssl.enabled=true"), "etcd.ssl.enabled");
   }
 
   @Test
-  void onlyServersWithClientsHaveAClientPort() {
+  void rejectsOptionsOfOtherRoles() {
     assertOneLine(run("datanode", "--port", "1"), "--port", "datanode --help");
     assertOneLine(run("proxy", "--data", "x"), "--data");
   }
 
   @Test
-  void aBackupOfACollectionSaysWhichServerDoesNotAnswerOrRefuses() throws Exception {
+  void collectionBackupNamesServerInErrors() throws Exception {
     String[] backup = {"backup", "--collection", "films", "--to", "b", "--uri", "127.0.0.1:1"};
 
     assertOneLine(run(backup), "no server answers at 127.0.0.1:1");
 
-    Path data = folder.resolve("data");
+    Path data = directory.resolve("data");
     ServerOptions options =
         ServerOptions.parse(
                 ServerKind.STANDALONE,

@@ -65,21 +65,23 @@ class ModuleGraphTest {
           Map.entry("adapter/etcd", Set.of("base", "engine/storage")),
           Map.entry("adapter/kafka", Set.of("base", "engine/storage", "engine/log")),
           Map.entry("adapter/s3", Set.of("base", "engine/storage")),
-          Map.entry("role/coord", roleMay("engine/storage")),
-          Map.entry("role/streaming", roleMay("engine/storage", "engine/log", "engine/segment")),
+          Map.entry("role/coord", roleDependencies("engine/storage")),
+          Map.entry(
+              "role/streaming", roleDependencies("engine/storage", "engine/log", "engine/segment")),
           Map.entry(
               "role/query",
-              roleMay("engine/storage", "engine/expr", "engine/index", "engine/segment")),
+              roleDependencies("engine/storage", "engine/expr", "engine/index", "engine/segment")),
           Map.entry(
               "role/data",
-              roleMay(
+              roleDependencies(
                   "engine/storage",
                   "engine/text",
                   "engine/expr",
                   "engine/index",
                   "engine/segment")),
           Map.entry(
-              "role/proxy", roleMay("engine/text", "engine/expr", "engine/index", "engine/model")),
+              "role/proxy",
+              roleDependencies("engine/text", "engine/expr", "engine/index", "engine/model")),
           Map.entry(
               "server",
               Set.of(
@@ -104,7 +106,7 @@ class ModuleGraphTest {
                   "adapter/s3",
                   "server")));
 
-  private static Set<String> roleMay(String... engines) {
+  private static Set<String> roleDependencies(String... engines) {
     Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core"));
     allowed.addAll(List.of(engines));
     return allowed;
@@ -116,10 +118,10 @@ class ModuleGraphTest {
     return IMPORTED.computeIfAbsent(classes, new ClassFileImporter()::importPath);
   }
 
-  private static String moduleOf(JavaClass used) {
+  private static String moduleOf(JavaClass target) {
     String best = "";
     for (Map.Entry<String, String> module : MODULES.entrySet()) {
-      String name = used.getPackageName();
+      String name = target.getPackageName();
       boolean inside = (name + ".").startsWith(module.getValue() + ".");
       if (inside && !name.startsWith("io.elanus.wire.proto")) {
         best = module.getKey();
@@ -129,21 +131,21 @@ class ModuleGraphTest {
   }
 
   @Test
-  void modulesUseOnlyWhatTheTableAllows() {
-    List<String> wrong = new ArrayList<>();
+  void modulesHaveOnlyAllowedDependencies() {
+    List<String> violations = new ArrayList<>();
     for (String module : MODULES.keySet()) {
-      for (JavaClass user : classesOf(module)) {
-        for (Dependency dependency : user.getDirectDependenciesFromSelf()) {
-          String used = moduleOf(dependency.getTargetClass());
-          if (!used.isEmpty()
-              && !used.equals(module)
-              && !ALLOWED.getOrDefault(module, Set.of()).contains(used)) {
-            wrong.add(user.getName() + " (" + module + ") uses " + used);
+      for (JavaClass source : classesOf(module)) {
+        for (Dependency dependency : source.getDirectDependenciesFromSelf()) {
+          String target = moduleOf(dependency.getTargetClass());
+          if (!target.isEmpty()
+              && !target.equals(module)
+              && !ALLOWED.getOrDefault(module, Set.of()).contains(target)) {
+            violations.add(source.getName() + " (" + module + ") uses " + target);
           }
         }
       }
     }
-    assertThat(wrong.stream().distinct().toList()).isEmpty();
+    assertThat(violations.stream().distinct().toList()).isEmpty();
   }
 
   @Test
@@ -160,26 +162,26 @@ class ModuleGraphTest {
 
   /// forbiddenapis does the rest, but knows only the methods of the JDK that Maven runs on.
   @Test
-  void threadsAndPausesOfNewerJdksAreInjectedToo() {
+  void forbidsThreadApisOfNewerJdks() {
     Set<String> methods = Set.of("sleep", "startVirtualThread", "ofVirtual", "ofPlatform");
-    List<String> wrong = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     for (String module : MODULES.keySet()) {
-      for (JavaClass user : classesOf(module)) {
-        for (JavaMethodCall call : user.getMethodCallsFromSelf()) {
+      for (JavaClass source : classesOf(module)) {
+        for (JavaMethodCall call : source.getMethodCallsFromSelf()) {
           boolean ofThread = call.getTargetOwner().isEquivalentTo(Thread.class);
           if (ofThread && methods.contains(call.getName())) {
-            wrong.add(user.getName());
+            violations.add(source.getName());
           }
         }
       }
     }
-    assertThat(wrong.stream().distinct())
+    assertThat(violations.stream().distinct())
         .containsExactlyInAnyOrder(
             "io.elanus.base.loop.SystemThreads", "io.elanus.dist.ShutdownSignal");
   }
 
   @Test
-  void networkAndProtocolLibrariesStayAtTheEdges() {
+  void librariesAreConfinedToTheirPackages() {
     Map<String, List<String>> fences =
         Map.ofEntries(
             Map.entry("io.netty", List.of("io.elanus.server.rpc")),
@@ -210,21 +212,22 @@ class ModuleGraphTest {
             Map.entry("ai.onnxruntime", List.of("io.elanus.engine.model")),
             Map.entry("ai.djl", List.of("io.elanus.engine.model")),
             Map.entry("io.opentelemetry", List.of("io.elanus.dist.trace")));
-    List<String> wrong = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     for (String module : MODULES.keySet()) {
-      for (JavaClass user : classesOf(module)) {
-        for (Dependency dependency : user.getDirectDependenciesFromSelf()) {
-          String used = dependency.getTargetClass().getPackageName();
+      for (JavaClass source : classesOf(module)) {
+        for (Dependency dependency : source.getDirectDependenciesFromSelf()) {
+          String target = dependency.getTargetClass().getPackageName();
           for (Map.Entry<String, List<String>> fence : fences.entrySet()) {
-            boolean fenced = (used + ".").startsWith(fence.getKey() + ".");
-            boolean inside = fence.getValue().stream().anyMatch(user.getPackageName()::startsWith);
+            boolean fenced = (target + ".").startsWith(fence.getKey() + ".");
+            boolean inside =
+                fence.getValue().stream().anyMatch(source.getPackageName()::startsWith);
             if (fenced && !inside) {
-              wrong.add(user.getName() + " uses " + used);
+              violations.add(source.getName() + " uses " + target);
             }
           }
         }
       }
     }
-    assertThat(wrong.stream().distinct().toList()).isEmpty();
+    assertThat(violations.stream().distinct().toList()).isEmpty();
   }
 }

@@ -2,7 +2,7 @@ package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.server.node.SettingsPage;
+import io.elanus.server.config.SettingsPage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +17,6 @@ class SettingsPageTest {
 
     assertThat(Files.readString(page))
         .as("write it anew: bin/elanus settings > docs/reference/settings.md")
-        .isEqualTo(SettingsPage.render(GivenSettings.records(ClusterEngines.RECORDS)));
+        .isEqualTo(SettingsPage.render(UserSettings.records(ClusterEngines.RECORDS)));
   }
 }

@@ -38,10 +38,10 @@ import java.util.function.Consumer;
 /// Confined to the caller.
 public final class CollectionBackup implements AutoCloseable {
   private static final String SERVICE = "milvus.proto.milvus.MilvusService";
-  private static final long PAUSE_MS = 500;
+  private static final long POLL_INTERVAL_MS = 500;
 
   /// Without a deadline of the client's own, the server would end the copying of much data.
-  private static final int PATIENCE_DAYS = 7;
+  private static final int TIMEOUT_DAYS = 7;
 
   private final String uri;
   private final ManagedChannel channel;
@@ -49,9 +49,9 @@ public final class CollectionBackup implements AutoCloseable {
   private final String database;
   private final String collection;
 
-  /// `uri` is `HOST:PORT`, perhaps after `http://` or `https://`; `login` is `USER:PASSWORD` or
-  /// empty; `name` is `COLLECTION` or `DATABASE.COLLECTION`.
-  public CollectionBackup(String uri, String login, String name) {
+  /// `uri` is `HOST:PORT`, perhaps after `http://` or `https://`; `credentials` is `USER:PASSWORD`
+  /// or empty; `name` is `COLLECTION` or `DATABASE.COLLECTION`.
+  public CollectionBackup(String uri, String credentials, String name) {
     this.uri = uri;
     String address = uri.substring(uri.indexOf("://") < 0 ? 0 : uri.indexOf("://") + 3);
     channel =
@@ -62,23 +62,25 @@ public final class CollectionBackup implements AutoCloseable {
                     : InsecureChannelCredentials.create())
             .build();
     Metadata headers = new Metadata();
-    if (!login.isEmpty()) {
+    if (!credentials.isEmpty()) {
       headers.put(
           Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
-          Base64.getEncoder().encodeToString(login.getBytes(StandardCharsets.UTF_8)));
+          Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8)));
     }
     server =
         SnapshotsGrpc.newBlockingStub(
                 ClientInterceptors.intercept(
-                    channel, new OfContract(), MetadataUtils.newAttachHeadersInterceptor(headers)))
-            .withDeadlineAfter(PATIENCE_DAYS, TimeUnit.DAYS);
+                    channel,
+                    new ServiceNameInterceptor(),
+                    MetadataUtils.newAttachHeadersInterceptor(headers)))
+            .withDeadlineAfter(TIMEOUT_DAYS, TimeUnit.DAYS);
     int dot = name.indexOf('.');
     database = dot < 0 ? "" : name.substring(0, dot);
     collection = name.substring(dot + 1);
   }
 
   /// The calls stand in the contract's own service.
-  private static final class OfContract implements ClientInterceptor {
+  private static final class ServiceNameInterceptor implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
         MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
@@ -100,7 +102,7 @@ public final class CollectionBackup implements AutoCloseable {
   }
 
   /// What the network or the server's door says becomes one line that names the server.
-  private String atServer(Work work) throws IOException, InterruptedException {
+  private String translateErrors(Work work) throws IOException, InterruptedException {
     try {
       return work.run();
     } catch (StatusRuntimeException e) {
@@ -113,11 +115,11 @@ public final class CollectionBackup implements AutoCloseable {
 
   /// Answers what was done in one line. The same folder gets the same snapshot's name, so that what
   /// an interrupted run left is found.
-  public String take(String directory) throws IOException, InterruptedException {
-    return atServer(() -> exported(directory));
+  public String create(String directory) throws IOException, InterruptedException {
+    return translateErrors(() -> exportSnapshot(directory));
   }
 
-  private String exported(String directory) throws IOException {
+  private String exportSnapshot(String directory) throws IOException {
     String name = "backup_" + Integer.toHexString(directory.hashCode());
     DropSnapshotRequest drop =
         DropSnapshotRequest.newBuilder()
@@ -134,7 +136,7 @@ public final class CollectionBackup implements AutoCloseable {
                 .setName(name)
                 .setDescription("for a backup to " + directory)
                 .build()));
-    String done;
+    String summary;
     try {
       ExportSnapshotResponse exported =
           server.exportSnapshot(
@@ -145,39 +147,40 @@ public final class CollectionBackup implements AutoCloseable {
                   .setTargetS3Path(directory)
                   .build());
       check(exported.getStatus());
-      done = collection + " is in the server's object store: " + exported.getSnapshotMetadataUri();
+      summary =
+          collection + " is in the server's object store: " + exported.getSnapshotMetadataUri();
     } catch (IOException | RuntimeException e) {
       try {
         check(server.dropSnapshot(drop));
-      } catch (IOException | RuntimeException late) {
-        e.addSuppressed(late);
+      } catch (IOException | RuntimeException cleanupFailure) {
+        e.addSuppressed(cleanupFailure);
       }
       throw e;
     }
     check(server.dropSnapshot(drop));
-    return done;
+    return summary;
   }
 
-  /// Makes the collection from what lies in `directory` and waits until it is complete; `told`
+  /// Makes the collection from what lies in `directory` and waits until it is complete; `progress`
   /// hears how far it is.
-  public String restore(String directory, Consumer<String> told)
+  public String restore(String directory, Consumer<String> progress)
       throws IOException, InterruptedException {
-    return atServer(() -> restored(directory, told));
+    return translateErrors(() -> restoreSnapshot(directory, progress));
   }
 
-  private String restored(String directory, Consumer<String> told)
+  private String restoreSnapshot(String directory, Consumer<String> progress)
       throws IOException, InterruptedException {
-    RestoreExternalSnapshotResponse begun =
+    RestoreExternalSnapshotResponse started =
         server.restoreExternalSnapshot(
             RestoreExternalSnapshotRequest.newBuilder()
                 .setDbName(database)
                 .setTargetCollectionName(collection)
                 .setSnapshotMetadataUri(directory)
                 .build());
-    check(begun.getStatus());
+    check(started.getStatus());
     GetRestoreSnapshotStateRequest job =
-        GetRestoreSnapshotStateRequest.newBuilder().setJobId(begun.getJobId()).build();
-    int shown = -1;
+        GetRestoreSnapshotStateRequest.newBuilder().setJobId(started.getJobId()).build();
+    int lastProgress = -1;
     while (true) {
       GetRestoreSnapshotStateResponse state = server.getRestoreSnapshotState(job);
       check(state.getStatus());
@@ -188,11 +191,11 @@ public final class CollectionBackup implements AutoCloseable {
       if (info.getState() == RestoreSnapshotState.RestoreSnapshotCompleted) {
         return collection + " is restored";
       }
-      if (info.getProgress() != shown) {
-        shown = info.getProgress();
-        told.accept("restore: " + shown + " %");
+      if (info.getProgress() != lastProgress) {
+        lastProgress = info.getProgress();
+        progress.accept("restore: " + lastProgress + " %");
       }
-      new CountDownLatch(1).await(PAUSE_MS, TimeUnit.MILLISECONDS);
+      new CountDownLatch(1).await(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS);
     }
   }
 

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class OtelTracer implements Tracer {
-  private static final long FLUSH_WITHIN_S = 5;
+  private static final long FLUSH_TIMEOUT_SECONDS = 5;
 
   /// The one header that a trace is named by, as its own carrier.
   private static final TextMapGetter<String> HEADER =
@@ -57,7 +57,7 @@ final class OtelTracer implements Tracer {
             .build());
   }
 
-  private static SpanContext named(@Nullable String traceparent) {
+  private static SpanContext parse(@Nullable String traceparent) {
     return traceparent == null
         ? SpanContext.getInvalid()
         : io.opentelemetry.api.trace.Span.fromContext(
@@ -68,14 +68,14 @@ final class OtelTracer implements Tracer {
 
   @Override
   public Span begin(String name, @Nullable String traceparent) {
-    return child(named(traceparent), name, SpanKind.SERVER);
+    return child(parse(traceparent), name, SpanKind.SERVER);
   }
 
   @Override
   public Span resume(String traceparent) {
-    SpanContext context = named(traceparent);
+    SpanContext context = parse(traceparent);
     return context.isSampled()
-        ? new Step(io.opentelemetry.api.trace.Span.wrap(context))
+        ? new OtelSpan(io.opentelemetry.api.trace.Span.wrap(context))
         : Span.NONE;
   }
 
@@ -86,19 +86,19 @@ final class OtelTracer implements Tracer {
             .setParent(Context.root().with(io.opentelemetry.api.trace.Span.wrap(parent)))
             .setSpanKind(kind)
             .startSpan();
-    return span.isRecording() ? new Step(span) : Span.NONE;
+    return span.isRecording() ? new OtelSpan(span) : Span.NONE;
   }
 
   @Override
   public void close() {
-    provider.shutdown().join(FLUSH_WITHIN_S, TimeUnit.SECONDS);
+    provider.shutdown().join(FLUSH_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /// A recorded step, or one that was recorded elsewhere.
-  private final class Step implements Span {
+  private final class OtelSpan implements Span {
     private final io.opentelemetry.api.trace.Span span;
 
-    Step(io.opentelemetry.api.trace.Span span) {
+    OtelSpan(io.opentelemetry.api.trace.Span span) {
       this.span = span;
     }
 

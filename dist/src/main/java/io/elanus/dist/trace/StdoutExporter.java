@@ -21,10 +21,10 @@ final class StdoutExporter implements SpanExporter {
   @Override
   public CompletableResultCode export(Collection<SpanData> spans) {
     for (SpanData span : spans) {
-      TreeMap<String, Object> facts = new TreeMap<>();
-      span.getAttributes().forEach((key, value) -> facts.put(key.getKey(), value));
+      TreeMap<String, Object> attributes = new TreeMap<>();
+      span.getAttributes().forEach((key, value) -> attributes.put(key.getKey(), value));
       if (!span.getStatus().getDescription().isEmpty()) {
-        facts.put("error", span.getStatus().getDescription());
+        attributes.put("error", span.getStatus().getDescription());
       }
       long micros = (span.getEndEpochNanos() - span.getStartEpochNanos()) / 1000;
       out.println(
@@ -39,7 +39,7 @@ final class StdoutExporter implements SpanExporter {
               + " "
               + micros
               + " us "
-              + facts);
+              + attributes);
     }
     return CompletableResultCode.ofSuccess();
   }

@@ -50,21 +50,23 @@ public record TraceConfig(
       case "noop", "stdout" -> {}
       case "otlp" -> {
         if (endpoint.isEmpty()) {
-          throw refused("trace.otlp.endpoint", "host:port for trace.exporter=otlp", endpoint);
+          throw invalidSetting(
+              "trace.otlp.endpoint", "host:port for trace.exporter=otlp", endpoint);
         }
         if (!method.equals("grpc") && !method.equals("http")) {
-          throw refused("trace.otlp.method", "grpc or http", method);
+          throw invalidSetting("trace.otlp.method", "grpc or http", method);
         }
       }
-      case "jaeger" -> throw refused("trace.exporter", "otlp, which Jaeger takes too", exporter);
-      default -> throw refused("trace.exporter", "noop, otlp or stdout", exporter);
+      case "jaeger" ->
+          throw invalidSetting("trace.exporter", "otlp, which Jaeger takes too", exporter);
+      default -> throw invalidSetting("trace.exporter", "noop, otlp or stdout", exporter);
     }
   }
 
-  private static DbException refused(String key, String expected, String got) {
+  private static DbException invalidSetting(String key, String expected, String actual) {
     return DbException.described(
         ErrorCode.PARAMETER_INVALID,
-        "setting " + key + ": expected " + expected + ", got '" + got + "'");
+        "setting " + key + ": expected " + expected + ", got '" + actual + "'");
   }
 
   /// The tracer of a process; to be closed with it.

@@ -70,7 +70,7 @@ final class OtelTracerTest {
   }
 
   @Test
-  void aClientsTraceGoesOnHereAndInTheNextProcess() {
+  void propagatesClientTraceContext() {
     OtelTracer tracer = OtelTracer.open(memory, 0, "elanus-test");
     Span request = tracer.begin("Proxy-Search", CLIENT);
     Span write = tracer.resume(request.traceparent()).child("wal.append").with("tick", 7);
@@ -88,7 +88,7 @@ final class OtelTracerTest {
   }
 
   @Test
-  void whatIsNotSampledIsNotTracedAtAll() {
+  void returnsNoOpSpanWhenNotSampled() {
     try (OtelTracer tracer = OtelTracer.open(memory, 0, "elanus-test")) {
       assertThat(tracer.begin("Proxy-Search", null)).isSameAs(Span.NONE);
       String declined = CLIENT.substring(0, CLIENT.length() - 2) + "00";
@@ -105,7 +105,7 @@ final class OtelTracerTest {
   }
 
   @Test
-  void aCollectorGetsThemOverHttp() throws Exception {
+  void exportsSpansOverHttp() throws Exception {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
     HttpServer collector =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
@@ -159,7 +159,7 @@ final class OtelTracerTest {
       };
 
   @Test
-  void aCollectorGetsThemOverGrpc() throws Exception {
+  void exportsSpansOverGrpc() throws Exception {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
     String service = "opentelemetry.proto.collector.trace.v1.TraceService";
     MethodDescriptor<byte[], byte[]> export =
@@ -198,7 +198,7 @@ final class OtelTracerTest {
   }
 
   @Test
-  void withoutACollectorALineAStepGoesToStdout() {
+  void printsOneLinePerSpanToStdout() {
     PrintStream before = System.out;
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
@@ -212,20 +212,20 @@ final class OtelTracerTest {
         .matches("(?s)trace \\w{32} \\w{16} in 0{16} Proxy-Search \\d+ us .vchannel=p_0_1v0.\\s*");
   }
 
-  private static void assertRefused(@Nullable String says, String... pairs) {
+  private static void assertRejected(@Nullable String message, String... pairs) {
     assertThatThrownBy(() -> config(pairs).open("elanus-test"))
         .isInstanceOf(DbException.class)
-        .hasMessageContaining(says);
+        .hasMessageContaining(message);
   }
 
   @Test
-  void whatCantBeDoneIsRefusedByName() {
+  void rejectsInvalidSettings() {
     assertThat(config().open("elanus-test")).isSameAs(Tracer.NONE);
-    assertRefused("otlp, which Jaeger takes too", "exporter", "jaeger");
-    assertRefused("trace.otlp.endpoint", "exporter", "otlp");
-    assertRefused(
+    assertRejected("otlp, which Jaeger takes too", "exporter", "jaeger");
+    assertRejected("trace.otlp.endpoint", "exporter", "otlp");
+    assertRejected(
         "trace.otlp.method", "exporter", "otlp", "otlp.endpoint", "a:1", "otlp.method", "udp");
-    assertRefused(
+    assertRejected(
         "trace.otlp.headers", "exporter", "otlp", "otlp.endpoint", "a:1", "otlp.headers", "%");
   }
 }

@@ -14,5 +14,5 @@ public interface Connector {
   <S> S connect(Member member, Class<S> service);
 
   /// The process is gone: what was connected to it may be closed.
-  void forget(Member member);
+  void disconnect(Member member);
 }

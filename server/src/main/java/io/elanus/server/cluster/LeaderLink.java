@@ -22,48 +22,49 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /// Clients of whichever coordinator is active. A call that finds none waits for one, within its
-/// deadline and [#PATIENCE]: also when one was elected that doesn't serve yet, or doesn't any more
-/// (error 1), and when its process is gone and others don't know yet. Any other call that was sent
-/// is never sent again, for it may have been carried out.
+/// deadline and [#MAX_LEADER_WAIT]: also when one was elected that doesn't serve yet, or doesn't
+/// any more (error 1), and when its process is gone and others don't know yet. Any other call that
+/// was sent is never sent again, for it may have been carried out.
 ///
 /// Thread-safe: the waiters' future is replaced on the loop, readers see one or the other.
 public final class LeaderLink implements AutoCloseable {
   /// Longer than it takes until a killed coordinator's session ends and the next one serves.
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration MAX_LEADER_WAIT = Duration.ofSeconds(60);
 
-  private static final Duration NOT_READY_PAUSE = Duration.ofMillis(20);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(20);
 
   private final Threads threads;
   private final Loop loop;
-  private final Members members;
-  private final PrefixFollower follower;
+  private final Membership members;
+  private final PrefixWatcher watcher;
   private volatile CompletableFuture<NodeId> leader = new CompletableFuture<>();
 
-  public LeaderLink(MetaStore meta, Threads threads, Loop loop, Members members) {
+  public LeaderLink(MetaStore meta, Threads threads, Loop loop, Membership members) {
     this.threads = threads;
     this.loop = loop;
     this.members = members;
-    this.follower = new PrefixFollower(meta, threads, loop, Election.LEADER_KEY, this::changed);
+    this.watcher =
+        new PrefixWatcher(meta, threads, loop, LeaderElection.LEADER_KEY, this::onChange);
   }
 
   /// Completes once it is known who leads, or that nobody does.
   public CompletableFuture<Void> start() {
-    return follower.start();
+    return watcher.start();
   }
 
-  private void changed(Map<String, KeyValue> entries) {
-    KeyValue entry = entries.get(Election.LEADER_KEY);
+  private void onChange(Map<String, KeyValue> entries) {
+    KeyValue entry = entries.get(LeaderElection.LEADER_KEY);
     if (entry == null) {
       if (leader.isDone()) {
         leader = new CompletableFuture<>();
       }
       return;
     }
-    NodeId now = new NodeId(Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8)));
+    NodeId leaderId = new NodeId(Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8)));
     if (leader.isDone()) {
-      leader = CompletableFuture.completedFuture(now);
+      leader = CompletableFuture.completedFuture(leaderId);
     } else {
-      leader.complete(now);
+      leader.complete(leaderId);
     }
   }
 
@@ -87,8 +88,8 @@ public final class LeaderLink implements AutoCloseable {
     if (arguments == null || !(arguments[0] instanceof CallContext context)) {
       throw new IllegalArgumentException(method + " is not a call between roles");
     }
-    Deadline patience = Deadline.after(threads.clock(), PATIENCE);
-    return call(links, method, arguments, context, patience);
+    Deadline waitDeadline = Deadline.after(threads.clock(), MAX_LEADER_WAIT);
+    return call(links, method, arguments, context, waitDeadline);
   }
 
   private <S> CompletableFuture<Object> call(
@@ -96,12 +97,15 @@ public final class LeaderLink implements AutoCloseable {
       Method method,
       Object[] arguments,
       CallContext context,
-      Deadline patience) {
-    CompletableFuture<NodeId> known = leader;
-    if (!known.isDone()) {
-      known =
+      Deadline waitDeadline) {
+    CompletableFuture<NodeId> currentLeader = leader;
+    if (!currentLeader.isDone()) {
+      currentLeader =
           Waits.until(
-                  context.deadline().earlier(patience), threads, Waits.unlessClosed(loop), known)
+                  context.deadline().earlier(waitDeadline),
+                  threads,
+                  Waits.unlessClosed(loop),
+                  currentLeader)
               .exceptionallyCompose(failure ->
                   CompletableFuture.failedFuture(
                       context.deadline().hasPassed(threads.clock())
@@ -109,20 +113,20 @@ public final class LeaderLink implements AutoCloseable {
                           : DbException.described(
                               ErrorCode.SERVICE_UNAVAILABLE, "no coordinator is active")));
     }
-    return known
+    return currentLeader
         .thenCompose(node -> invoke(coordinator(links, node), method, arguments))
         .exceptionallyCompose(failure -> {
           Throwable cause = Waits.cause(failure);
-          boolean again =
-              wasNotCarriedOut(cause)
-                  && !context.deadline().earlier(patience).hasPassed(threads.clock());
-          return again
-              ? later().thenCompose(_ -> call(links, method, arguments, context, patience))
+          boolean retry =
+              isSafeToRetry(cause)
+                  && !context.deadline().earlier(waitDeadline).hasPassed(threads.clock());
+          return retry
+              ? retryDelay().thenCompose(_ -> call(links, method, arguments, context, waitDeadline))
               : CompletableFuture.failedFuture(cause);
         });
   }
 
-  private static boolean wasNotCarriedOut(Throwable cause) {
+  private static boolean isSafeToRetry(Throwable cause) {
     return cause instanceof DbException rejected
         && (rejected.code() == ErrorCode.SERVICE_NOT_READY
             || rejected.getCause() instanceof ConnectException);
@@ -138,9 +142,9 @@ public final class LeaderLink implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<Boolean> later() {
+  private CompletableFuture<Boolean> retryDelay() {
     CompletableFuture<Boolean> passed = new CompletableFuture<>();
-    threads.timers().after(NOT_READY_PAUSE, Waits.unlessClosed(loop), () -> passed.complete(true));
+    threads.timers().after(RETRY_DELAY, Waits.unlessClosed(loop), () -> passed.complete(true));
     return passed;
   }
 
@@ -159,7 +163,7 @@ public final class LeaderLink implements AutoCloseable {
 
   @Override
   public void close() {
-    follower.close();
+    watcher.close();
     leader.completeExceptionally(
         DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the process is stopping"));
   }

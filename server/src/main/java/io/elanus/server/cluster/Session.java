@@ -27,7 +27,7 @@ public final class Session implements AutoCloseable {
   static final String PREFIX = "session/node/";
 
   /// Below a process's entry: it has to end. Goes with its lease.
-  private static final String DISMISSAL = "/dismissed";
+  private static final String EVICTION_SUFFIX = "/dismissed";
 
   private static final String LAST_ID_KEY = "session/last-id";
 
@@ -41,9 +41,9 @@ public final class Session implements AutoCloseable {
   }
 
   private final Member member;
-  private final KeptLease lease;
+  private final LeaseKeeper lease;
 
-  private Session(Member member, KeptLease lease) {
+  private Session(Member member, LeaseKeeper lease) {
     this.member = member;
     this.lease = lease;
   }
@@ -52,7 +52,7 @@ public final class Session implements AutoCloseable {
   public static CompletableFuture<NodeId> newNodeId(MetaStore meta) {
     return meta.get(LAST_ID_KEY)
         .thenCompose(last -> {
-          long next = last.map(Session::number).orElse(0L) + 1;
+          long next = last.map(Session::parseLong).orElse(0L) + 1;
           Txn.Builder txn =
               Txn.builder().put(LAST_ID_KEY, Long.toString(next).getBytes(StandardCharsets.UTF_8));
           last.ifPresentOrElse(
@@ -66,7 +66,7 @@ public final class Session implements AutoCloseable {
         });
   }
 
-  private static long number(KeyValue entry) {
+  private static long parseLong(KeyValue entry) {
     return Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8));
   }
 
@@ -74,7 +74,7 @@ public final class Session implements AutoCloseable {
   public static CompletableFuture<Session> open(
       MetaStore meta, Threads threads, Loop loop, Member member, Duration ttl) {
     Executor executor = Waits.unlessClosed(loop);
-    return KeptLease.grant(meta, threads, executor, ttl)
+    return LeaseKeeper.grant(meta, threads, executor, ttl)
         .thenCompose(lease ->
             meta.txn(
                     Txn.builder()
@@ -93,18 +93,19 @@ public final class Session implements AutoCloseable {
   }
 
   /// Tells a process to end, if it is still there.
-  static void dismiss(MetaStore meta, NodeId node) {
+  static void requestEviction(MetaStore meta, NodeId node) {
     String key = PREFIX + node;
     meta.get(key)
         .thenAccept(found ->
             found.ifPresent(entry ->
-                meta.txn(Txn.builder().put(key + DISMISSAL, new byte[0], entry.lease()).build())));
+                meta.txn(
+                    Txn.builder().put(key + EVICTION_SUFFIX, new byte[0], entry.lease()).build())));
   }
 
   /// Ends the session when `entries` say that this process was dismissed.
-  void heed(Map<String, KeyValue> entries) {
-    if (entries.containsKey(PREFIX + member.node() + DISMISSAL)) {
-      lease.forfeit(
+  void checkEviction(Map<String, KeyValue> entries) {
+    if (entries.containsKey(PREFIX + member.node() + EVICTION_SUFFIX)) {
+      lease.revoke(
           DbException.described(
               ErrorCode.SERVICE_UNAVAILABLE, "others can't reach this process and dismissed it"));
     }
@@ -127,7 +128,7 @@ public final class Session implements AutoCloseable {
   }
 
   static Optional<Member> memberOf(KeyValue entry) {
-    if (entry.key().endsWith(DISMISSAL)) {
+    if (entry.key().endsWith(EVICTION_SUFFIX)) {
       return Optional.empty();
     }
     try {

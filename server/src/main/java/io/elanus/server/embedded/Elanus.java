@@ -2,9 +2,9 @@ package io.elanus.server.embedded;
 
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.server.node.MemoryConfig;
+import io.elanus.server.config.MemoryConfig;
+import io.elanus.server.config.StartupException;
 import io.elanus.server.node.StandaloneNode;
-import io.elanus.server.node.StartupException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ public final class Elanus implements AutoCloseable {
   public static Elanus start(Path directory, Map<String, String> settings) throws IOException {
     Objects.requireNonNull(directory, "folder");
     try {
-      Libraries.check();
+      ClassPathCheck.check();
       return new Elanus(StandaloneNode.start(directory, withLibraryDefaults(settings)));
     } catch (StartupException e) {
       throw new IOException(e.getMessage(), e);
@@ -61,7 +61,7 @@ public final class Elanus implements AutoCloseable {
   /// The same with settings by their documented keys.
   public static Elanus inMemory(Map<String, String> settings) {
     try {
-      Libraries.check();
+      ClassPathCheck.check();
       return new Elanus(StandaloneNode.startInMemory(withLibraryDefaults(settings)));
     } catch (StartupException e) {
       throw new UncheckedIOException(new IOException(e.getMessage(), e));

@@ -12,12 +12,15 @@ import io.elanus.role.proxy.task.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.SessionGuard;
+import io.elanus.server.config.ClusterConfig;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.StartupException;
 import io.elanus.server.rpc.GrpcConnector;
 import io.elanus.server.rpc.InternalAuth;
 import io.elanus.server.rpc.InternalAuthConfig;
 import io.elanus.server.rpc.InternalServer;
-import io.elanus.server.rpc.PortConfig;
-import io.elanus.server.rpc.PortServer;
+import io.elanus.server.transport.PortConfig;
+import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.status.WireStatus;
 import java.io.IOException;
@@ -38,8 +41,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class ClusterNode implements AutoCloseable {
-  private static final long START_LIMIT_S = 60;
-  private static final Duration REHEARSE_AFTER = Duration.ofSeconds(3);
+  private static final long STARTUP_TIMEOUT_SECONDS = 60;
+  private static final Duration WARMUP_DELAY = Duration.ofSeconds(3);
 
   /// Opens the engines of a process.
   @FunctionalInterface
@@ -49,16 +52,16 @@ public final class ClusterNode implements AutoCloseable {
 
   private final List<Role> roles;
   private final NodeSettings settings;
-  private final ServerRuntime frame;
+  private final ServerRuntime runtime;
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private @Nullable ClusterProcess process;
   private String internalAddress = "";
-  private long startedInMs;
+  private long startupMs;
 
   private ClusterNode(List<Role> roles, NodeSettings settings, Tracer tracer) {
     this.roles = List.copyOf(roles);
     this.settings = settings;
-    this.frame = new ServerRuntime(settings, tracer);
+    this.runtime = new ServerRuntime(settings, tracer);
   }
 
   /// Starts a process and answers when the others can see it; a coordinator may be standing by
@@ -71,39 +74,40 @@ public final class ClusterNode implements AutoCloseable {
       List<Role> roles, Settings settings, Tracer tracer, String stores, EngineOpener engines)
       throws StartupException {
     ClusterNode node = new ClusterNode(roles, NodeSettings.bind(settings), tracer);
-    long began = SystemClock.INSTANCE.nanoTime();
+    long startNanos = SystemClock.INSTANCE.nanoTime();
     try {
       node.start(stores, engines);
     } catch (StartupException | RuntimeException e) {
-      node.frame.close();
+      node.runtime.close();
       throw e;
     }
-    node.startedInMs = (SystemClock.INSTANCE.nanoTime() - began) / 1_000_000;
-    node.frame.serving(stores, node.startedInMs);
+    node.startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
+    node.runtime.logStarted(stores, node.startupMs);
     return node;
   }
 
   private void start(String stores, EngineOpener opener) throws StartupException {
-    ClusterConfig cluster = settings.edge().cluster();
+    ClusterConfig cluster = settings.frontend().cluster();
     InternalAuth auth = internalAuth(cluster);
     checkAddresses(cluster);
-    SystemThreads threads = frame.threads();
-    EngineSource engines = frame.keep(opener.open(threads));
-    engines.spillDirectory().ifPresent(frame.memory()::spillTo);
+    SystemThreads threads = runtime.threads();
+    EngineSource engines = runtime.register(opener.open(threads));
+    engines.spillDirectory().ifPresent(runtime.memory()::spillTo);
     NodeId id = await(Session.newNodeId(engines.meta()), "the metadata store");
     GrpcConnector connector =
-        frame.keep(
-            new GrpcConnector(id, frame.loops(), threads.clock(), cluster.maxMessageBytes(), auth));
+        runtime.register(
+            new GrpcConnector(
+                id, runtime.loops(), threads.clock(), cluster.maxMessageBytes(), auth));
     ClusterProcess process =
-        frame.keep(
+        runtime.register(
             new ClusterProcess(
                 new ClusterProcess.Host(
                     threads,
-                    frame.rng(),
-                    frame::onFault,
-                    frame.metrics(),
-                    frame.tracer(),
-                    frame.memory()),
+                    runtime.rng(),
+                    runtime::onFault,
+                    runtime.metrics(),
+                    runtime.tracer(),
+                    runtime.memory()),
                 engines,
                 settings,
                 id,
@@ -111,45 +115,45 @@ public final class ClusterNode implements AutoCloseable {
                 connector,
                 cluster.sessionTtl()));
     this.process = process;
-    connector.serveSelf(process.services());
+    connector.setLocalServices(process.services());
     int port = openInternal(cluster, auth, threads, process);
     internalAddress = cluster.advertisedHost() + ":" + port;
-    frame.keep(process::leave);
-    process.lost().whenComplete((_, why) -> lost.completeExceptionally(why));
+    runtime.register(process::leave);
+    process.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
     if (roles.contains(Role.STREAMING_NODE)) {
       WalBackend wal = engines.wal();
-      await(wal.reach(Duration.ofSeconds(START_LIMIT_S)), "the log");
-      frame.watch(wal);
+      await(wal.reach(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the log");
+      runtime.monitorWal(wal);
     }
     await(process.start(internalAddress), "the cluster");
     if (roles.contains(Role.COORDINATOR)) {
-      threads.timers().after(REHEARSE_AFTER, threads.blocking("standby"), this::rehearse);
+      threads.timers().after(WARMUP_DELAY, threads.blocking("standby"), this::warmUpIfStandby);
     }
     ProxyNode proxy = process.proxyNode();
     if (proxy != null) {
-      frame.openClients(
+      runtime.openClientPort(
           SessionGuard.guard(ProxyApi.class, proxy.clientApi(), process::isAlive),
           "DISTRIBUTED",
           id.value());
     }
-    frame.openManagement(
-        new NodeStatus(
-            new NodeStatus.Subject(frame, id, roles, stores),
+    runtime.openManagementPort(
+        new NodeStateCollector(
+            new NodeStateCollector.NodeDescriptor(runtime, id, roles, stores),
             threads.clock(),
             process.coordinatorOrNull(),
-            process::leads),
-        proxy == null ? frame.keep(process.newAuthenticator()) : proxy.access());
+            process::isLeader),
+        proxy == null ? runtime.register(process.newAuthenticator()) : proxy.access());
   }
 
   /// Whoever leads by now has no time for it, nor a need.
-  private void rehearse() {
-    if (!process().leads()) {
+  private void warmUpIfStandby() {
+    if (!process().isLeader()) {
       StandbyWarmup.run();
     }
   }
 
   private void checkAddresses(ClusterConfig cluster) throws StartupException {
-    frame.checkAddresses(roles.contains(Role.PROXY));
+    runtime.checkAddresses(roles.contains(Role.PROXY));
     internal(cluster).check();
     String host = cluster.advertisedHost();
     if (host.equals("0.0.0.0") || host.equals("::")) {
@@ -163,7 +167,7 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   private InternalAuth internalAuth(ClusterConfig cluster) throws StartupException {
-    InternalAuthConfig config = settings.edge().security().internal();
+    InternalAuthConfig config = settings.frontend().security().internal();
     if (!config.isEnabled() && !internal(cluster).isLoopback()) {
       throw new StartupException(
           "elanus.cluster.bind is "
@@ -192,7 +196,7 @@ public final class ClusterNode implements AutoCloseable {
   private int openInternal(
       ClusterConfig cluster, InternalAuth auth, SystemThreads threads, ClusterProcess process)
       throws StartupException {
-    PortConfig clients = settings.edge().port();
+    PortConfig clients = settings.frontend().port();
     PortConfig config =
         new PortConfig(
             cluster.bind(),
@@ -200,36 +204,37 @@ public final class ClusterNode implements AutoCloseable {
             cluster.maxMessageBytes(),
             clients.httpTimeout(),
             clients.netThreads());
-    HttpReply nothing = HttpReply.text(404, "this port is for other processes of the cluster");
+    HttpReply notFound = HttpReply.text(404, "this port is for other processes of the cluster");
     try {
       PortServer server =
-          frame.keep(
+          runtime.register(
               new PortServer(
                   config,
                   auth.serverTls(),
-                  frame.loops(),
+                  runtime.loops(),
                   auth.protect(
                       new InternalServer(
-                              threads.clock(), frame.tracer(), frame.memory(), frame.loops())
+                              threads.clock(), runtime.tracer(), runtime.memory(), runtime.loops())
                           .serveAll(process.services())),
-                  _ -> CompletableFuture.completedFuture(nothing),
-                  frame.admission(Runnable::run),
+                  _ -> CompletableFuture.completedFuture(notFound),
+                  runtime.admission(Runnable::run),
                   null));
       return server.port();
     } catch (IOException e) {
-      throw internal(cluster).refused(e);
+      throw internal(cluster).bindFailure(e);
     }
   }
 
-  private static <T> T await(Future<T> answer, String whose) throws StartupException {
+  private static <T> T await(Future<T> future, String service) throws StartupException {
     try {
-      return answer.get(START_LIMIT_S, TimeUnit.SECONDS);
+      return future.get(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = WireStatus.classify(e);
-      throw new StartupException(whose + " can't be joined: " + cause.getMessage(), cause);
+      throw new StartupException(service + " can't be joined: " + cause.getMessage(), cause);
     } catch (TimeoutException e) {
       throw new StartupException(
-          whose + " did not answer within " + START_LIMIT_S + " s; is it reachable?", e);
+          service + " did not answer within " + STARTUP_TIMEOUT_SECONDS + " s; is it reachable?",
+          e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while starting", e);
@@ -248,27 +253,27 @@ public final class ClusterNode implements AutoCloseable {
 
   /// What clients connect to, for example `http://127.0.0.1:19530`.
   public String uri() {
-    return frame.uri();
+    return runtime.uri();
   }
 
   /// The address that clients reach.
   public String address() {
-    return frame.address();
+    return runtime.address();
   }
 
   /// The client port, -1 without the proxy's role.
   public int port() {
-    return frame.port();
+    return runtime.port();
   }
 
   /// The address that the management port listens on.
   public String managementAddress() {
-    return settings.edge().server().managementBind();
+    return settings.frontend().server().managementBind();
   }
 
   /// The management port, -1 when there is none.
   public int managementPort() {
-    return frame.managementPort();
+    return runtime.managementPort();
   }
 
   /// Where other processes reach this one.
@@ -277,13 +282,13 @@ public final class ClusterNode implements AutoCloseable {
   }
 
   /// From the call to ready, milliseconds.
-  public long startedInMs() {
-    return startedInMs;
+  public long startupMs() {
+    return startupMs;
   }
 
   /// Takes no more requests, leaves the cluster, then stops everything. Idempotent.
   @Override
   public void close() {
-    frame.close();
+    runtime.close();
   }
 }

@@ -25,15 +25,16 @@ import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
 import io.elanus.role.streaming.StreamingDeps;
 import io.elanus.role.streaming.StreamingNode;
-import io.elanus.server.cluster.ChannelRoutes;
+import io.elanus.server.cluster.ChannelRouter;
 import io.elanus.server.cluster.Connector;
-import io.elanus.server.cluster.Election;
+import io.elanus.server.cluster.LeaderElection;
 import io.elanus.server.cluster.LeaderLink;
-import io.elanus.server.cluster.Members;
+import io.elanus.server.cluster.Membership;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
 import io.elanus.server.cluster.SessionGuard;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
@@ -61,8 +62,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: fields are set once.
 public final class ClusterProcess implements AutoCloseable {
-  private static final int SEARCH_QUEUE = 16_384;
-  private static final int MAILBOX = 65_536;
+  private static final int SEARCH_QUEUE_CAPACITY = 16_384;
+  private static final int MAILBOX_CAPACITY = 65_536;
 
   /// What the process runs on.
   public record Host(
@@ -85,16 +86,16 @@ public final class ClusterProcess implements AutoCloseable {
   private final List<Role> roles;
   private final Duration ttl;
   private final Loop loop;
-  private final Members members;
-  private final ChannelRoutes routes;
+  private final Membership members;
+  private final ChannelRouter router;
   private final LeaderLink leader;
   private final Map<Class<?>, Object> services = new LinkedHashMap<>();
-  private final List<AutoCloseable> open = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final CompletableFuture<Void> lost = new CompletableFuture<>();
   private volatile @Nullable Session session;
   private volatile boolean serving;
   private volatile boolean leaving;
-  private final @Nullable Election election;
+  private final @Nullable LeaderElection election;
   private final @Nullable Coordinator coordinator;
   private final @Nullable ProxyNode proxy;
 
@@ -115,38 +116,40 @@ public final class ClusterProcess implements AutoCloseable {
     this.roles = List.copyOf(roles);
     this.ttl = ttl;
     Threads threads = host.threads();
-    this.loop = threads.loop("cluster", MAILBOX);
-    this.members = keep(new Members(engines.meta(), threads, loop, connector));
-    this.routes =
-        keep(
-            new ChannelRoutes(
+    this.loop = threads.loop("cluster", MAILBOX_CAPACITY);
+    this.members = register(new Membership(engines.meta(), threads, loop, connector));
+    this.router =
+        register(
+            new ChannelRouter(
                 engines.meta(),
                 threads,
                 loop,
                 members.links(Role.STREAMING_NODE, StreamingService.class)));
-    this.leader = keep(new LeaderLink(engines.meta(), threads, loop, members));
+    this.leader = register(new LeaderLink(engines.meta(), threads, loop, members));
     this.election =
         roles.contains(Role.COORDINATOR)
-            ? keep(new Election(engines.meta(), threads, loop, id, ttl))
+            ? register(new LeaderElection(engines.meta(), threads, loop, id, ttl))
             : null;
-    this.coordinator = election == null ? null : coordinator(election);
+    this.coordinator = election == null ? null : createCoordinator(election);
     if (!roles.equals(List.of(Role.PROXY))) {
-      keep(TextFiles.from(engines.objects()::get));
+      register(TextFiles.from(engines.objects()::get));
     }
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
-      readers();
+      createQueryAndStreamingNodes();
     }
-    Models models = keep(Models.of(settings.edge().proxy().models(), threads));
+    Models models = register(Models.of(settings.frontend().proxy().models(), threads));
     if (roles.contains(Role.DATA_NODE)) {
       DataNode node =
-          keep(Roles.dataNode(threads, engines.objects(), settings, models, host.memory()));
+          register(
+              StandaloneRoles.dataNode(
+                  threads, engines.objects(), settings, models, host.memory()));
       serve(DataNodeService.class, node);
     }
-    this.proxy = roles.contains(Role.PROXY) ? proxy(models) : null;
+    this.proxy = roles.contains(Role.PROXY) ? createProxy(models) : null;
   }
 
-  private <T extends AutoCloseable> T keep(T resource) {
-    open.add(resource);
+  private <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 
@@ -155,7 +158,7 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   /// For the coordinator's services: refused callers wait for the next one.
-  private <S> void lead(Class<S> service, S implementation) {
+  private <S> void serveAsLeader(Class<S> service, S implementation) {
     services.put(
         service,
         SessionGuard.guard(service, implementation, this::isAlive, ErrorCode.SERVICE_NOT_READY));
@@ -163,13 +166,13 @@ public final class ClusterProcess implements AutoCloseable {
 
   /// Whether others certainly take this process for alive.
   public boolean isAlive() {
-    Session announced = session;
-    return announced != null && announced.isAlive();
+    Session registered = session;
+    return registered != null && registered.isAlive();
   }
 
-  private Coordinator coordinator(Election leadership) {
+  private Coordinator createCoordinator(LeaderElection leadership) {
     Coordinator built =
-        keep(
+        register(
             new Coordinator(
                 new CoordinatorDeps(
                     new CoordinatorDeps.Seams(
@@ -185,37 +188,40 @@ public final class ClusterProcess implements AutoCloseable {
                         members.links(Role.QUERY_NODE, QueryNodeService.class),
                         members.links(Role.DATA_NODE, DataNodeService.class),
                         members.links(Role.PROXY, ProxyCacheService.class)),
-                    routes,
+                    router,
                     leadership,
                     settings.coord().coord()),
                 settings.coord().parts().within(host.memory())));
-    lead(TsoService.class, built.tso());
-    lead(CatalogService.class, built.catalog());
-    lead(DataCoordService.class, built.dataCoord());
-    lead(BroadcastService.class, built.acks());
-    lead(QueryCoordService.class, built.queryCoord());
+    serveAsLeader(TsoService.class, built.tso());
+    serveAsLeader(CatalogService.class, built.catalog());
+    serveAsLeader(DataCoordService.class, built.dataCoord());
+    serveAsLeader(BroadcastService.class, built.acks());
+    serveAsLeader(QueryCoordService.class, built.queryCoord());
     return built;
   }
 
   /// What searches: sealed segments on a QueryNode, shards on a StreamingNode.
-  private void readers() {
+  private void createQueryAndStreamingNodes() {
     Threads threads = host.threads();
     FairPool pool =
         new FairPool(
-            threads, "query/search", Runtime.getRuntime().availableProcessors(), SEARCH_QUEUE);
+            threads,
+            "query/search",
+            Runtime.getRuntime().availableProcessors(),
+            SEARCH_QUEUE_CAPACITY);
     FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
     QueryMetrics metrics = new QueryMetrics(host.metrics());
     if (roles.contains(Role.QUERY_NODE)) {
       SegmentLoader loader =
           settings.workers().segmentLoader(engines.objects(), host.memory(), metrics);
-      QueryNode node = keep(new QueryNode(loader, threads, pool, filters, metrics));
+      QueryNode node = register(new QueryNode(loader, threads, pool, filters, metrics));
       serve(QueryNodeService.class, node);
     }
     if (!roles.contains(Role.STREAMING_NODE)) {
       return;
     }
     StreamingNode streaming =
-        keep(
+        register(
             new StreamingNode(
                 new StreamingDeps(
                     new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
@@ -228,7 +234,7 @@ public final class ClusterProcess implements AutoCloseable {
                     settings.workers().streaming())));
     serve(StreamingService.class, streaming);
     Delegators delegators =
-        keep(
+        register(
             new Delegators(
                 new DelegatorDeps(
                     streaming,
@@ -242,20 +248,20 @@ public final class ClusterProcess implements AutoCloseable {
     serve(DelegatorService.class, delegators);
   }
 
-  private ProxyNode proxy(Models models) {
+  private ProxyNode createProxy(Models models) {
     ProxyNode node =
-        keep(
+        register(
             new ProxyNode(
                 new ProxyServices(
                     leader.client(TsoService.class),
                     leader.client(CatalogService.class),
                     leader.client(DataCoordService.class),
                     leader.client(QueryCoordService.class),
-                    routes,
+                    router,
                     members.links(Role.STREAMING_NODE, DelegatorService.class)),
                 new ProxyNode.Surroundings(
                     host.threads(), host.rng(), host.metrics(), models, host.memory()),
-                settings.edge().proxy()));
+                settings.frontend().proxy()));
     serve(ProxyCacheService.class, node);
     return node;
   }
@@ -277,7 +283,7 @@ public final class ClusterProcess implements AutoCloseable {
         leader.client(CatalogService.class),
         host.threads(),
         host.metrics(),
-        settings.edge().proxy().access());
+        settings.frontend().proxy().access());
   }
 
   /// The coordinator, active or standing by; null without the role.
@@ -290,9 +296,9 @@ public final class ClusterProcess implements AutoCloseable {
   }
 
   /// Whether this process's coordinator is the active one and serves.
-  public boolean leads() {
-    Election standing = election;
-    return serving && standing != null && standing.isHeld();
+  public boolean isLeader() {
+    LeaderElection leaderElection = election;
+    return serving && leaderElection != null && leaderElection.isHeld();
   }
 
   /// Announces the process; completes when others can see it. A coordinator goes on to stand for
@@ -301,27 +307,27 @@ public final class ClusterProcess implements AutoCloseable {
   /// @param address where its [#services] are reached, `host:port`
   public CompletableFuture<Void> start(String address) {
     Member member = new Member(id, roles, address);
-    return CompletableFuture.allOf(members.start(), routes.start(), leader.start())
+    return CompletableFuture.allOf(members.start(), router.start(), leader.start())
         .thenCompose(_ -> Session.open(engines.meta(), host.threads(), loop, member, ttl))
-        .thenAcceptAsync(this::announced, loop);
+        .thenAcceptAsync(this::onRegistered, loop);
   }
 
-  private void announced(Session announced) {
-    session = announced;
+  private void onRegistered(Session registered) {
+    session = registered;
     if (leaving) {
-      announced.close();
+      registered.close();
       return;
     }
-    members.watchOver(announced);
-    announced.lost().whenComplete((_, why) -> lost.completeExceptionally(why));
-    Election standing = election;
+    members.setLocalSession(registered);
+    registered.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
+    LeaderElection leaderElection = election;
     Coordinator candidate = coordinator;
-    if (standing == null || candidate == null) {
+    if (leaderElection == null || candidate == null) {
       return;
     }
-    standing.lost().whenComplete((_, why) -> lost.completeExceptionally(why));
-    candidate.lost().whenComplete((_, why) -> lost.completeExceptionally(why));
-    standing
+    leaderElection.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
+    candidate.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
+    leaderElection
         .campaign()
         .thenCompose(_ -> candidate.start())
         .whenComplete((_, failure) -> {
@@ -341,9 +347,9 @@ public final class ClusterProcess implements AutoCloseable {
   /// Tells the others at once that this process goes, so that its work moves. Idempotent.
   public void leave() {
     leaving = true;
-    Session announced = session;
-    if (announced != null) {
-      announced.close();
+    Session registered = session;
+    if (registered != null) {
+      registered.close();
     }
     if (election != null) {
       election.close();
@@ -354,7 +360,7 @@ public final class ClusterProcess implements AutoCloseable {
   @Override
   public void close() {
     leave();
-    for (AutoCloseable resource : open.reversed()) {
+    for (AutoCloseable resource : resources.reversed()) {
       try {
         resource.close();
       } catch (Exception e) {

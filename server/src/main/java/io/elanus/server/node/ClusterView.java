@@ -11,15 +11,15 @@ import io.elanus.role.coord.balance.ChannelView;
 import io.elanus.role.coord.broadcast.LockView;
 import io.elanus.role.coord.broadcast.TaskView;
 import io.elanus.role.coord.broadcast.WaitView;
-import io.elanus.server.health.ManagementHandler;
-import io.elanus.server.health.ManagementHandler.Broadcasts;
-import io.elanus.server.health.NodeState.Broadcast;
-import io.elanus.server.health.NodeState.Channel;
-import io.elanus.server.health.NodeState.Copy;
-import io.elanus.server.health.NodeState.Lock;
-import io.elanus.server.health.NodeState.Shard;
-import io.elanus.server.health.NodeState.Waiting;
-import io.elanus.server.health.NodeState.Way;
+import io.elanus.server.management.ManagementHandler;
+import io.elanus.server.management.ManagementHandler.Broadcasts;
+import io.elanus.server.management.NodeState.Broadcast;
+import io.elanus.server.management.NodeState.Channel;
+import io.elanus.server.management.NodeState.Copy;
+import io.elanus.server.management.NodeState.Lock;
+import io.elanus.server.management.NodeState.Progress;
+import io.elanus.server.management.NodeState.Shard;
+import io.elanus.server.management.NodeState.Waiting;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DelegatorService.ShardStatus;
@@ -36,7 +36,7 @@ import java.util.stream.Collectors;
 /// Thread-safe: asks thread-safe parts.
 record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHandler.Cluster {
   /// A node that doesn't tell must not keep the others from being shown.
-  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(1);
+  private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   @Override
   public CompletableFuture<Broadcasts> broadcasts() {
@@ -60,7 +60,7 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
         task.request(),
         task.age().toMillis(),
         names(task.keys()),
-        new Way(
+        new Progress(
             progress.copies().stream()
                 .map(copy -> new Copy(copy.vchannel().name(), copy.appended(), copy.acked()))
                 .toList(),
@@ -96,7 +96,7 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
 
   @Override
   public CompletableFuture<List<Channel>> channels() {
-    CallContext context = new CallContext(Deadline.after(clock, ANSWER_WITHIN), "channels page");
+    CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "channels page");
     return coordinator.channels().thenCombine(coordinator.shards(context), this::channels);
   }
 
@@ -115,9 +115,10 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
   }
 
   private static Shard shard(ShardStatus status, long now) {
-    HybridTs reached = status.serviceTime();
+    HybridTs serviceTime = status.serviceTime();
     VChannel vchannel = status.vchannel();
-    return new Shard(vchannel.name(), reached.toString(), Math.max(0, now - reached.physicalMs()));
+    return new Shard(
+        vchannel.name(), serviceTime.toString(), Math.max(0, now - serviceTime.physicalMs()));
   }
 
   private static Channel channel(ChannelView view, List<Shard> shards) {

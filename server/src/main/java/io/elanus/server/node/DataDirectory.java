@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.server.config.StartupException;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -85,21 +86,21 @@ public final class DataDirectory implements AutoCloseable {
     Path file = root.resolve("FORMAT");
     try {
       if (!Files.exists(file)) {
-        if (holdsOtherFiles(root)) {
+        if (containsForeignFiles(root)) {
           throw new StartupException(
               root + " is not empty and was not made by Elanus; choose an empty folder with --data",
               null);
         }
-        Path fresh = root.resolve("FORMAT.tmp");
+        Path temporary = root.resolve("FORMAT.tmp");
         // Synced: with an empty file after a power cut the server wouldn't start any more.
         Files.writeString(
-            fresh,
+            temporary,
             FORMAT + "\n",
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE,
             StandardOpenOption.SYNC);
-        Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+        Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
         return;
       }
       String text = Files.readString(file).strip();
@@ -123,7 +124,7 @@ public final class DataDirectory implements AutoCloseable {
     }
   }
 
-  private static boolean holdsOtherFiles(Path root) throws IOException {
+  private static boolean containsForeignFiles(Path root) throws IOException {
     try (Stream<Path> files = Files.list(root)) {
       return files
           .map(path -> String.valueOf(path.getFileName()))
@@ -141,11 +142,11 @@ public final class DataDirectory implements AutoCloseable {
         cause);
   }
 
-  private static void closeQuietly(FileChannel channel, Exception because) {
+  private static void closeQuietly(FileChannel channel, Exception primary) {
     try {
       channel.close();
     } catch (IOException e) {
-      because.addSuppressed(e);
+      primary.addSuppressed(e);
     }
   }
 

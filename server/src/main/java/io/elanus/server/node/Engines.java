@@ -12,6 +12,8 @@ import io.elanus.engine.storage.meta.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.server.config.ServerConfig;
+import io.elanus.server.config.StartupException;
 
 /// The storage engines of one process.
 ///

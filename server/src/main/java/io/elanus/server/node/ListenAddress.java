@@ -1,5 +1,6 @@
 package io.elanus.server.node;
 
+import io.elanus.server.config.StartupException;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -31,7 +32,7 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
       probe.setReuseAddress(true);
       probe.bind(new InetSocketAddress(address, port));
     } catch (IOException e) {
-      throw refused(e);
+      throw bindFailure(e);
     }
   }
 
@@ -45,12 +46,12 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
         return InetAddress.getByName(host);
       }
     } catch (UnknownHostException e) {
-      throw noAddress(e);
+      throw invalidAddress(e);
     }
-    throw noAddress(null);
+    throw invalidAddress(null);
   }
 
-  private StartupException noAddress(@Nullable UnknownHostException cause) {
+  private StartupException invalidAddress(@Nullable UnknownHostException cause) {
     return new StartupException(
         "can't listen on '"
             + host
@@ -61,8 +62,8 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
   }
 
   /// Why the port could not be opened.
-  StartupException refused(IOException cause) {
-    String where = purpose + " port " + host + ":" + port;
+  StartupException bindFailure(IOException cause) {
+    String description = purpose + " port " + host + ":" + port;
     String message = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
     if (message.contains("cannot assign")) {
       return new StartupException(
@@ -74,16 +75,16 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
     }
     if (message.contains("permission denied")) {
       return new StartupException(
-          where + " needs rights that this user does not have; choose another with " + option,
+          description + " needs rights that this user does not have; choose another with " + option,
           cause);
     }
     if (cause instanceof BindException || message.contains("in use")) {
       return new StartupException(
-          where
+          description
               + " is taken (is another server running?); stop it or choose another with "
               + option,
           cause);
     }
-    return new StartupException(where + " can't be opened: " + cause.getMessage(), cause);
+    return new StartupException(description + " can't be opened: " + cause.getMessage(), cause);
   }
 }

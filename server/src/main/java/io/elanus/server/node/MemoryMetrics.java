@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.server.config.MemoryConfig;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;

@@ -18,15 +18,17 @@ import io.elanus.role.proxy.grpc.LoginInterceptor;
 import io.elanus.role.proxy.grpc.MilvusServiceHandler;
 import io.elanus.role.proxy.grpc.NodeFacts;
 import io.elanus.role.proxy.rest.RestHandler;
-import io.elanus.server.health.ManagementAuthentication;
-import io.elanus.server.health.ManagementHandler;
-import io.elanus.server.rpc.Admission;
-import io.elanus.server.rpc.BrowserGuard;
-import io.elanus.server.rpc.EventLoops;
-import io.elanus.server.rpc.HttpPort;
-import io.elanus.server.rpc.PortConfig;
-import io.elanus.server.rpc.PortServer;
-import io.elanus.server.rpc.TlsIdentity;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.StartupException;
+import io.elanus.server.management.ManagementAuthentication;
+import io.elanus.server.management.ManagementHandler;
+import io.elanus.server.transport.Admission;
+import io.elanus.server.transport.BrowserGuard;
+import io.elanus.server.transport.EventLoops;
+import io.elanus.server.transport.HttpPort;
+import io.elanus.server.transport.PortConfig;
+import io.elanus.server.transport.PortServer;
+import io.elanus.server.transport.TlsIdentity;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.ServerInterceptors;
@@ -58,13 +60,13 @@ final class ServerRuntime implements AutoCloseable {
   private static final String CONTRACT_VERSION = "v2.6.17";
 
   /// How often, and how long the log may take to answer.
-  private static final Duration LOG_CHECK = Duration.ofSeconds(5);
+  private static final Duration WAL_PROBE_INTERVAL = Duration.ofSeconds(5);
 
   /// Lines of the access log that may wait for the disk.
   private static final int ACCESS_LINES = 10_000;
 
   /// How soon renewed certificates are seen.
-  private static final Duration TLS_CHECK = Duration.ofSeconds(10);
+  private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(10);
 
   private final NodeSettings settings;
   private final Tracer tracer;
@@ -72,9 +74,9 @@ final class ServerRuntime implements AutoCloseable {
   private final ListenAddress clients;
   private final ListenAddress management;
   private final AtomicReference<@Nullable Throwable> fault = new AtomicReference<>();
-  private volatile @Nullable Throwable logFailure;
+  private volatile @Nullable Throwable walFailure;
   private final AtomicBoolean closed = new AtomicBoolean();
-  private final List<AutoCloseable> open = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final Rng rng =
       new Rng(SystemClock.INSTANCE.nanoTime() ^ SystemClock.INSTANCE.wallMs() << 20);
   private final PrometheusMeterRegistry metrics =
@@ -85,21 +87,21 @@ final class ServerRuntime implements AutoCloseable {
   private @Nullable TlsIdentity tls;
   private int port = -1;
   private int managementPort = -1;
-  private @Nullable String servedData;
+  private @Nullable String dataLocation;
 
   /// `tracer` is closed with the process, after everything that records with it.
   ServerRuntime(NodeSettings settings, Tracer tracer) {
     this.settings = settings;
-    this.tracer = keep(tracer);
+    this.tracer = register(tracer);
     this.memory = settings.memory().newBudget();
     MemoryMetrics.register(settings.memory(), memory, metrics);
-    PortConfig config = settings.edge().port();
+    PortConfig config = settings.frontend().port();
     this.clients = new ListenAddress("client", config.bind(), config.port(), "--port", "--bind");
     this.management =
         new ListenAddress(
             "management",
-            settings.edge().server().managementBind(),
-            settings.edge().server().managementPort(),
+            settings.frontend().server().managementBind(),
+            settings.frontend().server().managementPort(),
             "--management-port",
             "--management-bind");
   }
@@ -125,19 +127,19 @@ final class ServerRuntime implements AutoCloseable {
   }
 
   private void readCertificates() throws StartupException {
-    if (!settings.edge().tls().isOn()) {
+    if (!settings.frontend().tls().isEnabled()) {
       return;
     }
     try {
-      tls = new TlsIdentity(settings.edge().tls());
+      tls = new TlsIdentity(settings.frontend().tls());
     } catch (IOException e) {
       throw new StartupException(String.valueOf(e.getMessage()), e);
     }
   }
 
   /// `resource` is closed with the process, before whatever was kept earlier.
-  <T extends AutoCloseable> T keep(T resource) {
-    open.add(resource);
+  <T extends AutoCloseable> T register(T resource) {
+    resources.add(resource);
     return resource;
   }
 
@@ -145,7 +147,7 @@ final class ServerRuntime implements AutoCloseable {
   SystemThreads threads() {
     SystemThreads running = threads;
     if (running == null) {
-      running = keep(new SystemThreads("elanus", this::onFault));
+      running = register(new SystemThreads("elanus", this::onFault));
       threads = running;
     }
     return running;
@@ -155,9 +157,9 @@ final class ServerRuntime implements AutoCloseable {
   EventLoops loops() {
     EventLoops running = loops;
     if (running == null) {
-      int count = settings.edge().port().netThreads();
+      int count = settings.frontend().port().netThreads();
       running =
-          keep(
+          register(
               new EventLoops(
                   "elanus",
                   count > 0 ? count : Math.max(1, Runtime.getRuntime().availableProcessors() / 2)));
@@ -187,14 +189,14 @@ final class ServerRuntime implements AutoCloseable {
   }
 
   private AccessLog accessLog() throws StartupException {
-    AccessLogConfig config = settings.edge().accessLog();
+    AccessLogConfig config = settings.frontend().accessLog();
     if (!config.files().on()) {
       return AccessLog.OFF;
     }
     try {
       return new AccessLog(
           config.formats(),
-          keep(
+          register(
               new LogFile(
                   config.files(),
                   threads().blockingLoop("proxy/access-log", ACCESS_LINES),
@@ -207,8 +209,8 @@ final class ServerRuntime implements AutoCloseable {
   /// Opens the client port.
   ///
   /// @param deployMode as the contract names it: `STANDALONE` or `DISTRIBUTED`
-  void openClients(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
-    PortConfig config = settings.edge().port();
+  void openClientPort(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
+    PortConfig config = settings.frontend().port();
     EventLoops network = loops();
     Executor large = threads().pool("proxy/large", 2, 1024);
     HealthStatusManager health = new HealthStatusManager();
@@ -226,7 +228,10 @@ final class ServerRuntime implements AutoCloseable {
         ServerInterceptors.interceptForward(
             new MilvusServiceHandler(proxy, facts),
             new CallContextInterceptor(
-                threads().clock(), rng, tracer, settings.edge().proxy().times().defaultTimeout()),
+                threads().clock(),
+                rng,
+                tracer,
+                settings.frontend().proxy().times().defaultTimeout()),
             new AccessLogInterceptor(accessLog, threads().clock()),
             new LoginInterceptor(proxy.access()),
             new CallerInterceptor(proxy));
@@ -237,17 +242,19 @@ final class ServerRuntime implements AutoCloseable {
             threads().clock(),
             large,
             accessLog,
-            settings.edge().proxy().rest().int64AsNumber());
+            settings.frontend().proxy().rest().int64AsNumber());
     rest = restCalls;
     TlsIdentity identity = tls;
     if (identity != null) {
-      keep(
-          threads().timers().every(TLS_CHECK, threads().blocking("server/tls"), identity::refresh)
+      register(
+          threads()
+                  .timers()
+                  .every(TLS_RELOAD_INTERVAL, threads().blocking("server/tls"), identity::refresh)
               ::cancel);
     }
     try {
       PortServer server =
-          keep(
+          register(
               new PortServer(
                   config,
                   identity,
@@ -255,15 +262,15 @@ final class ServerRuntime implements AutoCloseable {
                   List.of(milvus, health.getHealthService().bindService()),
                   guarded(clients, restCalls),
                   admission(large),
-                  settings.edge().proxy().times().defaultTimeout()));
+                  settings.frontend().proxy().times().defaultTimeout()));
       port = server.port();
     } catch (IOException e) {
-      throw clients.refused(e);
+      throw clients.bindFailure(e);
     }
   }
 
   /// Opens the management port unless the settings want none; after that for clients, if any.
-  void openManagement(ManagementHandler.Sources sources, Authenticator authenticator)
+  void openManagementPort(ManagementHandler.Sources sources, Authenticator authenticator)
       throws StartupException {
     if (management.port() < 0) {
       return;
@@ -274,7 +281,7 @@ final class ServerRuntime implements AutoCloseable {
     HttpHandler handler = guarded(management, new ManagementAuthentication(authenticator, pages));
     try {
       HttpPort http =
-          keep(
+          register(
               new HttpPort(
                   management.host(),
                   management.port(),
@@ -283,13 +290,13 @@ final class ServerRuntime implements AutoCloseable {
                   admission(Runnable::run)));
       managementPort = http.port();
     } catch (IOException e) {
-      throw management.refused(e);
+      throw management.bindFailure(e);
     }
   }
 
   private HttpHandler guarded(ListenAddress address, HttpHandler handler) throws StartupException {
     return new BrowserGuard(
-        settings.edge().security().browsers(), address.host(), address.isLoopback(), handler);
+        settings.frontend().security().browsers(), address.host(), address.isLoopback(), handler);
   }
 
   void onFault(String component, Throwable thrown) {
@@ -298,19 +305,22 @@ final class ServerRuntime implements AutoCloseable {
   }
 
   /// Lets [#health] tell, from now on, whether the log can be reached.
-  void watch(WalBackend wal) {
+  void monitorWal(WalBackend wal) {
     SystemThreads running = threads();
-    wal.reach(LOG_CHECK)
+    wal.reach(WAL_PROBE_INTERVAL)
         .whenComplete((_, failure) -> {
-          logFailure = failure == null ? null : WireStatus.classify(failure);
-          running.timers().after(LOG_CHECK, running.blocking("server/log-check"), () -> watch(wal));
+          walFailure = failure == null ? null : WireStatus.classify(failure);
+          running
+              .timers()
+              .after(
+                  WAL_PROBE_INTERVAL, running.blocking("server/log-check"), () -> monitorWal(wal));
         });
   }
 
   /// Abnormal from the first fault on, and while the log can't be reached.
   NodeFacts.Health health() {
     Throwable found = fault.get();
-    found = found == null ? logFailure : found;
+    found = found == null ? walFailure : found;
     return found == null
         ? new NodeFacts.Health(true, List.of())
         : new NodeFacts.Health(false, List.of(String.valueOf(found.getMessage())));
@@ -318,7 +328,7 @@ final class ServerRuntime implements AutoCloseable {
 
   /// The address that clients reach.
   String address() {
-    return settings.edge().port().bind();
+    return settings.frontend().port().bind();
   }
 
   /// What clients connect to, for example `http://127.0.0.1:19530`.
@@ -339,12 +349,12 @@ final class ServerRuntime implements AutoCloseable {
   /// Notes in the log that the process serves now, and later that it stopped.
   ///
   /// @param data where its data is
-  void serving(String data, long startedInMs) {
-    servedData = data;
+  void logStarted(String data, long startupMs) {
+    dataLocation = data;
     log.atInfo()
         .addKeyValue("port", port)
         .addKeyValue("data", data)
-        .addKeyValue("ms", startedInMs)
+        .addKeyValue("ms", startupMs)
         .log("serving");
   }
 
@@ -354,7 +364,7 @@ final class ServerRuntime implements AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
-    for (AutoCloseable resource : open.reversed()) {
+    for (AutoCloseable resource : resources.reversed()) {
       try {
         resource.close();
       } catch (Exception e) {
@@ -363,8 +373,8 @@ final class ServerRuntime implements AutoCloseable {
       }
     }
     metrics.close();
-    if (servedData != null) {
-      log.atInfo().addKeyValue("data", servedData).log("stopped");
+    if (dataLocation != null) {
+      log.atInfo().addKeyValue("data", dataLocation).log("stopped");
     }
   }
 }

@@ -6,6 +6,8 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.server.cluster.Role;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.server.config.StartupException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
@@ -18,17 +20,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 public final class StandaloneNode implements AutoCloseable {
-  private static final long START_LIMIT_S = 600;
+  private static final long STARTUP_TIMEOUT_SECONDS = 600;
 
   private final String data;
   private final NodeSettings settings;
-  private final ServerRuntime frame;
-  private long startedInMs;
+  private final ServerRuntime runtime;
+  private long startupMs;
 
   private StandaloneNode(String data, NodeSettings settings, Tracer tracer) {
     this.data = data;
     this.settings = settings;
-    this.frame = new ServerRuntime(settings, tracer);
+    this.runtime = new ServerRuntime(settings, tracer);
   }
 
   /// Starts a server on a data folder and answers when it serves.
@@ -38,15 +40,14 @@ public final class StandaloneNode implements AutoCloseable {
     return start(directory, settings, Tracer.NONE, () -> {});
   }
 
-  /// The same with traces, recorded by `tracer`, which is closed with the server; `whenClaimed`
-  /// runs as soon as the folder is this server's alone, before anything in it is read: a log file
-  /// there may be opened then and not earlier.
+  /// The same with traces, recorded by `tracer`, which is closed with the server; `onLocked` runs
+  /// as soon as the folder is this server's alone, before anything in it is read: a log file there
+  /// may be opened then and not earlier.
   public static StandaloneNode start(
-      Path directory, Settings settings, Tracer tracer, Runnable whenClaimed)
-      throws StartupException {
+      Path directory, Settings settings, Tracer tracer, Runnable onLocked) throws StartupException {
     StandaloneNode node =
         new StandaloneNode(directory.toString(), NodeSettings.bind(settings), tracer);
-    node.startOrClose(directory, whenClaimed);
+    node.startOrClose(directory, onLocked);
     return node;
   }
 
@@ -63,66 +64,67 @@ public final class StandaloneNode implements AutoCloseable {
     return node;
   }
 
-  private void startOrClose(@Nullable Path path, Runnable whenClaimed) throws StartupException {
-    long began = SystemClock.INSTANCE.nanoTime();
+  private void startOrClose(@Nullable Path path, Runnable onLocked) throws StartupException {
+    long startNanos = SystemClock.INSTANCE.nanoTime();
     try {
-      frame.checkAddresses(true);
-      DataDirectory directory = path == null ? null : frame.keep(DataDirectory.open(path));
-      whenClaimed.run();
+      runtime.checkAddresses(true);
+      DataDirectory directory = path == null ? null : runtime.register(DataDirectory.open(path));
+      onLocked.run();
       start(directory);
     } catch (StartupException | RuntimeException e) {
-      frame.close();
+      runtime.close();
       throw e;
     }
-    startedInMs = (SystemClock.INSTANCE.nanoTime() - began) / 1_000_000;
+    startupMs = (SystemClock.INSTANCE.nanoTime() - startNanos) / 1_000_000;
     if (path != null) {
       PrivateDirectory.warnIfPublic(path);
     }
-    frame.serving(data, startedInMs);
+    runtime.logStarted(data, startupMs);
   }
 
   private void start(@Nullable DataDirectory directory) throws StartupException {
-    Threads threads = frame.threads();
+    Threads threads = runtime.threads();
     if (directory != null) {
-      frame.memory().spillTo(directory.spill());
+      runtime.memory().spillTo(directory.spill());
     }
     Engines engines =
-        frame.keep(
+        runtime.register(
             directory == null
                 ? Engines.inMemory(threads)
-                : Engines.embedded(directory, threads, settings.edge().server()));
-    Roles roles =
-        frame.keep(
-            new Roles(
-                new Roles.Host(
+                : Engines.embedded(directory, threads, settings.frontend().server()));
+    StandaloneRoles roles =
+        runtime.register(
+            new StandaloneRoles(
+                new StandaloneRoles.Host(
                     threads,
-                    frame.rng(),
-                    frame::onFault,
-                    frame.metrics(),
-                    frame.tracer(),
-                    frame.memory()),
+                    runtime.rng(),
+                    runtime::onFault,
+                    runtime.metrics(),
+                    runtime.tracer(),
+                    runtime.memory()),
                 engines,
                 settings));
     await(roles);
-    frame.openClients(roles.proxy().clientApi(), "STANDALONE", Roles.NODE.value());
-    frame.openManagement(
-        new NodeStatus(
-            new NodeStatus.Subject(frame, Roles.NODE, List.of(Role.values()), data),
+    runtime.openClientPort(roles.proxy().clientApi(), "STANDALONE", StandaloneRoles.NODE.value());
+    runtime.openManagementPort(
+        new NodeStateCollector(
+            new NodeStateCollector.NodeDescriptor(
+                runtime, StandaloneRoles.NODE, List.of(Role.values()), data),
             threads.clock(),
             roles.coordinator(),
             () -> true),
         roles.proxy().access());
   }
 
-  private static void await(Roles roles) throws StartupException {
+  private static void await(StandaloneRoles roles) throws StartupException {
     try {
-      roles.start().get(START_LIMIT_S, TimeUnit.SECONDS);
+      roles.start().get(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new StartupException("stored data can't be recovered: " + cause.getMessage(), cause);
     } catch (TimeoutException e) {
       throw new StartupException(
-          "stored data was not recovered within " + START_LIMIT_S + " s; see the log", e);
+          "stored data was not recovered within " + STARTUP_TIMEOUT_SECONDS + " s; see the log", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new StartupException("interrupted while starting", e);
@@ -131,46 +133,46 @@ public final class StandaloneNode implements AutoCloseable {
 
   /// What clients connect to, for example `http://127.0.0.1:19530`.
   public String uri() {
-    return frame.uri();
+    return runtime.uri();
   }
 
   /// The address listened on.
   public String address() {
-    return frame.address();
+    return runtime.address();
   }
 
   /// The client port.
   public int port() {
-    return frame.port();
+    return runtime.port();
   }
 
   /// The address that the management port listens on.
   public String managementAddress() {
-    return settings.edge().server().managementBind();
+    return settings.frontend().server().managementBind();
   }
 
   /// The management port, -1 when there is none.
   public int managementPort() {
-    return frame.managementPort();
+    return runtime.managementPort();
   }
 
-  public String dataFolder() {
+  public String dataLocation() {
     return data;
   }
 
   /// From the call to ready, milliseconds.
-  public long startedInMs() {
-    return startedInMs;
+  public long startupMs() {
+    return startupMs;
   }
 
   /// Stops taking requests, then everything behind, last opened first. Idempotent.
   @Override
   public void close() {
-    frame.close();
+    runtime.close();
   }
 
   /// Returns the memory budget that this server reserves from.
   public MemoryBudget memory() {
-    return frame.memory();
+    return runtime.memory();
   }
 }

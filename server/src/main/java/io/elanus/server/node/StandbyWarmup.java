@@ -10,6 +10,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.coord.Coordinator;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
@@ -26,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: stateless.
 public final class StandbyWarmup {
   /// Names of its threads begin so. What they log is about nothing that exists.
-  public static final String THREADS = "rehearsal";
+  public static final String THREAD_PREFIX = "rehearsal";
 
   private static final Logger log = LoggerFactory.getLogger(StandbyWarmup.class);
   private static final int TAKEOVERS = 3;
@@ -38,18 +39,19 @@ public final class StandbyWarmup {
   static boolean run() {
     NodeSettings settings = NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "1")));
     try (SystemThreads threads =
-            new SystemThreads(THREADS, (where, fault) -> log.atDebug().setCause(fault).log(where));
+            new SystemThreads(
+                THREAD_PREFIX, (where, fault) -> log.atDebug().setCause(fault).log(where));
         Engines engines = Engines.inMemory(threads)) {
       for (int i = 0; i < TAKEOVERS; i++) {
-        Roles.Host host =
-            new Roles.Host(
+        StandaloneRoles.Host host =
+            new StandaloneRoles.Host(
                 threads,
                 new Rng(i),
                 (_, _) -> {},
                 new SimpleMeterRegistry(),
                 Tracer.NONE,
                 MemoryBudget.unlimited());
-        try (Roles roles = new Roles(host, engines, settings)) {
+        try (StandaloneRoles roles = new StandaloneRoles(host, engines, settings)) {
           takeOver(roles.coordinator(), i);
         }
       }
@@ -62,13 +64,13 @@ public final class StandbyWarmup {
 
   private static void takeOver(Coordinator coordinator, int number) {
     coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady()).join();
-    CallContext context = CallContext.background(THREADS);
+    CallContext context = CallContext.background(THREAD_PREFIX);
     for (int i = 0; i < COLLECTIONS; i++) {
-      coordinator.catalog().ddl(context, creation("c" + number + "_" + i)).join();
+      coordinator.catalog().ddl(context, createCollection("c" + number + "_" + i)).join();
     }
   }
 
-  private static DdlRequest creation(String name) {
+  private static DdlRequest createCollection(String name) {
     FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
     FieldSchema id = FieldSchema.of(0, "id", DataType.INT64).withFlags(key);
     FieldSchema vector =

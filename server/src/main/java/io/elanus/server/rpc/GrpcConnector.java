@@ -4,6 +4,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.time.Clock;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.server.transport.EventLoops;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ public final class GrpcConnector implements Connector, AutoCloseable {
   private final int maxReceiveBytes;
   private final InternalAuth auth;
   private final ConcurrentHashMap<NodeId, RemoteLink> links = new ConcurrentHashMap<>();
-  private volatile Map<Class<?>, Object> own = Map.of();
+  private volatile Map<Class<?>, Object> localServices = Map.of();
 
   /// @param maxReceiveBytes largest reply that is accepted
   public GrpcConnector(
@@ -32,13 +33,13 @@ public final class GrpcConnector implements Connector, AutoCloseable {
   }
 
   /// What this process serves, by interface of `wire.service`.
-  public void serveSelf(Map<Class<?>, Object> services) {
-    own = Map.copyOf(services);
+  public void setLocalServices(Map<Class<?>, Object> services) {
+    localServices = Map.copyOf(services);
   }
 
   @Override
   public <S> S connect(Member member, Class<S> service) {
-    @Nullable Object local = member.node().equals(self) ? own.get(service) : null;
+    @Nullable Object local = member.node().equals(self) ? localServices.get(service) : null;
     if (local != null) {
       return service.cast(local);
     }
@@ -53,16 +54,16 @@ public final class GrpcConnector implements Connector, AutoCloseable {
   }
 
   @Override
-  public void forget(Member member) {
+  public void disconnect(Member member) {
     RemoteLink link = links.remove(member.node());
     if (link != null) {
-      link.abandon();
+      link.shutdownNow();
     }
   }
 
   @Override
   public void close() {
-    links.values().forEach(RemoteLink::abandon);
+    links.values().forEach(RemoteLink::shutdownNow);
     links.values().forEach(RemoteLink::close);
   }
 }

@@ -1,5 +1,7 @@
 package io.elanus.server.rpc;
 
+import io.elanus.server.transport.TlsConfig;
+import io.elanus.server.transport.TlsIdentity;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;

@@ -36,7 +36,7 @@ final class InternalFrames {
   record Request<Q>(CallContext context, Q body) {}
 
   static byte[] request(CallContext context, Object body, Class<?> type, Clock clock) {
-    long left = context.deadline().isNone() ? -1 : context.deadline().left(clock).toNanos();
+    long remaining = context.deadline().isNone() ? -1 : context.deadline().left(clock).toNanos();
     byte[] json = InternalJson.write(body, type);
     ByteWriter out =
         new ByteWriter(json.length + 64)
@@ -44,7 +44,7 @@ final class InternalFrames {
             .text(context.requestId())
             .text(context.idempotencyKey())
             .text(context.span().traceparent())
-            .i64(left)
+            .i64(remaining)
             .blob(json);
     if (body instanceof DdlRequest) {
       writeCaller(out, context.caller());
@@ -67,7 +67,7 @@ final class InternalFrames {
 
   private static Caller readCaller(ByteReader in) {
     Caller caller = new Caller(in.text(), Operation.UNKNOWN, "");
-    for (long left = in.varint(); left > 0; left--) {
+    for (long remaining = in.varint(); remaining > 0; remaining--) {
       caller.bind(new Caller.Name(in.text(), in.u8() == 0 ? null : in.text()), in.i64());
     }
     return caller.user().isEmpty() ? Caller.NONE : caller;
@@ -83,8 +83,9 @@ final class InternalFrames {
     String requestId = in.text();
     String idempotencyKey = in.text();
     Span caller = tracer.resume(in.text());
-    long left = in.i64();
-    Deadline deadline = left < 0 ? Deadline.NONE : Deadline.after(clock, Duration.ofNanos(left));
+    long remaining = in.i64();
+    Deadline deadline =
+        remaining < 0 ? Deadline.NONE : Deadline.after(clock, Duration.ofNanos(remaining));
     CallContext context = new CallContext(deadline, requestId, idempotencyKey, caller);
     Q body = InternalJson.read(in.blob(), type);
     return new Request<>(
@@ -97,13 +98,13 @@ final class InternalFrames {
   }
 
   static byte[] failure(Throwable fault) {
-    DbException known = WireStatus.classify(fault);
-    int flags = (known.blame() == Blame.INPUT ? INPUT : 0) | (known.isRetriable() ? RETRIABLE : 0);
+    DbException error = WireStatus.classify(fault);
+    int flags = (error.blame() == Blame.INPUT ? INPUT : 0) | (error.isRetriable() ? RETRIABLE : 0);
     return new ByteWriter(128)
         .u8(1)
-        .varint(known.code().number())
+        .varint(error.code().number())
         .u8(flags)
-        .text(String.valueOf(known.getMessage()))
+        .text(String.valueOf(error.getMessage()))
         .toArray();
   }
 

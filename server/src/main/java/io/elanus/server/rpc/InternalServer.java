@@ -10,6 +10,7 @@ import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Tracer;
+import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.grpc.Metadata;
@@ -68,12 +69,12 @@ public final class InternalServer {
       Endpoint<S, Q, R> endpoint, S service) {
     return (call, _) -> {
       call.request(1);
-      return new Served<>(endpoint, service, call);
+      return new CallListener<>(endpoint, service, call);
     };
   }
 
   /// One call. gRPC invokes the listener's methods one at a time.
-  private final class Served<S, Q, R> extends ServerCall.Listener<byte[]> {
+  private final class CallListener<S, Q, R> extends ServerCall.Listener<byte[]> {
     private final Endpoint<S, Q, R> endpoint;
     private final S service;
     private final ServerCall<byte[], byte[]> call;
@@ -82,7 +83,7 @@ public final class InternalServer {
     private final CompletableFuture<Done> closed = new CompletableFuture<>();
     private byte @Nullable [] frame;
 
-    Served(Endpoint<S, Q, R> endpoint, S service, ServerCall<byte[], byte[]> call) {
+    CallListener(Endpoint<S, Q, R> endpoint, S service, ServerCall<byte[], byte[]> call) {
       this.endpoint = endpoint;
       this.service = service;
       this.call = call;
@@ -105,7 +106,7 @@ public final class InternalServer {
           .whenComplete((reply, fault) -> {
             try {
               if (!cancellation.isCancelled()) {
-                send(call, answer(endpoint, reply, fault));
+                send(call, encodeResponse(endpoint, reply, fault));
               }
             } finally {
               closed.thenRun(memory::close);
@@ -157,13 +158,13 @@ public final class InternalServer {
     /// Ends waits for memory early enough for the retriable error to reach the client.
     private void stopWaitingBefore(Deadline deadline) {
       if (!deadline.isNone()) {
-        long left = deadline.left(clock).toNanos();
+        long remainingNanos = deadline.left(clock).toNanos();
         var timer =
             loops
                 .group()
                 .schedule(
                     memory::stopWaiting,
-                    left - Math.min(MAX_MARGIN_NANOS, left / 5),
+                    remainingNanos - Math.min(MAX_MARGIN_NANOS, remainingNanos / 5),
                     TimeUnit.NANOSECONDS);
         closed.thenRun(() -> timer.cancel(false));
       }
@@ -171,7 +172,7 @@ public final class InternalServer {
   }
 
   /// Never throws: a caller without a deadline would wait for ever.
-  private static <R> byte[] answer(
+  private static <R> byte[] encodeResponse(
       Endpoint<?, ?, R> endpoint, @Nullable R reply, @Nullable Throwable fault) {
     if (fault != null) {
       return InternalFrames.failure(fault);

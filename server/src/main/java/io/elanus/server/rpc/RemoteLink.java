@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
+import io.elanus.server.transport.EventLoops;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import io.grpc.Attributes;
@@ -88,17 +89,17 @@ public final class RemoteLink implements AutoCloseable {
       return CompletableFuture.failedFuture(
           DbException.unexpected(endpoint.name() + "'s request can't be written: " + e, e));
     }
-    Sending sending = new Sending();
-    CallOptions options = CallOptions.DEFAULT.withStreamTracerFactory(sending);
+    SendTracker tracker = new SendTracker();
+    CallOptions options = CallOptions.DEFAULT.withStreamTracerFactory(tracker);
     if (!context.deadline().isNone()) {
       options =
           options.withDeadlineAfter(context.deadline().left(clock).toNanos(), TimeUnit.NANOSECONDS);
     }
     CompletableFuture<R> reply = new CompletableFuture<>();
     CompletableFuture<byte[]> response = new CompletableFuture<>();
-    response.whenComplete((received, lost) -> {
-      if (lost != null) {
-        reply.completeExceptionally(lost);
+    response.whenComplete((received, error) -> {
+      if (error != null) {
+        reply.completeExceptionally(error);
       } else if (endpoint.isRead()) {
         decodeWhenFree(endpoint, context, received, reply);
       } else {
@@ -110,7 +111,7 @@ public final class RemoteLink implements AutoCloseable {
       }
     });
     ClientCall<byte[], byte[]> call = newCall(endpoint, options);
-    call.start(new Answer(endpoint, sending, response), new Metadata());
+    call.start(new ResponseListener(endpoint, tracker, response), new Metadata());
     call.request(1);
     call.sendMessage(frame);
     call.halfClose();
@@ -167,8 +168,8 @@ public final class RemoteLink implements AutoCloseable {
   }
 
   /// Whether a call has left this process.
-  private static final class Sending extends ClientStreamTracer.Factory {
-    private volatile boolean begun;
+  private static final class SendTracker extends ClientStreamTracer.Factory {
+    private volatile boolean streamCreated;
 
     @Override
     public ClientStreamTracer newClientStreamTracer(
@@ -176,21 +177,22 @@ public final class RemoteLink implements AutoCloseable {
       return new ClientStreamTracer() {
         @Override
         public void streamCreated(Attributes transport, Metadata sent) {
-          begun = true;
+          streamCreated = true;
         }
       };
     }
   }
 
-  private static final class Answer extends ClientCall.Listener<byte[]> {
+  private static final class ResponseListener extends ClientCall.Listener<byte[]> {
     private final Endpoint<?, ?, ?> endpoint;
-    private final Sending sending;
+    private final SendTracker tracker;
     private final CompletableFuture<byte[]> reply;
     private byte @Nullable [] frame;
 
-    Answer(Endpoint<?, ?, ?> endpoint, Sending sending, CompletableFuture<byte[]> reply) {
+    ResponseListener(
+        Endpoint<?, ?, ?> endpoint, SendTracker tracker, CompletableFuture<byte[]> reply) {
       this.endpoint = endpoint;
-      this.sending = sending;
+      this.tracker = tracker;
       this.reply = reply;
     }
 
@@ -205,11 +207,11 @@ public final class RemoteLink implements AutoCloseable {
       if (status.isOk() && received != null) {
         reply.complete(received);
       } else {
-        reply.completeExceptionally(lost(status));
+        reply.completeExceptionally(toException(status));
       }
     }
 
-    private DbException lost(Status status) {
+    private DbException toException(Status status) {
       // Only these say what happened; after any other the call may have been carried out or not.
       ErrorCode code =
           switch (status.getCode()) {
@@ -232,27 +234,27 @@ public final class RemoteLink implements AutoCloseable {
                 UNAUTHENTICATED ->
                 ErrorCode.NODE_NOT_AVAILABLE;
           };
-      String why = status.getDescription();
-      DbException lost =
+      String description = status.getDescription();
+      DbException error =
           DbException.described(
               code,
-              why == null || code == ErrorCode.DEADLINE_EXCEEDED
+              description == null || code == ErrorCode.DEADLINE_EXCEEDED
                   ? endpoint.name()
-                  : endpoint.name() + ": " + why);
-      return sending.begun || code != ErrorCode.NODE_NOT_AVAILABLE
-          ? lost
-          : lost.causedBy(new ConnectException(why));
+                  : endpoint.name() + ": " + description);
+      return tracker.streamCreated || code != ErrorCode.NODE_NOT_AVAILABLE
+          ? error
+          : error.causedBy(new ConnectException(description));
     }
   }
 
   /// Fails the calls under way and refuses more, without waiting.
-  void abandon() {
+  void shutdownNow() {
     channel.shutdownNow();
   }
 
   @Override
   public void close() {
-    abandon();
+    shutdownNow();
     try {
       channel.awaitTermination(1, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

@@ -25,9 +25,9 @@ record CatalogModel(
   }
 
   /// What a request comes to: another catalog (or the same one), or a refusal.
-  record Outcome(@Nullable CatalogModel after, @Nullable ErrorCode refusal) {}
+  record Outcome(@Nullable CatalogModel after, @Nullable ErrorCode error) {}
 
-  private static Outcome refused(ErrorCode code) {
+  private static Outcome rejected(ErrorCode code) {
     return new Outcome(null, code);
   }
 
@@ -66,26 +66,26 @@ record CatalogModel(
 
   private Outcome create(String name, int identity) {
     if (aliases.containsKey(name)) {
-      return refused(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
+      return rejected(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
     }
     Integer existing = names.get(name);
     if (existing != null) {
       // The same request again changes nothing; a collection that was altered since is another.
-      return properties.containsKey(existing) ? refused(ErrorCode.PARAMETER_INVALID) : unchanged();
+      return properties.containsKey(existing) ? rejected(ErrorCode.PARAMETER_INVALID) : unchanged();
     }
     return new Outcome(new CatalogModel(with(names, name, identity), aliases, properties), null);
   }
 
   private Outcome drop(String name) {
     if (aliases.containsKey(name)) {
-      return refused(ErrorCode.PARAMETER_INVALID);
+      return rejected(ErrorCode.PARAMETER_INVALID);
     }
     Integer dropped = names.get(name);
     if (dropped == null) {
       return unchanged();
     }
     return aliases.containsValue(dropped)
-        ? refused(ErrorCode.PARAMETER_INVALID)
+        ? rejected(ErrorCode.PARAMETER_INVALID)
         : new Outcome(
             new CatalogModel(with(names, name, null), aliases, with(properties, dropped, null)),
             null);
@@ -93,17 +93,17 @@ record CatalogModel(
 
   private Outcome rename(String name, String newName) {
     if (name.equals(newName) || aliases.containsKey(name)) {
-      return refused(ErrorCode.PARAMETER_INVALID);
+      return rejected(ErrorCode.PARAMETER_INVALID);
     }
     if (aliases.containsKey(newName)) {
-      return refused(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
+      return rejected(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
     }
     if (names.containsKey(newName)) {
-      return refused(ErrorCode.PARAMETER_INVALID);
+      return rejected(ErrorCode.PARAMETER_INVALID);
     }
     Integer renamed = names.get(name);
     return renamed == null
-        ? refused(ErrorCode.COLLECTION_NOT_FOUND)
+        ? rejected(ErrorCode.COLLECTION_NOT_FOUND)
         : new Outcome(
             new CatalogModel(with(with(names, name, null), newName, renamed), aliases, properties),
             null);
@@ -111,27 +111,27 @@ record CatalogModel(
 
   private Outcome createAlias(String collection, String alias) {
     if (names.containsKey(alias)) {
-      return refused(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
+      return rejected(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
     }
     Integer target = resolve(collection);
     if (target == null) {
-      return refused(ErrorCode.COLLECTION_NOT_FOUND);
+      return rejected(ErrorCode.COLLECTION_NOT_FOUND);
     }
     Integer existing = aliases.get(alias);
     return existing == null || existing.equals(target)
         ? point(alias, target)
-        : refused(ErrorCode.ALIAS_ALREADY_EXIST);
+        : rejected(ErrorCode.ALIAS_ALREADY_EXIST);
   }
 
   private Outcome alterAlias(String collection, String alias) {
     if (names.containsKey(alias)) {
-      return refused(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
+      return rejected(ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT);
     }
     Integer target = resolve(collection);
     if (target == null) {
-      return refused(ErrorCode.COLLECTION_NOT_FOUND);
+      return rejected(ErrorCode.COLLECTION_NOT_FOUND);
     }
-    return aliases.containsKey(alias) ? point(alias, target) : refused(ErrorCode.ALIAS_NOT_FOUND);
+    return aliases.containsKey(alias) ? point(alias, target) : rejected(ErrorCode.ALIAS_NOT_FOUND);
   }
 
   private Outcome point(String alias, Integer target) {
@@ -145,7 +145,7 @@ record CatalogModel(
   private Outcome alter(String name, String value) {
     Integer altered = resolve(name);
     return altered == null
-        ? refused(ErrorCode.COLLECTION_NOT_FOUND)
+        ? rejected(ErrorCode.COLLECTION_NOT_FOUND)
         : new Outcome(new CatalogModel(names, aliases, with(properties, altered, value)), null);
   }
 }

@@ -20,7 +20,8 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.cluster.Role;
-import io.elanus.server.health.NodeState.Channel;
+import io.elanus.server.config.StartupException;
+import io.elanus.server.management.NodeState.Channel;
 import io.elanus.server.rpc.Loopback;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.service.CallContext;
@@ -78,23 +79,23 @@ class ClusterNodeIT {
 
   /// What etcd, Kafka and S3 are to a cluster.
   private final SystemThreads storeThreads =
-      keep(new SystemThreads("stores", (_, fault) -> assertThat(fault).isNull()));
+      register(new SystemThreads("stores", (_, fault) -> assertThat(fault).isNull()));
 
   private final MetaStore meta =
-      keep(new MemoryMetaStore(storeThreads.clock(), storeThreads.timers()));
-  private final WalBackend wal = keep(new MemoryWal());
-  private final ObjectStore objects = keep(new MemoryObjectStore());
+      register(new MemoryMetaStore(storeThreads.clock(), storeThreads.timers()));
+  private final WalBackend wal = register(new MemoryWal());
+  private final ObjectStore objects = register(new MemoryObjectStore());
 
-  private <T extends AutoCloseable> T keep(T resource) {
+  private <T extends AutoCloseable> T register(T resource) {
     open.add(resource);
     return resource;
   }
 
   /// The stores as one process sees them: they outlive it.
-  private final class Shared implements EngineSource {
+  private final class SharedEngines implements EngineSource {
     private final WalBackend wal;
 
-    Shared(WalBackend wal) {
+    SharedEngines(WalBackend wal) {
       this.wal = wal;
     }
 
@@ -118,16 +119,16 @@ class ClusterNodeIT {
   }
 
   private ClusterNode start(Role role) throws StartupException {
-    return keep(
+    return register(
         ClusterNode.start(
-            List.of(role), Settings.of(SETTINGS), traces, "memory", _ -> new Shared(wal)));
+            List.of(role), Settings.of(SETTINGS), traces, "memory", _ -> new SharedEngines(wal)));
   }
 
   private @Nullable ClusterNode active;
   private @Nullable ClusterNode queryNode;
 
   /// The coordinator that leads.
-  private ClusterNode started() {
+  private ClusterNode activeCoordinator() {
     return Objects.requireNonNull(active);
   }
 
@@ -224,7 +225,7 @@ class ClusterNodeIT {
 
   /// Waits until all rows are read from sealed segments on the query node.
   private void awaitHandedOver(long rows) throws Exception {
-    Coordinator leader = Objects.requireNonNull(started().process().coordinatorOrNull());
+    Coordinator leader = Objects.requireNonNull(activeCoordinator().process().coordinatorOrNull());
     QueryCoordService loads = leader.queryCoord();
     CallContext context = CallContext.background("test");
     CollectionId id =
@@ -254,7 +255,7 @@ class ClusterNodeIT {
   }
 
   /// What a client does and must see; `whenIndexed` runs once the index is built.
-  private void useAsClient(Step whenIndexed) throws Exception {
+  private void runClientScenario(Step whenIndexed) throws Exception {
     create();
     ok("entities/insert", rows(0, ROWS, 0));
     assertThat(count("")).isEqualTo(ROWS);
@@ -311,8 +312,8 @@ class ClusterNodeIT {
   }
 
   @Test
-  void aClientOfAClusterSeesOneServer() throws Exception {
-    useAsClient(() -> awaitHandedOver(ROWS));
+  void clusterPassesClientScenario() throws Exception {
+    runClientScenario(() -> awaitHandedOver(ROWS));
   }
 
   private List<String> paths(String name) {
@@ -320,7 +321,7 @@ class ClusterNodeIT {
   }
 
   @Test
-  void aTraceFollowsARequestThroughTheProcesses() throws Exception {
+  void propagatesTraceAcrossProcesses() throws Exception {
     create();
     ok("entities/insert", rows(0, 10, 0));
     assertThat(count("")).isEqualTo(10);
@@ -341,29 +342,31 @@ class ClusterNodeIT {
     create();
     ok("entities/insert", rows(0, 10, 0));
     awaitLoaded();
-    Coordinator leader = Objects.requireNonNull(started().process().coordinatorOrNull());
+    Coordinator leader = Objects.requireNonNull(activeCoordinator().process().coordinatorOrNull());
 
     List<Channel> channels =
         new ClusterView(leader, SystemClock.INSTANCE).channels().get(10, TimeUnit.SECONDS);
 
     assertThat(channels).hasSize(16).allMatch(Channel::open).allMatch(it -> it.term() > 0);
     assertThat(channels).extracting(Channel::lastTick).doesNotContainNull();
-    assertThat(channels).extracting(Channel::node).doesNotContain(started().process().id().value());
+    assertThat(channels)
+        .extracting(Channel::node)
+        .doesNotContain(activeCoordinator().process().id().value());
     assertThat(channels.stream().flatMap(channel -> channel.shards().stream()))
         .hasSize(2)
         .allMatch(shard -> shard.lagMs() >= 0);
   }
 
   @Test
-  void aClientOfOneProcessSeesTheSame() throws Exception {
+  void standalonePassesClientScenario() throws Exception {
     try (StandaloneNode node = StandaloneNode.startInMemory(Settings.of(SETTINGS))) {
       base = base(node.port());
-      useAsClient(() -> {});
+      runClientScenario(() -> {});
     }
   }
 
   @Test
-  void errorsCrossTheLinksUnchanged() throws Exception {
+  void preservesErrorsAcrossInternalRpc() throws Exception {
     JsonNode missing = post("collections/get_stats", "{\"collectionName\":\"none\"}");
     assertThat(missing.get("code").asInt()).isEqualTo(100);
     assertThat(missing.get("message").asString())
@@ -375,11 +378,11 @@ class ClusterNodeIT {
   }
 
   @Test
-  void theStandbyServesWhenTheActiveCoordinatorEnds() throws Exception {
+  void failsOverToStandbyCoordinator() throws Exception {
     create();
     ok("entities/insert", rows(0, 10, 0));
 
-    started().close();
+    activeCoordinator().close();
 
     ok("collections/create", "{\"collectionName\":\"later\",\"dimension\":4}");
     assertThat(ok("collections/list", "{}")).hasSize(2);
@@ -388,8 +391,8 @@ class ClusterNodeIT {
   }
 
   /// A log whose service answers its first caller only.
-  private static final class LostWal implements WalBackend {
-    private final AtomicInteger asked = new AtomicInteger();
+  private static final class UnreachableWal implements WalBackend {
+    private final AtomicInteger probes = new AtomicInteger();
     private final WalBackend wal = new MemoryWal();
 
     @Override
@@ -399,7 +402,7 @@ class ClusterNodeIT {
 
     @Override
     public CompletableFuture<Void> reach(Duration limit) {
-      return asked.getAndIncrement() == 0
+      return probes.getAndIncrement() == 0
           ? CompletableFuture.completedFuture(null)
           : CompletableFuture.failedFuture(DbException.of(ErrorCode.IO_FAILED, "the log is away"));
     }
@@ -411,19 +414,19 @@ class ClusterNodeIT {
   }
 
   @Test
-  void aStreamingNodeThatCantReachItsLogIsNeitherReadyNorHealthy() throws Exception {
+  void unreachableWalFailsStartupAndHealthCheck() throws Exception {
     Map<String, String> settings = new TreeMap<>(SETTINGS);
     settings.put("common.http.managementPort", "0");
-    EngineSource engines = new Shared(keep(new LostWal()));
+    EngineSource engines = new SharedEngines(register(new UnreachableWal()));
     List<Role> roles = List.of(Role.STREAMING_NODE, Role.PROXY);
 
     ClusterNode node =
-        keep(ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> engines));
+        register(ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> engines));
 
     URI health = URI.create("http://127.0.0.1:" + node.managementPort() + "/healthz");
-    HttpResponse<String> answer =
+    HttpResponse<String> response =
         client.send(HttpRequest.newBuilder(health).build(), HttpResponse.BodyHandlers.ofString());
-    assertThat(answer.statusCode()).isEqualTo(500);
+    assertThat(response.statusCode()).isEqualTo(500);
     assertThatThrownBy(
             () -> ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> engines))
         .isInstanceOf(StartupException.class)
@@ -432,7 +435,7 @@ class ClusterNodeIT {
   }
 
   @Test
-  void aProxyThatOthersTakeForGoneRefusesItsClients() throws Exception {
+  void proxyRejectsRequestsAfterSessionLoss() throws Exception {
     ClusterNode other = start(Role.PROXY);
     base = base(other.port());
     ok("collections/list", "{}");
@@ -453,9 +456,9 @@ class ClusterNodeIT {
                     "common.security.authorizationEnabled",
                     "true"));
     ClusterNode node =
-        keep(
+        register(
             ClusterNode.start(
-                List.of(Role.DATA_NODE), secured, traces, "memory", _ -> new Shared(wal)));
+                List.of(Role.DATA_NODE), secured, traces, "memory", _ -> new SharedEngines(wal)));
     HttpRequest.Builder page =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + node.managementPort()));
     for (String password : List.of("wrong", "Milvus")) {
@@ -464,9 +467,9 @@ class ClusterNodeIT {
           .isEqualTo(password.equals("wrong") ? 401 : 200);
     }
 
-    int port = URI.create("//" + started().internalAddress()).getPort();
+    int port = URI.create("//" + activeCoordinator().internalAddress()).getPort();
     CatalogService stranger =
-        keep(new Loopback("stranger")).link(port).client(CatalogService.class);
+        register(new Loopback("stranger")).link(port).client(CatalogService.class);
     assertThatThrownBy(() ->
             stranger.access(CallContext.background("test"), new CatalogService.FindAccess()).join())
         .hasMessageContaining("elanus.cluster.secret");
@@ -481,9 +484,13 @@ class ClusterNodeIT {
                 "elanus.cluster.address",
                 "127.0.0.1"));
     assertThatThrownBy(() ->
-            keep(
+            register(
                 ClusterNode.start(
-                    List.of(Role.DATA_NODE), exposed, traces, "memory", _ -> new Shared(wal))))
+                    List.of(Role.DATA_NODE),
+                    exposed,
+                    traces,
+                    "memory",
+                    _ -> new SharedEngines(wal))))
         .hasMessageContaining("internal RPC is not authenticated");
   }
 }

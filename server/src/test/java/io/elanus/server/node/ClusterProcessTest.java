@@ -16,6 +16,7 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.testkit.FaultyMetaStore;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.service.CallContext;
@@ -44,7 +45,7 @@ final class ClusterProcessTest {
     }
 
     @Override
-    public void forget(Member member) {}
+    public void disconnect(Member member) {}
   }
 
   private ClusterProcess process(MetaStore store, Role... roles) {
@@ -61,11 +62,11 @@ final class ClusterProcessTest {
 
   /// Its lease may look alive to it for a while, as after a pause; the store knows better.
   @Test
-  void aDeposedCoordinatorEndsItsProcessAndIsNoFault() {
+  void fencedCoordinatorStopsWithoutReportingFault() {
     ClusterProcess process = process(meta, Role.COORDINATOR);
     threads.await(process.start("here"));
     threads.pump();
-    assertThat(process.leads()).isTrue();
+    assertThat(process.isLeader()).isTrue();
 
     threads.await(meta.txn(Txn.put("coord/term", "2".getBytes(StandardCharsets.UTF_8))));
     requireNonNull(process.coordinatorOrNull())
@@ -77,7 +78,7 @@ final class ClusterProcessTest {
     assertThat(faults).isEmpty();
   }
 
-  private record Ending(Watch watch, Runnable then) implements Watch {
+  private record NotifyingWatch(Watch watch, Runnable onClose) implements Watch {
     @Override
     public long startRevision() {
       return watch.startRevision();
@@ -86,26 +87,27 @@ final class ClusterProcessTest {
     @Override
     public void close() {
       watch.close();
-      then.run();
+      onClose.run();
     }
   }
 
-  /// `store`; `then` runs whenever a watch has been closed.
-  private static MetaStore afterWatches(MetaStore store, Runnable then) {
+  /// `store`; `onClose` runs whenever a watch has been closed.
+  private static MetaStore afterWatches(MetaStore store, Runnable onClose) {
     return (MetaStore)
         Proxy.newProxyInstance(
             MetaStore.class.getClassLoader(),
             new Class<?>[] {MetaStore.class},
             (_, method, arguments) -> {
-              Object answer = method.invoke(store, arguments);
+              Object response = method.invoke(store, arguments);
               return method.getName().equals("watch")
-                  ? ((CompletableFuture<?>) answer).thenApply(it -> new Ending((Watch) it, then))
-                  : answer;
+                  ? ((CompletableFuture<?>) response)
+                      .thenApply(it -> new NotifyingWatch((Watch) it, onClose))
+                  : response;
             });
   }
 
   @Test
-  void aProcessThatIsAnnouncedWhileItClosesLeavesAllTheSame() {
+  void removesSessionRegisteredDuringClose() {
     FaultyMetaStore slow = new FaultyMetaStore(meta);
     MetaStore store =
         afterWatches(

@@ -16,6 +16,7 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.proxy.task.ProxyNode;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.DdlRequest;
@@ -47,33 +48,33 @@ class DdlRaceIT {
   private static final int CLIENTS = 20;
   private static final String DB = "default";
   private static final List<String> NAMES = List.of("ash", "beech", "cedar", "elm", "fir");
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /// A request with the span of ticks in which it was decided. A success names its own tick.
-  private record Answer(
-      DdlRequest request, HybridTs asked, HybridTs answered, @Nullable ErrorCode refusal) {}
+  private record Invocation(
+      DdlRequest request, HybridTs startTs, HybridTs endTs, @Nullable ErrorCode error) {}
 
   /// One server life over a folder.
-  private static final class Life implements AutoCloseable {
+  private static final class TestServer implements AutoCloseable {
     private final SystemThreads threads =
         new SystemThreads("race", (where, fault) -> assertThat(fault).as(where).isNull());
-    private final DataDirectory folder;
+    private final DataDirectory directory;
     private final Engines engines;
-    private final Roles roles;
+    private final StandaloneRoles roles;
 
-    Life(Path path) throws Exception {
+    TestServer(Path path) throws Exception {
       NodeSettings settings = NodeSettings.bind(Settings.EMPTY);
-      folder = DataDirectory.open(path);
-      engines = Engines.embedded(folder, threads, settings.edge().server());
-      Roles.Host host =
-          new Roles.Host(
+      directory = DataDirectory.open(path);
+      engines = Engines.embedded(directory, threads, settings.frontend().server());
+      StandaloneRoles.Host host =
+          new StandaloneRoles.Host(
               threads,
               new Rng(1),
               (where, fault) -> assertThat(fault).as(where).isNull(),
               new SimpleMeterRegistry(),
               Tracer.NONE,
               MemoryBudget.unlimited());
-      roles = new Roles(host, engines, settings);
+      roles = new StandaloneRoles(host, engines, settings);
       roles.coordinator().start().get();
       roles.coordinator().whenChannelsReady().get();
     }
@@ -83,69 +84,68 @@ class DdlRaceIT {
     }
 
     CallContext context() {
-      return new CallContext(Deadline.after(threads.clock(), PATIENCE), "race");
+      return new CallContext(Deadline.after(threads.clock(), TIMEOUT), "race");
     }
 
     @Override
     public void close() throws IOException {
       roles.close();
       engines.close();
-      folder.close();
+      directory.close();
       threads.close();
     }
   }
 
   @Test
-  void everyAnswerIsRightAtOneMomentAndTheCatalogIsWhatTheyLeadTo(@TempDir Path directory)
-      throws Exception {
+  void concurrentDdlIsLinearizableAndDurable(@TempDir Path directory) throws Exception {
     Duration race = Duration.ofSeconds(Integer.getInteger("elanus.race.seconds", 4));
-    List<Answer> answers = new ArrayList<>();
-    CatalogModel left;
-    try (Life life = new Life(directory);
+    List<Invocation> history = new ArrayList<>();
+    CatalogModel finalState;
+    try (TestServer server = new TestServer(directory);
         ExecutorService clients = Executors.newFixedThreadPool(CLIENTS)) {
-      long until = life.threads.clock().nanoTime() + race.toNanos();
-      List<Future<List<Answer>>> running = new ArrayList<>();
+      long until = server.threads.clock().nanoTime() + race.toNanos();
+      List<Future<List<Invocation>>> running = new ArrayList<>();
       for (int i = 0; i < CLIENTS; i++) {
         Rng rng = new Rng(i);
-        running.add(clients.submit(() -> race(life, rng, until)));
+        running.add(clients.submit(() -> race(server, rng, until)));
       }
-      for (Future<List<Answer>> client : running) {
-        answers.addAll(client.get());
+      for (Future<List<Invocation>> client : running) {
+        history.addAll(client.get());
       }
-      left = check(answers);
-      compare(left, life);
+      finalState = check(history);
+      compare(finalState, server);
     }
-    try (Life next = new Life(directory)) {
-      compare(left, next);
+    try (TestServer next = new TestServer(directory)) {
+      compare(finalState, next);
     }
     System.out.printf(
         "%d requests of %d clients, %d refused%n",
-        answers.size(),
+        history.size(),
         CLIENTS,
-        answers.stream().filter(answer -> answer.refusal() != null).count());
+        history.stream().filter(invocation -> invocation.error() != null).count());
   }
 
-  private static List<Answer> race(Life life, Rng rng, long until) throws Exception {
-    List<Answer> answers = new ArrayList<>();
-    while (life.threads.clock().nanoTime() < until) {
+  private static List<Invocation> race(TestServer server, Rng rng, long until) throws Exception {
+    List<Invocation> history = new ArrayList<>();
+    while (server.threads.clock().nanoTime() < until) {
       DdlRequest request = request(rng);
-      HybridTs asked = now(life);
-      HybridTs answered;
+      HybridTs startTs = now(server);
+      HybridTs endTs;
       ErrorCode rejection = null;
       try {
-        answered = life.proxy().ddl(life.context(), request).get().effectiveTs();
+        endTs = server.proxy().ddl(server.context(), request).get().effectiveTs();
       } catch (Exception e) {
         DbException error = WireStatus.classify(e);
         rejection = error.code();
-        answered = now(life);
+        endTs = now(server);
       }
-      answers.add(new Answer(request, asked, answered, rejection));
+      history.add(new Invocation(request, startTs, endTs, rejection));
     }
-    return answers;
+    return history;
   }
 
-  private static HybridTs now(Life life) throws Exception {
-    return life.proxy().allocTimestamp(life.context()).get();
+  private static HybridTs now(TestServer server) throws Exception {
+    return server.proxy().allocTimestamp(server.context()).get();
   }
 
   private static String name(Rng rng) {
@@ -155,7 +155,7 @@ class DdlRaceIT {
   private static DdlRequest request(Rng rng) {
     String name = name(rng);
     return switch (rng.nextInt(9)) {
-      case 0, 1, 2 -> creation(name);
+      case 0, 1, 2 -> createCollection(name);
       case 3 -> new DdlRequest.DropCollection(DB, name);
       case 4 -> new DdlRequest.RenameCollection(DB, name, DB, name(rng));
       case 5 -> new DdlRequest.CreateAlias(DB, name, name(rng));
@@ -169,7 +169,7 @@ class DdlRaceIT {
     };
   }
 
-  private static DdlRequest creation(String name) {
+  private static DdlRequest createCollection(String name) {
     FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
     FieldSchema id = FieldSchema.of(0, "id", DataType.INT64).withFlags(key);
     FieldSchema vector =
@@ -184,53 +184,55 @@ class DdlRaceIT {
 
   /// Plays the successes in the order of their ticks, then looks for a moment at which each refusal
   /// was due. Answers the catalog at the end.
-  private static CatalogModel check(List<Answer> answers) {
-    NavigableMap<HybridTs, CatalogModel> history = new TreeMap<>();
+  private static CatalogModel check(List<Invocation> history) {
+    NavigableMap<HybridTs, CatalogModel> states = new TreeMap<>();
     CatalogModel now = CatalogModel.EMPTY;
-    history.put(HybridTs.ZERO, now);
+    states.put(HybridTs.ZERO, now);
     int identity = 0;
-    List<Answer> successes =
-        answers.stream()
-            .filter(answer -> answer.refusal() == null)
-            .sorted(Comparator.comparing(Answer::answered))
+    List<Invocation> successes =
+        history.stream()
+            .filter(invocation -> invocation.error() == null)
+            .sorted(Comparator.comparing(Invocation::endTs))
             .toList();
-    for (Answer answer : successes) {
-      CatalogModel.Outcome outcome = now.apply(answer.request(), ++identity);
-      assertThat(outcome.refusal()).as("%s over %s", answer, now).isNull();
+    for (Invocation invocation : successes) {
+      CatalogModel.Outcome outcome = now.apply(invocation.request(), ++identity);
+      assertThat(outcome.error()).as("%s over %s", invocation, now).isNull();
       now = outcome.after() == null ? now : outcome.after();
-      history.put(answer.answered(), now);
+      states.put(invocation.endTs(), now);
     }
-    for (Answer answer : answers) {
-      if (answer.refusal() != null) {
-        HybridTs from = history.floorKey(answer.asked());
-        assertThat(history.subMap(from, true, answer.answered(), true).values())
-            .as("%s was due at some moment", answer)
-            .anyMatch(then -> then.apply(answer.request(), 0).refusal() == answer.refusal());
+    for (Invocation invocation : history) {
+      if (invocation.error() != null) {
+        HybridTs from = states.floorKey(invocation.startTs());
+        assertThat(states.subMap(from, true, invocation.endTs(), true).values())
+            .as("%s was due at some moment", invocation)
+            .anyMatch(then -> then.apply(invocation.request(), 0).error() == invocation.error());
       }
     }
     return now;
   }
 
-  private static void compare(CatalogModel model, Life life) throws Exception {
+  private static void compare(CatalogModel model, TestServer server) throws Exception {
     Map<String, List<String>> expected = new TreeMap<>();
     model
         .names()
         .forEach((name, identity) -> {
-          List<String> facts = new ArrayList<>();
-          facts.add(model.properties().getOrDefault(identity, "unset"));
+          List<String> attributes = new ArrayList<>();
+          attributes.add(model.properties().getOrDefault(identity, "unset"));
           model.aliases().entrySet().stream()
               .filter(alias -> alias.getValue().equals(identity))
               .map(Map.Entry::getKey)
               .sorted()
-              .forEach(facts::add);
-          expected.put(name, facts);
+              .forEach(attributes::add);
+          expected.put(name, attributes);
         });
     Map<String, List<String>> found = new TreeMap<>();
-    for (CollectionView view : life.proxy().collections(life.context(), DB).get().collections()) {
-      List<String> facts = new ArrayList<>();
-      facts.add(view.meta().options().properties().getOrDefault(CatalogModel.PROPERTY, "unset"));
-      facts.addAll(view.aliases());
-      found.put(view.meta().name(), facts);
+    for (CollectionView view :
+        server.proxy().collections(server.context(), DB).get().collections()) {
+      List<String> attributes = new ArrayList<>();
+      attributes.add(
+          view.meta().options().properties().getOrDefault(CatalogModel.PROPERTY, "unset"));
+      attributes.addAll(view.aliases());
+      found.put(view.meta().name(), attributes);
     }
     assertThat(found).isEqualTo(expected);
   }

@@ -11,6 +11,6 @@ class StandbyWarmupTest {
 
     assertThat(Thread.getAllStackTraces().keySet())
         .extracting(Thread::getName)
-        .noneMatch(name -> name.startsWith(StandbyWarmup.THREADS));
+        .noneMatch(name -> name.startsWith(StandbyWarmup.THREAD_PREFIX));
   }
 }

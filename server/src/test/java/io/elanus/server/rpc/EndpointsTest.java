@@ -6,6 +6,7 @@ import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.SystemClock;
+import io.elanus.server.transport.PortServer;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -43,7 +44,7 @@ class EndpointsTest {
   private static final int SEEDS = 25;
 
   /// Notes the one call that is made at a time and answers what it is told to.
-  private static final class Answering {
+  private static final class RecordingService {
     private volatile String method = "";
     private volatile String request = "";
     private volatile CallContext context = CallContext.background("none");
@@ -56,13 +57,13 @@ class EndpointsTest {
           (_, called, arguments) -> {
             method = called.getName();
             context = (CallContext) arguments[0];
-            request = Samples.describe(arguments[1]);
+            request = RandomRecords.describe(arguments[1]);
             return CompletableFuture.completedFuture(reply);
           });
     }
   }
 
-  private static final Answering ANSWERING = new Answering();
+  private static final RecordingService SERVICE = new RecordingService();
   private static final Loopback SERVING = new Loopback("serving");
   private static final Loopback CALLING = new Loopback("calling");
   private static final RemoteLink LINK = CALLING.link(start().port());
@@ -71,7 +72,7 @@ class EndpointsTest {
     InternalServer server = SERVING.services();
     return SERVING.listen(
         Endpoints.ALL.keySet().stream()
-            .map(service -> server.serve(service, ANSWERING.as(service)))
+            .map(service -> server.serve(service, SERVICE.as(service)))
             .toArray(ServerServiceDefinition[]::new));
   }
 
@@ -90,7 +91,7 @@ class EndpointsTest {
   }
 
   @Test
-  void everyServiceHasItsCalls() {
+  void declaresEveryService() {
     assertThat(Endpoints.ALL)
         .containsOnlyKeys(
             TsoService.class,
@@ -106,7 +107,7 @@ class EndpointsTest {
   }
 
   @Test
-  void everyMethodOfAServiceHasItsCall() {
+  void declaresAnEndpointForEveryMethod() {
     Endpoints.ALL.forEach((service, calls) -> {
       List<String> methods =
           Arrays.stream(service.getMethods())
@@ -119,31 +120,29 @@ class EndpointsTest {
 
   @ParameterizedTest
   @MethodSource("calls")
-  void requestAndReplyCrossTheLinkUnchanged(Endpoint<?, ?, ?> endpoint, Class<?> service)
-      throws Exception {
+  void roundTripsRequestAndResponse(Endpoint<?, ?, ?> endpoint, Class<?> service) throws Exception {
     String name = endpoint.name().substring(endpoint.name().indexOf('/') + 1);
     Method method = service.getMethod(name, CallContext.class, endpoint.request());
     Object client = LINK.client(service);
     for (int seed = 0; seed < SEEDS; seed++) {
-      Samples samples = new Samples(seed);
+      RandomRecords samples = new RandomRecords(seed);
       for (Object request : samples.ofEachKind(endpoint.request())) {
         for (Object reply : samples.ofEachKind(endpoint.reply())) {
-          ANSWERING.reply = reply;
+          SERVICE.reply = reply;
           CallContext context = CallContext.background("request " + seed);
 
           Object received = join(method.invoke(client, context, request));
 
-          assertThat(ANSWERING.method).isEqualTo(name);
+          assertThat(SERVICE.method).isEqualTo(name);
           assertThat(
-                  ANSWERING
-                      .context
-                      .cancelledBy(Cancellation.NONE)
-                      .reservingIn(Reservation.UNTRACKED))
+                  SERVICE.context.cancelledBy(Cancellation.NONE).reservingIn(Reservation.UNTRACKED))
               .isEqualTo(context);
-          assertThat(ANSWERING.request).as("seed %d", seed).isEqualTo(Samples.describe(request));
-          assertThat(Samples.describe(received))
+          assertThat(SERVICE.request)
               .as("seed %d", seed)
-              .isEqualTo(Samples.describe(reply));
+              .isEqualTo(RandomRecords.describe(request));
+          assertThat(RandomRecords.describe(received))
+              .as("seed %d", seed)
+              .isEqualTo(RandomRecords.describe(reply));
         }
       }
     }
@@ -155,18 +154,18 @@ class EndpointsTest {
   }
 
   @Test
-  void theDeadlineCrossesTheLinkAsTimeLeft() {
-    ANSWERING.reply = new TsoService.IdRange(1, 1);
-    Deadline given = Deadline.after(SystemClock.INSTANCE, Duration.ofMinutes(10));
-    long began = SystemClock.INSTANCE.nanoTime();
+  void propagatesDeadlineAsRemainingTime() {
+    SERVICE.reply = new TsoService.IdRange(1, 1);
+    Deadline deadline = Deadline.after(SystemClock.INSTANCE, Duration.ofMinutes(10));
+    long startNanos = SystemClock.INSTANCE.nanoTime();
 
     LINK.client(TsoService.class)
-        .allocId(new CallContext(given, "timed"), new TsoService.AllocId(1))
+        .allocId(new CallContext(deadline, "timed"), new TsoService.AllocId(1))
         .join();
 
     // Both processes of this test read one clock: what the way took is added, never cut off.
-    long wayNanos = SystemClock.INSTANCE.nanoTime() - began;
-    assertThat(ANSWERING.context.deadline().atNanos())
-        .isBetween(given.atNanos(), given.atNanos() + wayNanos);
+    long transitNanos = SystemClock.INSTANCE.nanoTime() - startNanos;
+    assertThat(SERVICE.context.deadline().atNanos())
+        .isBetween(deadline.atNanos(), deadline.atNanos() + transitNanos);
   }
 }

@@ -24,7 +24,7 @@ final class GoldenFile {
 
   /// One kind of record and its conversion to and from a line of text.
   record Format(
-      Function<Samples, Object> sample,
+      Function<RandomRecords, Object> sample,
       Function<Object, String> encode,
       Function<String, Object> decode) {}
 
@@ -86,7 +86,7 @@ final class GoldenFile {
 
   private static List<Candidate> candidates(String name, Format format)
       throws ReflectiveOperationException {
-    Samples samples = new Samples(name.hashCode());
+    RandomRecords samples = new RandomRecords(name.hashCode());
     List<Candidate> candidates = new ArrayList<>();
     for (int i = 0; i < SAMPLES_PER_FORMAT; i++) {
       Object value = format.sample().apply(samples);

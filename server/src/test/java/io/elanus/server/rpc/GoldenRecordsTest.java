@@ -87,11 +87,11 @@ class GoldenRecordsTest {
   void oldRecordsDecodeWithNoValueLost(GoldenFile file) throws Exception {
     List<String> losses = new ArrayList<>();
     for (Line line : file.lines()) {
-      String place = "\nline " + line.number() + ", " + line.name() + ": ";
+      String location = "\nline " + line.number() + ", " + line.name() + ": ";
       try {
-        losses(file.format(line), line.encoded()).forEach(loss -> losses.add(place + loss));
+        losses(file.format(line), line.encoded()).forEach(loss -> losses.add(location + loss));
       } catch (RuntimeException e) {
-        losses.add(place + e);
+        losses.add(location + e);
       }
     }
     assertThat(losses)
@@ -220,7 +220,8 @@ class GoldenRecordsTest {
   /// The bytes of a message change when its body gains a component, so compare what they decode to.
   private static boolean isSameWalMessage(JsonNode old, JsonNode current) {
     try {
-      return Samples.describe(walMessage(old)).equals(Samples.describe(walMessage(current)));
+      return RandomRecords.describe(walMessage(old))
+          .equals(RandomRecords.describe(walMessage(current)));
     } catch (RuntimeException notAMessage) {
       return false;
     }

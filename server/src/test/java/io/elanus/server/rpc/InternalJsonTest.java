@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 class InternalJsonTest {
   @Test
-  void aQueryWithoutALimitOfItsOutputsHasTheLargest() {
+  void defaultsMissingOutputLimitToMaximum() {
     ReadRequest.Query query =
         new ReadRequest.Query(
             new ReadRequest.Scope(new VChannel("c_7v0"), new CollectionId(7), List.of(), false),

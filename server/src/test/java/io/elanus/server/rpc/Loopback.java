@@ -4,6 +4,10 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
+import io.elanus.server.transport.Admission;
+import io.elanus.server.transport.EventLoops;
+import io.elanus.server.transport.PortConfig;
+import io.elanus.server.transport.PortServer;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.grpc.ServerServiceDefinition;
@@ -32,7 +36,7 @@ public final class Loopback implements AutoCloseable {
     this(node, InternalAuth.NONE);
   }
 
-  Loopback(String node, InternalAuth auth) {
+  public Loopback(String node, InternalAuth auth) {
     this.auth = auth;
     loops = new EventLoops(node, 1);
   }

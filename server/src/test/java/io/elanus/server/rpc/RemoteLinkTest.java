@@ -12,6 +12,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.SystemClock;
+import io.elanus.server.transport.PortServer;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.CallContext;
@@ -71,12 +72,12 @@ class RemoteLinkTest {
     serving.close();
   }
 
-  private CompletableFuture<TsoService.IdRange> ask(CallContext context) {
+  private CompletableFuture<TsoService.IdRange> allocIds(CallContext context) {
     return link.client(TsoService.class).allocId(context, new TsoService.AllocId(3));
   }
 
-  private static DbException failure(CompletableFuture<?> answer) {
-    Throwable thrown = answer.orTimeout(30, TimeUnit.SECONDS).handle((_, fault) -> fault).join();
+  private static DbException failure(CompletableFuture<?> response) {
+    Throwable thrown = response.orTimeout(30, TimeUnit.SECONDS).handle((_, fault) -> fault).join();
     assertThat(thrown).isNotNull();
     Throwable cause = thrown instanceof CompletionException e ? e.getCause() : thrown;
     assertThat(cause).isInstanceOf(DbException.class);
@@ -84,19 +85,19 @@ class RemoteLinkTest {
   }
 
   private void assertServes() {
-    assertThat(ask(CONTEXT).orTimeout(30, TimeUnit.SECONDS).join())
+    assertThat(allocIds(CONTEXT).orTimeout(30, TimeUnit.SECONDS).join())
         .isEqualTo(new TsoService.IdRange(1, 3));
   }
 
   @Test
-  void everyErrorCrossesTheLinkUnchanged() {
+  void preservesEveryErrorCode() {
     for (ErrorCode code : ErrorCode.values()) {
       DbException plain = DbException.verbatim(code, "collection \"ž\" is gone: " + code.text());
       for (DbException sent :
           List.of(plain, plain.asInput(), plain.asRetriable(), plain.asFinal())) {
         tso.ids = _ -> CompletableFuture.failedFuture(sent);
 
-        DbException received = failure(ask(CONTEXT));
+        DbException received = failure(allocIds(CONTEXT));
 
         assertThat(received.code()).isEqualTo(code);
         assertThat(received).hasMessage(sent.getMessage());
@@ -107,13 +108,13 @@ class RemoteLinkTest {
   }
 
   @Test
-  void anErrorThrownByTheServiceIsLikeOneAnswered() {
+  void propagatesSynchronousException() {
     tso.ids =
         _ -> {
           throw DbException.invalid("count", "at least 1", 0);
         };
 
-    DbException received = failure(ask(CONTEXT));
+    DbException received = failure(allocIds(CONTEXT));
 
     assertThat(received.code()).isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(received).hasMessage("count: invalid parameter[expected=at least 1][actual=0]");
@@ -121,13 +122,13 @@ class RemoteLinkTest {
   }
 
   @Test
-  void aFaultThatNobodyForesawIsClassifiedAsInProcess() {
+  void classifiesUnexpectedExceptionLikeLocalCall() {
     for (RuntimeException fault :
         List.of(new IllegalStateException("odd"), new RejectedExecutionException("full"))) {
       tso.ids = _ -> CompletableFuture.failedFuture(new CompletionException(fault));
       DbException inProcess = WireStatus.classify(fault);
 
-      DbException received = failure(ask(CONTEXT));
+      DbException received = failure(allocIds(CONTEXT));
 
       assertThat(received.code()).isEqualTo(inProcess.code());
       assertThat(received).hasMessage(inProcess.getMessage());
@@ -140,25 +141,25 @@ class RemoteLinkTest {
 
     server.close();
 
-    DbException rejected = failure(ask(CONTEXT));
+    DbException rejected = failure(allocIds(CONTEXT));
     assertThat(rejected.code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
     assertThat(rejected).as("never sent").hasCauseInstanceOf(ConnectException.class);
   }
 
   @Test
-  void aCallUnderWayWhenItsServerClosesFailsAsNodeNotAvailable() {
+  void failsInFlightCallWhenServerCloses() {
     CompletableFuture<Void> arrived = new CompletableFuture<>();
     tso.ids =
         _ -> {
           arrived.complete(null);
           return new CompletableFuture<>();
         };
-    CompletableFuture<TsoService.IdRange> answer = ask(CONTEXT);
+    CompletableFuture<TsoService.IdRange> response = allocIds(CONTEXT);
     arrived.join();
 
     server.close();
 
-    DbException lost = failure(answer);
+    DbException lost = failure(response);
     assertThat(lost.code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
     assertThat(lost).as("it may have been carried out").hasNoCause();
   }
@@ -167,11 +168,11 @@ class RemoteLinkTest {
   void aCallOverAClosedLinkFailsAsNodeNotAvailable() {
     link.close();
 
-    assertThat(failure(ask(CONTEXT)).code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
+    assertThat(failure(allocIds(CONTEXT)).code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
   }
 
   @Test
-  void aCallGoesOnWhenTheClientRequestThatBeganItEnds() {
+  void callOutlivesCallersGrpcContext() {
     CompletableFuture<Void> arrived = new CompletableFuture<>();
     CompletableFuture<TsoService.IdRange> ids = new CompletableFuture<>();
     tso.ids =
@@ -179,25 +180,25 @@ class RemoteLinkTest {
           arrived.complete(null);
           return ids;
         };
-    CompletableFuture<CompletableFuture<TsoService.IdRange>> asked = new CompletableFuture<>();
+    CompletableFuture<CompletableFuture<TsoService.IdRange>> pending = new CompletableFuture<>();
     try (Context.CancellableContext request = Context.ROOT.withCancellation()) {
-      request.run(() -> asked.complete(ask(CONTEXT)));
+      request.run(() -> pending.complete(allocIds(CONTEXT)));
       arrived.orTimeout(30, TimeUnit.SECONDS).join();
     }
 
     ids.complete(new TsoService.IdRange(5, 3));
 
-    assertThat(asked.join().orTimeout(30, TimeUnit.SECONDS).join())
+    assertThat(pending.join().orTimeout(30, TimeUnit.SECONDS).join())
         .isEqualTo(new TsoService.IdRange(5, 3));
   }
 
   @Test
-  void aCallPastItsDeadlineFailsAsDeadlineExceededAndItsLateAnswerIsDropped() {
+  void timesOutAndDiscardsLateResponse() {
     CompletableFuture<TsoService.IdRange> late = new CompletableFuture<>();
     tso.ids = _ -> late;
     Deadline soon = Deadline.after(SystemClock.INSTANCE, Duration.ofMillis(20));
 
-    DbException received = failure(ask(new CallContext(soon, "hurried")));
+    DbException received = failure(allocIds(new CallContext(soon, "hurried")));
 
     assertThat(received.code()).isEqualTo(ErrorCode.DEADLINE_EXCEEDED);
     late.complete(new TsoService.IdRange(7, 7));
@@ -210,51 +211,51 @@ class RemoteLinkTest {
     tso.ids = _ -> new CompletableFuture<>();
     Deadline passed = Deadline.after(SystemClock.INSTANCE, Duration.ofMillis(-1));
 
-    DbException received = failure(ask(new CallContext(passed, "late")));
+    DbException received = failure(allocIds(new CallContext(passed, "late")));
 
     assertThat(received.code()).isEqualTo(ErrorCode.DEADLINE_EXCEEDED);
   }
 
   @Test
   @SuppressWarnings("unchecked") // A service that breaks its contract is what is tested.
-  void anAnswerThatCantBeWrittenFailsTheCall() {
+  void failsCallWithUnserializableResponse() {
     CompletableFuture<?> wrong = CompletableFuture.completedFuture("not a range of ids");
     tso.ids = _ -> (CompletableFuture<TsoService.IdRange>) wrong;
 
-    assertThat(failure(ask(CONTEXT)).code()).isEqualTo(ErrorCode.UNEXPECTED);
+    assertThat(failure(allocIds(CONTEXT)).code()).isEqualTo(ErrorCode.UNEXPECTED);
     tso.ids = request -> CompletableFuture.completedFuture(new TsoService.IdRange(1, 3));
     assertServes();
   }
 
   @Test
   @SuppressWarnings({"unchecked", "rawtypes"}) // A caller that breaks its contract.
-  void aRequestThatCantBeWrittenFailsTheCall() {
+  void failsCallWithUnserializableRequest() {
     Endpoint raw = Endpoints.of(TsoService.class).getLast();
 
-    CompletableFuture<?> answer = link.call(raw, CONTEXT, "not a request");
+    CompletableFuture<?> response = link.call(raw, CONTEXT, "not a request");
 
-    assertThat(failure(answer).code()).isEqualTo(ErrorCode.UNEXPECTED);
+    assertThat(failure(response).code()).isEqualTo(ErrorCode.UNEXPECTED);
     assertServes();
   }
 
   @Test
-  void aServiceThatIsNotThereIsUnimplemented() {
-    CompletableFuture<?> answer =
+  void reportsUnknownServiceAsUnimplemented() {
+    CompletableFuture<?> response =
         link.client(StreamingService.class)
             .open(CONTEXT, new StreamingService.OpenChannel(PChannel.of("p", 0), 1));
 
-    assertThat(failure(answer).code()).isEqualTo(ErrorCode.UNIMPLEMENTED);
+    assertThat(failure(response).code()).isEqualTo(ErrorCode.UNIMPLEMENTED);
   }
 
   @Test
-  void aRequestOrReplyThatIsTooLargeIsNotTriedAgain() {
+  void rejectsOversizedRequestAndResponse() {
     RemoteLink narrow =
         calling.link(
             serving.listen(1024, serving.services().serve(TsoService.class, tso)).port(), 1024);
-    CallContext wordy = CallContext.background("x".repeat(4096));
+    CallContext oversized = CallContext.background("x".repeat(4096));
 
     DbException request =
-        failure(narrow.client(TsoService.class).allocId(wordy, new TsoService.AllocId(1)));
+        failure(narrow.client(TsoService.class).allocId(oversized, new TsoService.AllocId(1)));
     tso.ids = _ -> CompletableFuture.failedFuture(DbException.invalid("y".repeat(4096)));
     DbException reply =
         failure(narrow.client(TsoService.class).allocId(CONTEXT, new TsoService.AllocId(1)));
@@ -345,7 +346,7 @@ class RemoteLinkTest {
     Cancellation cancellation = new Cancellation();
     cancellation.cancel(DbException.of(ErrorCode.CANCELED));
 
-    assertThat(ask(CONTEXT.cancelledBy(cancellation)).join())
+    assertThat(allocIds(CONTEXT.cancelledBy(cancellation)).join())
         .isEqualTo(new TsoService.IdRange(1, 3));
   }
 }

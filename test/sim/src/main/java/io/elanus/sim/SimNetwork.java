@@ -129,7 +129,7 @@ final class SimNetwork {
       }
 
       @Override
-      public void forget(Member member) {
+      public void disconnect(Member member) {
         for (Call call : List.copyOf(underWay)) {
           if (call.from == from && call.to.equals(member.address())) {
             scheduler.after(0, call::broken);

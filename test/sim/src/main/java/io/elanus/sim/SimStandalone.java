@@ -12,9 +12,9 @@ import io.elanus.engine.storage.meta.MemoryMetaStore;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.Engines;
-import io.elanus.server.node.NodeSettings;
-import io.elanus.server.node.Roles;
+import io.elanus.server.node.StandaloneRoles;
 import io.elanus.testkit.FaultyFiles;
 import io.elanus.testkit.FaultyFiles.Crash;
 import io.elanus.wire.status.WireStatus;
@@ -83,9 +83,9 @@ final class SimStandalone implements Deployment {
     SimMachine started = new SimMachine(scheduler, rng.split(name), name, violations::fault);
     started.jumpClock(clockOffsetMs);
     machine = started;
-    Roles roles =
-        new Roles(
-            new Roles.Host(
+    StandaloneRoles roles =
+        new StandaloneRoles(
+            new StandaloneRoles.Host(
                 started,
                 rng.split(name + "/roles"),
                 (component, fault) -> violations.fault(name + " " + component, fault),

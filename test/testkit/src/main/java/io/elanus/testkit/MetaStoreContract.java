@@ -27,8 +27,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [MetaStore] has to do. Extend it, answer [#open]; engines with threads of their own
-/// override [#await], [#settle] and [#passTime].
+/// What every [io.elanus.engine.storage.meta.MetaStore] has to do. Extend it, answer [#open];
+/// engines with threads of their own override [#await], [#settle] and [#passTime].
 public abstract class MetaStoreContract {
   /// Ends the key that tells that a watch has delivered everything before it.
   private static final String MARK = "\uFFFD mark";

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [ObjectStore] has to do. Extend it and answer [#open].
+/// What every [io.elanus.engine.storage.object.ObjectStore] has to do. Extend it and answer
+/// [#open].
 public abstract class ObjectStoreContract {
   /// The store under test.
   protected ObjectStore store;

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [WalBackend] has to do. Extend it and answer [#open]; engines with threads of their
-/// own override [#await].
+/// What every [io.elanus.engine.log.WalBackend] has to do. Extend it and answer [#open]; engines
+/// with threads of their own override [#await].
 public abstract class WalBackendContract {
   protected final TestThreads threads = new TestThreads();
 

@@ -41,7 +41,7 @@ public final class GroupSearch {
   }
 
   /// The best `size` hits of each group in `wanted`, which has a set for every query; groups are as
-  /// [GroupKey#valueAt] has them.
+  /// [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
   public static GroupSearch members(GroupKey key, int size, List<Set<Object>> wanted) {
     return new GroupSearch(key, size, List.copyOf(wanted));
   }
@@ -55,7 +55,7 @@ public final class GroupSearch {
     return size;
   }
 
-  /// The groups of rows, as [GroupKey#valueAt] has them.
+  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
   public Object[] groupsOf(Segment segment, int[] rows) {
     return RowGroups.valuesOf(segment, key, rows);
   }

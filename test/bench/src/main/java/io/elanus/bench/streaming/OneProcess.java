@@ -12,8 +12,8 @@ import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
-import io.elanus.server.node.NodeSettings;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -70,7 +70,7 @@ final class OneProcess implements AutoCloseable {
     }
 
     @Override
-    public void forget(Member member) {}
+    public void disconnect(Member member) {}
   }
 
   static OneProcess start() throws Exception {
@@ -89,7 +89,7 @@ final class OneProcess implements AutoCloseable {
       NodeId id = Session.newNodeId(stores.engines().meta()).get();
       OneProcess one = new OneProcess(directory, threads, stores, id, settings);
       one.process.start("here:1").get();
-      while (!one.process.leads()) {
+      while (!one.process.isLeader()) {
         Thread.sleep(5);
       }
       one.coordinator().whenChannelsReady().get();

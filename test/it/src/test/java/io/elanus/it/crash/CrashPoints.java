@@ -23,10 +23,10 @@ import io.elanus.server.cluster.Connector;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.Session.Member;
+import io.elanus.server.config.NodeSettings;
 import io.elanus.server.node.ClusterProcess;
 import io.elanus.server.node.EngineSource;
 import io.elanus.server.node.Engines;
-import io.elanus.server.node.NodeSettings;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
@@ -207,7 +207,7 @@ abstract class CrashPoints {
               TTL);
       self.services = process.services();
       process.start("here:1").get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-      while (!process.leads()) {
+      while (!process.isLeader()) {
         pause(process.lost());
       }
       coordinator().whenChannelsReady().get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
@@ -223,7 +223,7 @@ abstract class CrashPoints {
       }
 
       @Override
-      public void forget(Member member) {}
+      public void disconnect(Member member) {}
     }
 
     private Coordinator coordinator() {

@@ -154,7 +154,7 @@ public interface CatalogService {
     }
   }
 
-  /// `content` is [FileResourceMeta#content].
+  /// `content` is [io.elanus.wire.meta.FileResourceMeta#content].
   record ReadFile(String content, long offset) {}
 
   /// Nobody may write the bytes.

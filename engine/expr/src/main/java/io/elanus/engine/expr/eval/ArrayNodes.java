@@ -16,14 +16,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Tests of ARRAY columns ([ArrayRows] has the layout). An element out of range answers false, to
-/// `!=` as well; a null row is unknown.
+/// Tests of ARRAY columns ([io.elanus.base.column.ArrayRows] has the layout). An element out of
+/// range answers false, to `!=` as well; a null row is unknown.
 ///
 /// Thread-safe: stateless.
 final class ArrayNodes {
   private ArrayNodes() {}
 
-  /// The node for a test that [Expr.ArrayTest] holds.
+  /// The node for a test that [io.elanus.engine.expr.tree.Expr.ArrayTest] holds.
   static Node of(int slot, Expr what) {
     return switch (what) {
       case Expr.ArrayLength e ->

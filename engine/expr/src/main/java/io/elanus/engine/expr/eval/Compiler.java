@@ -23,7 +23,8 @@ public final class Compiler {
 
   private Compiler() {}
 
-  /// Throws [ErrorCode#UNIMPLEMENTED] for kinds of tests that can't be evaluated yet.
+  /// Throws [io.elanus.base.error.ErrorCode#UNIMPLEMENTED] for kinds of tests that can't be
+  /// evaluated yet.
   public static Predicate compile(Expr expr) {
     String unsupported = Analysis.unsupported(expr);
     if (unsupported != null) {

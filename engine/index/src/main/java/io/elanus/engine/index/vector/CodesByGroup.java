@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | part | content |
 /// | --- | --- |
-/// | codes | a group of [CodeKernels] per 16 positions |
+/// | codes | a group of [io.elanus.engine.index.vector.kernel.CodeKernels] per 16 positions |
 /// | factors | float32 per position, rounded up to groups; RaBitQ only |
 /// | parts of distances | the same; L2 only |
 ///
@@ -35,7 +35,7 @@ final class CodesByGroup extends CodedRows {
   }
 
   /// Whether each half of a byte adds to a product by itself, and is so coarse that rounding what
-  /// it adds ([CodeQuery#halve]) costs no recall.
+  /// it adds ([io.elanus.engine.index.vector.quantize.CodeQuery#halve]) costs no recall.
   static boolean fits(Coding coding) {
     return coding.kind() == Coding.Kind.RABITQ
         || (coding.kind() == Coding.Kind.PQ && coding.bits() == 4 && coding.isRefined());

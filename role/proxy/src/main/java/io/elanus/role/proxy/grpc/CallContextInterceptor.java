@@ -19,8 +19,9 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Gives every call its [CallContext] (deadline from the gRPC timeout, request id from the client
-/// or made here, the first step of its trace) and the database of its metadata.
+/// Gives every call its [io.elanus.wire.service.CallContext] (deadline from the gRPC timeout,
+/// request id from the client or made here, the first step of its trace) and the database of its
+/// metadata.
 ///
 /// Thread-safe.
 public final class CallContextInterceptor implements ServerInterceptor {

@@ -17,8 +17,8 @@ import io.grpc.Status;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Adds the authenticated user and the method's [Operation] to the call's context, by which the
-/// proxy authorizes it. Must follow [LoginInterceptor].
+/// Adds the authenticated user and the method's [io.elanus.wire.access.Operation] to the call's
+/// context, by which the proxy authorizes it. Must follow [LoginInterceptor].
 ///
 /// Thread-safe.
 public final class CallerInterceptor implements ServerInterceptor {

@@ -20,7 +20,8 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /// Columns of the wire as domain columns, without an object a row. Nullable columns arrive compact
-/// (only the present values) beside `valid_data`; scalars leave expanded, as [Column] wants them.
+/// (only the present values) beside `valid_data`; scalars leave expanded, as
+/// [io.elanus.base.column.Column] wants them.
 ///
 /// Thread-safe: stateless.
 final class FieldDataReader {

@@ -1,6 +1,5 @@
 /// Models, asked over HTTP or run here ([io.elanus.engine.model]): they embed texts
-/// ([io.elanus.role.proxy.model.TextEmbeddings]) and rank hits by them
-/// ([io.elanus.role.proxy.model.TextRanking]).
+/// ([TextEmbeddings]) and rank hits by them ([TextRanking]).
 @NullMarked
 package io.elanus.role.proxy.model;
 

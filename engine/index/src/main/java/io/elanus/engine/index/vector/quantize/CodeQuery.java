@@ -60,7 +60,8 @@ public final class CodeQuery {
   }
 
   /// Rounds the tables of bytes, whose halves must add to a product independently of each other, to
-  /// what [CodeKernels#scoreGroup] takes: an entry a value of a half.
+  /// what [io.elanus.engine.index.vector.kernel.CodeKernels#scoreGroup] takes: an entry a value of
+  /// a half.
   public void halve(int bytes) {
     float widest = Float.MIN_NORMAL;
     halvesOffset = offset;

@@ -1,0 +1,173 @@
+package io.elanus.dist;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.server.node.DataDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class DataDirectoryBackupTest {
+  @TempDir Path temp = Path.of("unset");
+
+  private Path data = Path.of("unset");
+  private Path copy = Path.of("unset");
+
+  @BeforeEach
+  void makeData() throws Exception {
+    data = temp.resolve("data");
+    copy = temp.resolve("copy");
+    DataDirectory.open(data).close();
+    write(data, "wal/a/1.wal", "one");
+    write(data, "objects/segments/1/manifest", "two");
+    write(data, "logs/elanus.log", "not data");
+  }
+
+  private static void write(Path root, String name, String text) throws IOException {
+    Path file = root.resolve(name);
+    Files.createDirectories(file.getParent());
+    Files.writeString(file, text);
+  }
+
+  private DataDirectoryBackup backup() {
+    return new DataDirectoryBackup(copy);
+  }
+
+  @Test
+  void restoresBackedUpFiles() throws Exception {
+    assertThat(backup().create(data)).endsWith("3 files, 3 of them new");
+    Path restored = temp.resolve("restored");
+
+    assertThat(backup().restore(restored)).endsWith("3 files, 3 of them new");
+
+    assertThat(restored.resolve("wal/a/1.wal")).hasContent("one");
+    assertThat(restored.resolve("logs")).doesNotExist();
+    DataDirectory.open(restored).close();
+    assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("holds data already");
+  }
+
+  @Test
+  void rejectsTargetWithUnrelatedFiles() throws Exception {
+    write(copy, "files/thesis.txt", "mine");
+    write(copy, "SHA256SUMS", "0a  files/thesis.txt\n");
+
+    assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is no backup");
+
+    assertThat(copy.resolve("files/thesis.txt")).hasContent("mine");
+  }
+
+  @Test
+  void incrementalBackupAppliesChangesAndDeletions() throws Exception {
+    backup().create(data);
+    write(data, "wal/a/1.wal", "ONE");
+    Files.delete(data.resolve("objects/segments/1/manifest"));
+
+    assertThat(backup().create(data)).endsWith("2 files, 1 of them new");
+
+    assertThat(copy.resolve("files/wal/a/1.wal")).hasContent("ONE");
+    assertThat(copy.resolve("files/objects/segments/1/manifest")).doesNotExist();
+  }
+
+  @Test
+  void resumesInterruptedBackupAndRestore() throws Exception {
+    backup().create(data);
+    Files.move(copy.resolve("SHA256SUMS"), copy.resolve("SHA256SUMS.unfinished"));
+    Path restored = temp.resolve("restored");
+    assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("is not complete");
+    assertThat(backup().create(data)).endsWith("3 files, 0 of them new");
+
+    write(restored, "wal/a/1.wal", "one");
+    write(restored, "objects/segments/1/manifest", "tw");
+    assertThat(backup().restore(restored)).endsWith("3 files, 2 of them new");
+    assertThat(restored.resolve("objects/segments/1/manifest")).hasContent("two");
+  }
+
+  @Test
+  void linksAreFollowed() throws Exception {
+    Path disk = temp.resolve("disk");
+    Files.move(data.resolve("objects"), disk);
+    Files.createSymbolicLink(data.resolve("objects"), disk);
+    Path link = Files.createSymbolicLink(temp.resolve("link"), data);
+
+    assertThat(backup().create(link)).endsWith("3 files, 3 of them new");
+    assertThat(copy.resolve("files/objects/segments/1/manifest")).hasContent("two");
+    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(link))
+        .hasMessageContaining("within");
+
+    Files.move(disk, temp.resolve("away"));
+    assertThatThrownBy(() -> backup().create(link)).hasMessageContaining("objects");
+    assertThat(copy.resolve("files/objects/segments/1/manifest")).hasContent("two");
+    assertThat(copy.resolve("SHA256SUMS")).exists();
+  }
+
+  @Test
+  void rejectsLeftoversOfAnotherRestore() throws Exception {
+    backup().create(data);
+    Path restored = temp.resolve("restored");
+    write(restored, "wal/a/1.wal", "ONE");
+    write(restored, "wal/a/1.wal.part", "O");
+    write(restored, "wal/a/2.wal", "TWO");
+    assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("2.wal");
+
+    Files.delete(restored.resolve("wal/a/2.wal"));
+    assertThat(backup().restore(restored)).endsWith("3 files, 3 of them new");
+
+    assertThat(restored.resolve("wal/a/1.wal")).hasContent("one");
+    assertThat(restored.resolve("wal/a/1.wal.part")).doesNotExist();
+  }
+
+  @Test
+  void theTargetMayBeARelativePath() throws Exception {
+    backup().create(data);
+    Path here = Path.of("").toAbsolutePath().relativize(temp.toAbsolutePath());
+
+    assertThat(backup().restore(here.resolve("restored/."))).endsWith("3 files, 3 of them new");
+    assertThat(temp.resolve("restored/wal/a/1.wal")).hasContent("one");
+  }
+
+  @Test
+  void detectsCorruptionBeforeWritingFormatFile() throws Exception {
+    backup().create(data);
+    write(copy, "files/wal/a/1.wal", "0ne");
+    Path restored = temp.resolve("restored");
+
+    assertThatThrownBy(() -> backup().restore(restored))
+        .hasMessageContaining("the backup is damaged")
+        .hasMessageContaining("1.wal");
+
+    assertThat(restored.resolve("FORMAT")).doesNotExist();
+    assertThat(restored.resolve("wal/a/1.wal")).doesNotExist();
+  }
+
+  @Test
+  void rejectsLockedOrInvalidDirectories() throws Exception {
+    try (DataDirectory _ = DataDirectory.open(data)) {
+      assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is in use");
+    }
+    assertThatThrownBy(() -> backup().create(temp.resolve("none")))
+        .hasMessageContaining("no data folder");
+    assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(data))
+        .hasMessageContaining("within");
+    assertThatThrownBy(() -> backup().restore(temp.resolve("x")))
+        .hasMessageContaining("is no backup");
+  }
+
+  @Test
+  void dataDirectoriesAndBackupsArePrivate() throws Exception {
+    Path restored = temp.resolve("restored");
+    backup().create(data);
+    backup().restore(restored);
+
+    for (Path directory : List.of(data, copy, copy.resolve("files"), restored)) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(directory)))
+          .as("%s", directory)
+          .isEqualTo("rwx------");
+    }
+  }
+}

@@ -1,0 +1,113 @@
+package io.elanus.server.cluster;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.server.cluster.Session.Member;
+import io.elanus.wire.service.NodeLinks;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/// The processes that are alive, and links to their services.
+///
+/// Thread-safe: readers see immutable snapshots.
+public final class Membership implements AutoCloseable {
+  private final MetaStore meta;
+  private final Connector connector;
+  private final PrefixWatcher watcher;
+  private volatile Map<NodeId, Member> alive = Map.of();
+  private volatile @Nullable Session localSession;
+
+  public Membership(MetaStore meta, Threads threads, Loop loop, Connector connector) {
+    this.meta = meta;
+    this.connector = connector;
+    this.watcher = new PrefixWatcher(meta, threads, loop, Session.PREFIX, this::onChange);
+  }
+
+  /// Completes once those alive are known.
+  public CompletableFuture<Void> start() {
+    return watcher.start();
+  }
+
+  /// This process's session, which ends when others dismiss it.
+  public void setLocalSession(Session session) {
+    localSession = session;
+  }
+
+  private void onChange(Map<String, KeyValue> entries) {
+    Session session = localSession;
+    if (session != null) {
+      session.checkEviction(entries);
+    }
+    TreeMap<NodeId, Member> updated = new TreeMap<>();
+    for (KeyValue entry : entries.values()) {
+      Session.memberOf(entry).ifPresent(member -> updated.put(member.node(), member));
+    }
+    Map<NodeId, Member> before = alive;
+    alive = updated;
+    before.forEach((node, member) -> {
+      if (!updated.containsKey(node)) {
+        connector.disconnect(member);
+      }
+    });
+  }
+
+  /// Those that serve `role`, by id.
+  public List<Member> withRole(Role role) {
+    return alive.values().stream().filter(member -> member.roles().contains(role)).toList();
+  }
+
+  /// Links to `service` of every process that serves `role`.
+  public <S> NodeLinks<S> links(Role role, Class<S> service) {
+    return new Links<>(role, service);
+  }
+
+  private final class Links<S> implements NodeLinks<S> {
+    private final Role role;
+    private final Class<S> service;
+    private final ConcurrentSkipListMap<NodeId, S> clients = new ConcurrentSkipListMap<>();
+
+    Links(Role role, Class<S> service) {
+      this.role = role;
+      this.service = service;
+    }
+
+    @Override
+    public List<NodeId> nodes() {
+      return withRole(role).stream().map(Member::node).toList();
+    }
+
+    @Override
+    public CompletableFuture<Void> refresh() {
+      return watcher.refresh();
+    }
+
+    @Override
+    public void dismiss(NodeId id) {
+      Session.requestEviction(meta, id);
+    }
+
+    @Override
+    public S node(NodeId id) {
+      Member member = alive.get(id);
+      if (member == null || !member.roles().contains(role)) {
+        clients.remove(id);
+        throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
+      }
+      return clients.computeIfAbsent(id, _ -> connector.connect(member, service));
+    }
+  }
+
+  @Override
+  public void close() {
+    watcher.close();
+  }
+}

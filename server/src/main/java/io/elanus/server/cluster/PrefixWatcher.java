@@ -1,0 +1,212 @@
+package io.elanus.server.cluster;
+
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.RangeResult;
+import io.elanus.engine.storage.meta.Watch;
+import io.elanus.engine.storage.meta.WatchEvent;
+import io.elanus.engine.storage.meta.WatchListener;
+import io.elanus.role.coord.context.Waits;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The entries below a prefix, as of the newest change heard of. A watch that was lost is begun
+/// anew; until then the entries stay as they were, for an old answer costs a retry and none costs
+/// an outage.
+///
+/// Owned by: its loop; the listener is called there.
+final class PrefixWatcher implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(PrefixWatcher.class);
+  private static final Duration RETRY_FIRST = Duration.ofMillis(20);
+  private static final Duration RETRY_LIMIT = Duration.ofSeconds(2);
+
+  private final MetaStore meta;
+  private final Threads threads;
+  private final Loop loop;
+  private final String prefix;
+  private final Consumer<Map<String, KeyValue>> listener;
+  private final TreeMap<String, KeyValue> entries = new TreeMap<>();
+  private final CompletableFuture<Void> ready = new CompletableFuture<>();
+  private final AtomicReference<@Nullable CompletableFuture<Void>> nextRefresh =
+      new AtomicReference<>();
+  private volatile Subscription current = new Subscription();
+  private long seenRevision;
+  private int attempts;
+  private volatile boolean closed;
+
+  /// `listener` gets all entries whenever some changed; it must not keep the map.
+  PrefixWatcher(
+      MetaStore meta,
+      Threads threads,
+      Loop loop,
+      String prefix,
+      Consumer<Map<String, KeyValue>> listener) {
+    this.meta = meta;
+    this.threads = threads;
+    this.loop = loop;
+    this.prefix = prefix;
+    this.listener = listener;
+  }
+
+  /// Completes once the entries have been read for the first time.
+  CompletableFuture<Void> start() {
+    loop.execute(this::subscribe);
+    return ready;
+  }
+
+  /// Watch first, then read: no change is missed between.
+  private void subscribe() {
+    if (closed) {
+      return;
+    }
+    Subscription subscription = new Subscription();
+    current = subscription;
+    meta.watch(prefix, Waits.unlessClosed(loop), subscription)
+        .thenCompose(watch -> {
+          subscription.watch = watch;
+          return meta.range(KeyRange.prefix(prefix));
+        })
+        .whenCompleteAsync(
+            (snapshot, failure) -> {
+              if (closed || subscription != current) {
+                subscription.cancel();
+              } else if (failure == null) {
+                onSnapshot(subscription, snapshot);
+              } else {
+                resubscribe(failure);
+              }
+            },
+            Waits.unlessClosed(loop));
+  }
+
+  private void onSnapshot(Subscription subscription, RangeResult snapshot) {
+    attempts = 0;
+    replace(snapshot);
+    subscription.bufferedEvents.forEach(this::apply);
+    subscription.bufferedEvents.clear();
+    subscription.initialized = true;
+    listener.accept(entries);
+    ready.complete(null);
+  }
+
+  /// Reads the entries anew, for one who can't wait until the watch tells: completes once the
+  /// listener knows all that was there at the time of this call. Callers that come before the read
+  /// has begun share it.
+  CompletableFuture<Void> refresh() {
+    CompletableFuture<Void> next = new CompletableFuture<>();
+    CompletableFuture<Void> shared = nextRefresh.compareAndExchange(null, next);
+    if (shared != null) {
+      return shared;
+    }
+    CompletableFuture.completedFuture(prefix)
+        .thenComposeAsync(
+            _ -> {
+              nextRefresh.set(null);
+              return meta.range(KeyRange.prefix(prefix));
+            },
+            loop)
+        .thenAcceptAsync(this::catchUp, loop)
+        .whenComplete((_, failure) -> {
+          if (failure == null) {
+            next.complete(null);
+          } else {
+            nextRefresh.compareAndSet(next, null); // A full mailbox refuses the read itself.
+            next.completeExceptionally(failure);
+          }
+        });
+    return next;
+  }
+
+  private void catchUp(RangeResult snapshot) {
+    if (snapshot.revision() > seenRevision) {
+      replace(snapshot);
+      listener.accept(entries);
+    }
+  }
+
+  /// Answers may overtake each other: an older one changes nothing.
+  private void replace(RangeResult snapshot) {
+    if (snapshot.revision() >= seenRevision) {
+      seenRevision = snapshot.revision();
+      entries.clear();
+      snapshot.entries().forEach(entry -> entries.put(entry.key(), entry));
+    }
+  }
+
+  private void resubscribe(Throwable cause) {
+    if (closed) {
+      return;
+    }
+    current.cancel();
+    current = new Subscription();
+    log.atDebug().addKeyValue("prefix", prefix).setCause(cause).log("watch is begun anew");
+    Duration pause = Waits.backoff(RETRY_FIRST, RETRY_LIMIT, attempts++, 0);
+    threads.timers().after(pause, Waits.unlessClosed(loop), this::subscribe);
+  }
+
+  private void apply(WatchEvent event) {
+    if (event.revision() < seenRevision) {
+      return;
+    }
+    seenRevision = event.revision();
+    switch (event) {
+      case WatchEvent.Updated updated -> entries.put(updated.key(), updated.entry());
+      case WatchEvent.Deleted deleted -> entries.remove(deleted.key());
+    }
+  }
+
+  /// One watch. Until the entries are read, its changes wait.
+  private final class Subscription implements WatchListener {
+    final List<WatchEvent> bufferedEvents = new ArrayList<>();
+    volatile @Nullable Watch watch;
+    boolean initialized;
+
+    void cancel() {
+      Watch running = watch;
+      if (running != null) {
+        running.close();
+      }
+    }
+
+    @Override
+    public void onEvents(List<WatchEvent> events) {
+      if (this != current) {
+        return;
+      }
+      if (!initialized) {
+        bufferedEvents.addAll(events);
+        return;
+      }
+      long before = seenRevision;
+      events.forEach(PrefixWatcher.this::apply);
+      if (seenRevision > before) {
+        listener.accept(entries);
+      }
+    }
+
+    @Override
+    public void onLost(Throwable cause) {
+      if (this == current) {
+        resubscribe(cause);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    closed = true;
+    current.cancel();
+  }
+}

@@ -1,0 +1,139 @@
+package io.elanus.server.config;
+
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.PrivilegeGroups;
+import io.elanus.role.coord.imports.ImportConfig;
+import io.elanus.role.coord.load.LoadConfig;
+import io.elanus.role.coord.segments.SegmentsConfig;
+import io.elanus.role.data.DataConfig;
+import io.elanus.role.proxy.access.AccessConfig;
+import io.elanus.role.proxy.accesslog.AccessLogConfig;
+import io.elanus.role.proxy.model.ModelConfig;
+import io.elanus.role.proxy.quota.QuotaConfig;
+import io.elanus.role.proxy.task.ProxyConfig;
+import io.elanus.role.query.QueryConfig;
+import io.elanus.role.query.QueryMetrics;
+import io.elanus.role.query.load.DataMemory;
+import io.elanus.role.query.load.LoadDefaults;
+import io.elanus.role.query.load.SegmentLoader;
+import io.elanus.role.streaming.StreamingConfig;
+import io.elanus.server.rpc.InternalAuthConfig;
+import io.elanus.server.transport.BrowserConfig;
+import io.elanus.server.transport.PortConfig;
+import io.elanus.server.transport.TlsConfig;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The configuration record of every component, bound from one set of settings.
+///
+/// Immutable.
+public record NodeSettings(Frontend frontend, Coord coord, Workers workers, MemoryConfig memory) {
+
+  public record Frontend(
+      ServerConfig server,
+      PortConfig port,
+      TlsConfig tls,
+      AccessLogConfig accessLog,
+      ClusterConfig cluster,
+      Security security,
+      ProxyConfig proxy) {}
+
+  public record Security(BrowserConfig browsers, InternalAuthConfig internal) {}
+
+  public record Coord(
+      CoordConfig coord, SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
+    public Coordinator.Parts parts() {
+      return new Coordinator.Parts(segments, loads, imports);
+    }
+  }
+
+  public record Workers(
+      StreamingConfig streaming, QueryConfig query, LoadDefaults loads, DataConfig data) {
+    /// What brings segments into the memory of this process.
+    public SegmentLoader segmentLoader(
+        ObjectStore store, MemoryBudget memory, QueryMetrics metrics) {
+      return new SegmentLoader(store, loads, new DataMemory(memory, metrics));
+    }
+  }
+
+  /// Every record that has keys, for unknown-key checks and the reference page.
+  public static List<Class<? extends Record>> records() {
+    List<Class<? extends Record>> records = new ArrayList<>();
+    records.add(ServerConfig.class);
+    records.add(MemoryConfig.class);
+    records.add(PortConfig.class);
+    records.add(TlsConfig.class);
+    records.add(AccessLogConfig.Files.class);
+    records.add(AccessLogConfig.Formats.class);
+    records.add(ClusterConfig.class);
+    records.add(BrowserConfig.class);
+    records.add(InternalAuthConfig.class);
+    records.add(ProxyConfig.Schema.class);
+    records.add(ProxyConfig.Requests.class);
+    records.add(ProxyConfig.Times.class);
+    records.add(ProxyConfig.Rest.class);
+    records.add(AccessConfig.class);
+    records.addAll(QuotaConfig.RECORDS);
+    records.add(ModelConfig.class);
+    records.add(CoordConfig.Channels.class);
+    records.add(CoordConfig.Limits.class);
+    records.add(CoordConfig.Broadcasts.class);
+    records.add(CoordConfig.Users.class);
+    records.add(CoordConfig.Roles.class);
+    records.add(PrivilegeGroups.class);
+    records.add(SegmentsConfig.Indexing.class);
+    records.add(SegmentsConfig.Compaction.class);
+    records.add(SegmentsConfig.Garbage.class);
+    records.add(LoadConfig.class);
+    records.add(ImportConfig.class);
+    records.addAll(StreamingConfig.RECORDS);
+    records.add(QueryConfig.class);
+    records.addAll(LoadDefaults.RECORDS);
+    records.add(DataConfig.class);
+    return records;
+  }
+
+  /// Binds and checks every record.
+  public static NodeSettings bind(Settings settings) {
+    UnsupportedSettings.reject(settings);
+    return new NodeSettings(
+        new Frontend(
+            ConfigBinder.bind(ServerConfig.class, settings),
+            ConfigBinder.bind(PortConfig.class, settings),
+            ConfigBinder.bind(TlsConfig.class, settings),
+            new AccessLogConfig(
+                ConfigBinder.bind(AccessLogConfig.Files.class, settings),
+                ConfigBinder.bind(AccessLogConfig.Formats.class, settings)),
+            ConfigBinder.bind(ClusterConfig.class, settings),
+            new Security(
+                ConfigBinder.bind(BrowserConfig.class, settings),
+                ConfigBinder.bind(InternalAuthConfig.class, settings)),
+            new ProxyConfig(
+                ConfigBinder.bind(ProxyConfig.Schema.class, settings),
+                ConfigBinder.bind(ProxyConfig.Requests.class, settings),
+                ConfigBinder.bind(ProxyConfig.Times.class, settings),
+                ConfigBinder.bind(ProxyConfig.Rest.class, settings),
+                ConfigBinder.bind(AccessConfig.class, settings),
+                QuotaConfig.bind(settings),
+                ConfigBinder.bind(ModelConfig.class, settings))),
+        new Coord(
+            CoordConfig.bind(settings),
+            new SegmentsConfig(
+                ConfigBinder.bind(SegmentsConfig.Indexing.class, settings),
+                ConfigBinder.bind(SegmentsConfig.Compaction.class, settings),
+                ConfigBinder.bind(SegmentsConfig.Garbage.class, settings)),
+            ConfigBinder.bind(LoadConfig.class, settings),
+            ConfigBinder.bind(ImportConfig.class, settings)),
+        new Workers(
+            StreamingConfig.bind(settings),
+            ConfigBinder.bind(QueryConfig.class, settings),
+            LoadDefaults.bind(settings),
+            ConfigBinder.bind(DataConfig.class, settings)),
+        ConfigBinder.bind(MemoryConfig.class, settings));
+  }
+}

@@ -1,0 +1,52 @@
+package io.elanus.server.config;
+
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import java.util.List;
+
+/// Settings of a Milvus configuration file that turn on a protection that this server does not
+/// provide. Unknown settings only cause a warning; these prevent the start.
+///
+/// Thread-safe: stateless.
+final class UnsupportedSettings {
+  /// A setting, the one value besides the empty string that promises nothing, and the feature.
+  private record Rule(String key, String allowedValue, String feature) {}
+
+  private static final List<Rule> RULES =
+      List.of(
+          new Rule("common.namespace.enabled", "false", "isolation by namespace"),
+          new Rule("cipherPlugin.soPathGo", "", "encryption at rest"),
+          new Rule("cipherPlugin.soPathCpp", "", "encryption at rest"),
+          new Rule("cipherPlugin.kms.defaultKey", "", "encryption at rest"),
+          new Rule(
+              "kafka.ssl.enabled", "false", "TLS to Kafka other than by kafka.securityProtocol"),
+          new Rule(
+              "minio.ssl.tlsMinVersion", "default", "a minimum TLS version for the object store"),
+          new Rule("proxy.accessLog.minioEnable", "false", "uploading the access log"),
+          new Rule("proxy.http.enabled", "true", "disabling the REST API"),
+          new Rule("proxy.http.enableHSTS", "false", "the Strict-Transport-Security header"),
+          new Rule("proxy.mustUsePartitionKey", "false", "requiring a partition key"),
+          new Rule("proxy.soPath", "", "a hook plugin"));
+
+  private UnsupportedSettings() {}
+
+  static List<String> keys() {
+    return RULES.stream().map(Rule::key).toList();
+  }
+
+  /// Throws error 1100 for the first such setting.
+  static void reject(Settings settings) {
+    for (Rule rule : RULES) {
+      String value = settings.get(rule.key());
+      if (value != null
+          && !value.isBlank()
+          && !value.strip().equalsIgnoreCase(rule.allowedValue())) {
+        throw DbException.described(
+            ErrorCode.PARAMETER_INVALID,
+            "setting %s: %s is not supported; remove the setting"
+                .formatted(rule.key(), rule.feature()));
+      }
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.elanus.server.management;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.rest.RestLogin;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpHandler;
+import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.status.WireStatus;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/// Protects the management port when authorization is enabled. Health and metrics are open.
+/// `/explain` needs any user, because its read is authorized like any other. Every other path,
+/// including any added later, needs a user who may see all collections of all databases.
+///
+/// Thread-safe.
+public final class ManagementAuthentication implements HttpHandler {
+  private static final Set<String> OPEN_PATHS =
+      Set.of("/healthz", "/livez", "/metrics", "/metrics_default");
+
+  /// The challenge makes a browser prompt for a user name and password.
+  private static final HttpReply UNAUTHENTICATED =
+      HttpReply.text(401, "authentication required")
+          .withHeaders(Map.of("WWW-Authenticate", "Basic realm=\"Elanus\", charset=\"UTF-8\""));
+
+  private static final HttpReply FORBIDDEN =
+      HttpReply.text(
+          403, "this page requires the admin role or a grant on all collections of all databases");
+
+  private final Authenticator authenticator;
+  private final RestLogin login;
+  private final HttpHandler next;
+
+  public ManagementAuthentication(Authenticator authenticator, HttpHandler next) {
+    this.authenticator = authenticator;
+    this.login = new RestLogin(authenticator);
+    this.next = next;
+  }
+
+  @Override
+  public CompletableFuture<HttpReply> handle(HttpCall call) {
+    if (!authenticator.isLoginRequired() || OPEN_PATHS.contains(call.path())) {
+      return next.handle(call);
+    }
+    return login
+        .user(call)
+        .thenCompose(user ->
+            call.path().equals("/explain")
+                ? CompletableFuture.completedFuture(true)
+                : authenticator.seesEverything(call.context(), user))
+        .handle((permitted, failure) -> {
+          if (failure != null) {
+            return CompletableFuture.completedFuture(rejection(WireStatus.classify(failure)));
+          }
+          return permitted ? next.handle(call) : CompletableFuture.completedFuture(FORBIDDEN);
+        })
+        .thenCompose(reply -> reply);
+  }
+
+  private static HttpReply rejection(DbException error) {
+    if (error.code() == ErrorCode.NEED_AUTHENTICATE) {
+      return UNAUTHENTICATED;
+    }
+    int status = error.code() == ErrorCode.RATE_LIMIT ? 429 : 503;
+    return HttpReply.text(status, "authentication is unavailable: " + error.getMessage())
+        .withHeaders(Map.of("Retry-After", "1"));
+  }
+}

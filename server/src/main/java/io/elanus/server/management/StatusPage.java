@@ -1,0 +1,232 @@
+package io.elanus.server.management;
+
+import static io.elanus.server.management.Html.escape;
+
+import io.elanus.server.management.NodeState.Broadcast;
+import io.elanus.server.management.NodeState.Channel;
+import io.elanus.server.management.NodeState.Collection;
+import io.elanus.server.management.NodeState.Copy;
+import io.elanus.server.management.NodeState.Index;
+import io.elanus.server.management.NodeState.Lock;
+import io.elanus.server.management.NodeState.Memory;
+import io.elanus.server.management.NodeState.Progress;
+import io.elanus.server.management.NodeState.Server;
+import io.elanus.server.management.NodeState.Waiting;
+import io.elanus.wire.http.HttpReply;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/// The status page: plain HTML, no scripts, readable in a terminal browser.
+///
+/// Thread-safe: stateless.
+final class StatusPage {
+  /// A page of more is slow to read and to send; the JSON has all.
+  static final int MAX_COLLECTIONS = 500;
+
+  private static final String LINKS =
+      """
+      <p><a href="/healthz">health</a> · <a href="/metrics">metrics</a> ·
+      <a href="/api/v1/_cluster/info">this page as JSON</a> · <a href="/explain">explain a read</a></p>
+      """;
+
+  private static final int REFRESH_SECONDS = 5;
+
+  private StatusPage() {}
+
+  static HttpReply render(NodeState state) {
+    StringBuilder html = Html.begin("Elanus", REFRESH_SECONDS).append(LINKS);
+    server(html, state.server());
+    collections(html, state.collections());
+    broadcasts(html, state.broadcasts());
+    waiting(html, state.waiting());
+    locks(html, state.locks());
+    channels(html, state.channels());
+    return HttpReply.html(Html.end(html));
+  }
+
+  private static void server(StringBuilder html, Server server) {
+    Memory memory = server.memory();
+    String resident = memory.resident() == null ? "" : ", process " + mebibytes(memory.resident());
+    begin(html, "Server");
+    row(html, "state", server.state());
+    row(html, "roles", String.join(", ", server.roles()) + " (node " + server.nodeId() + ")");
+    row(html, "version", server.version() + " (Milvus contract " + server.contract() + ")");
+    if (!server.clients().isEmpty()) {
+      row(html, "clients", server.clients());
+    }
+    row(html, "data", server.data());
+    row(html, "up for", duration(server.uptimeSeconds()));
+    row(
+        html,
+        "memory",
+        "heap " + mebibytes(memory.heapUsed()) + " of " + mebibytes(memory.heapMax()) + resident);
+    if (server.coordinatorTerm() > 0) {
+      row(html, "coordinator term", Long.toString(server.coordinatorTerm()));
+    }
+    end(html);
+  }
+
+  private static void collections(StringBuilder html, List<Collection> collections) {
+    begin(html, "Collections (" + collections.size() + ")");
+    html.append("<tr><th>name</th><th>load</th><th>rows</th><th>indexes</th><th>fields</th>")
+        .append("<th>partitions</th><th>shards</th></tr>\n");
+    for (Collection collection :
+        collections.subList(0, Math.min(MAX_COLLECTIONS, collections.size()))) {
+      html.append("<tr>");
+      cell(html, collection.database() + "." + collection.name());
+      cell(html, load(collection));
+      number(html, collection.rows());
+      cell(
+          html,
+          collection.indexes().stream().map(StatusPage::index).collect(Collectors.joining("; ")));
+      number(html, collection.fields());
+      number(html, collection.partitions());
+      number(html, collection.shards());
+      html.append("</tr>\n");
+    }
+    end(html);
+    if (collections.size() > MAX_COLLECTIONS) {
+      html.append("<p>and ")
+          .append(collections.size() - MAX_COLLECTIONS)
+          .append(" more, all in the JSON</p>\n");
+    }
+  }
+
+  private static String load(Collection collection) {
+    return collection.load().equals("loading")
+        ? "loading " + collection.loadedPercent() + " %"
+        : collection.load();
+  }
+
+  private static String index(Index index) {
+    String progress =
+        index.state().equals("in progress")
+            ? " " + index.indexedRows() + " of " + index.totalRows() + " rows"
+            : "";
+    String reason = index.failReason().isEmpty() ? "" : " (" + index.failReason() + ")";
+    return index.name() + " " + index.type() + " " + index.state() + progress + reason;
+  }
+
+  private static void broadcasts(StringBuilder html, List<Broadcast> broadcasts) {
+    if (broadcasts.isEmpty()) {
+      return;
+    }
+    begin(html, "Schema changes under way");
+    html.append("<tr><th>type</th><th>request</th><th>state</th><th>for</th><th>holds</th>")
+        .append("<th>not appended</th><th>not acknowledged</th><th>retries</th>")
+        .append("<th>last error</th></tr>\n");
+    for (Broadcast broadcast : broadcasts) {
+      html.append("<tr>");
+      cell(html, broadcast.type());
+      cell(html, broadcast.request());
+      cell(html, broadcast.state());
+      cell(html, broadcast.ageMs() + " ms");
+      cell(html, String.join(", ", broadcast.keys()));
+      Progress progress = broadcast.progress();
+      cell(html, channels(progress, copy -> !copy.appended()));
+      cell(html, channels(progress, copy -> !copy.acked()));
+      number(html, progress.appendRetries() + progress.callbackRetries());
+      cell(html, progress.lastError());
+      html.append("</tr>\n");
+    }
+    end(html);
+  }
+
+  private static String channels(Progress progress, Predicate<Copy> filter) {
+    return progress.copies().stream()
+        .filter(filter)
+        .map(Copy::channel)
+        .collect(Collectors.joining(", "));
+  }
+
+  private static void waiting(StringBuilder html, List<Waiting> waiting) {
+    if (waiting.isEmpty()) {
+      return;
+    }
+    begin(html, "Schema changes that wait for a key");
+    html.append("<tr><th>request</th><th>for</th><th>waits for</th><th>holds</th></tr>\n");
+    for (Waiting request : waiting) {
+      html.append("<tr>");
+      cell(html, request.request());
+      cell(html, request.ageMs() + " ms");
+      cell(html, request.waitsFor());
+      cell(html, String.join(", ", request.holds()));
+      html.append("</tr>\n");
+    }
+    end(html);
+  }
+
+  /// Only those that somebody waits for; the JSON has all.
+  private static void locks(StringBuilder html, List<Lock> locks) {
+    List<Lock> contended = locks.stream().filter(lock -> !lock.waitedForBy().isEmpty()).toList();
+    if (contended.isEmpty()) {
+      return;
+    }
+    begin(html, "Waited for");
+    for (Lock lock : contended) {
+      String holders =
+          "held by "
+              + String.join(", ", lock.heldBy())
+              + "; waiting: "
+              + String.join(", ", lock.waitedForBy());
+      row(html, lock.key(), holders);
+    }
+    end(html);
+  }
+
+  private static void channels(StringBuilder html, List<Channel> channels) {
+    begin(html, "Channels");
+    html.append("<tr><th>name</th><th>state</th><th>node</th><th>term</th><th>last tick</th>")
+        .append("<th>shards</th><th>ServiceTime lag</th></tr>\n");
+    for (Channel channel : channels) {
+      html.append("<tr>");
+      cell(html, channel.name());
+      cell(html, channel.open() ? "open" : "not open");
+      cell(html, channel.node() == null ? "" : channel.node().toString());
+      number(html, channel.term());
+      cell(html, channel.lastTick() == null ? "" : channel.lastTick());
+      number(html, channel.shards().size());
+      cell(html, channel.lagMs() == null ? "" : channel.lagMs() + " ms");
+      html.append("</tr>\n");
+    }
+    end(html);
+  }
+
+  private static void begin(StringBuilder html, String title) {
+    html.append("<h2>").append(escape(title)).append("</h2>\n<div><table>\n");
+  }
+
+  private static void end(StringBuilder html) {
+    html.append("</table></div>\n");
+  }
+
+  private static void row(StringBuilder html, String label, String value) {
+    html.append("<tr><th>").append(escape(label)).append("</th>");
+    cell(html, value);
+    html.append("</tr>\n");
+  }
+
+  private static void cell(StringBuilder html, String text) {
+    html.append("<td>").append(escape(text)).append("</td>");
+  }
+
+  private static void number(StringBuilder html, long value) {
+    html.append("<td class=\"n\">").append(value).append("</td>");
+  }
+
+  private static String mebibytes(long bytes) {
+    return String.format(Locale.ROOT, "%,d MiB", bytes >> 20);
+  }
+
+  private static String duration(long seconds) {
+    Duration time = Duration.ofSeconds(seconds);
+    return time.toDays() > 0
+        ? time.toDays() + " d " + time.toHoursPart() + " h"
+        : time.toHours() > 0
+            ? time.toHours() + " h " + time.toMinutesPart() + " min"
+            : time.toMinutes() + " min " + time.toSecondsPart() + " s";
+  }
+}

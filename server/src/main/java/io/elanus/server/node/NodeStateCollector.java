@@ -1,0 +1,223 @@
+package io.elanus.server.node;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.role.proxy.grpc.NodeFacts;
+import io.elanus.server.cluster.Role;
+import io.elanus.server.management.ManagementHandler;
+import io.elanus.server.management.ManagementHandler.Broadcasts;
+import io.elanus.server.management.ManagementHandler.ComponentHealth;
+import io.elanus.server.management.NodeState;
+import io.elanus.server.management.NodeState.Channel;
+import io.elanus.server.management.NodeState.Collection;
+import io.elanus.server.management.NodeState.Index;
+import io.elanus.server.management.NodeState.Lock;
+import io.elanus.server.management.NodeState.Memory;
+import io.elanus.server.management.NodeState.Server;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.IndexStatus;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.QueryCoordService.LoadStatus;
+import io.elanus.wire.status.WireStatus;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// What the management port shows of a process. Collections, channels and broadcasts are the active
+/// coordinator's to tell; other processes show themselves.
+///
+/// Thread-safe: asks thread-safe parts.
+final class NodeStateCollector implements ManagementHandler.Sources {
+  private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+  private final NodeDescriptor node;
+  private final Clock clock;
+  private final @Nullable Coordinator coordinator;
+  private final BooleanSupplier isLeader;
+  private final long startedNanos;
+
+  /// The process that is shown.
+  ///
+  /// @param data where everything is stored, for people
+  record NodeDescriptor(ServerRuntime runtime, NodeId id, List<Role> roles, String data) {
+    NodeDescriptor {
+      roles = List.copyOf(roles);
+    }
+  }
+
+  /// @param isLeader whether the coordinator is the active one
+  NodeStateCollector(
+      NodeDescriptor node,
+      Clock clock,
+      @Nullable Coordinator coordinator,
+      BooleanSupplier isLeader) {
+    this.node = node;
+    this.clock = clock;
+    this.coordinator = coordinator;
+    this.isLeader = isLeader;
+    this.startedNanos = clock.nanoTime();
+  }
+
+  @Override
+  public List<ComponentHealth> health() {
+    boolean healthy = node.runtime().health().healthy();
+    return node.roles().stream()
+        .map(role -> new ComponentHealth(role.label(), code(role, healthy)))
+        .toList();
+  }
+
+  private String code(Role role, boolean healthy) {
+    if (!healthy) {
+      return "Abnormal";
+    }
+    return role == Role.COORDINATOR && !isLeader.getAsBoolean() ? "StandBy" : "Healthy";
+  }
+
+  @Override
+  public CompletableFuture<NodeState> status() {
+    Coordinator active = coordinator;
+    if (active == null || !isLeader.getAsBoolean()) {
+      return CompletableFuture.completedFuture(
+          new NodeState(server(0), List.of(), List.of(), List.of(), List.of(), List.of()));
+    }
+    ClusterView cluster = new ClusterView(active, clock);
+    CompletableFuture<List<Collection>> collections = collections(active);
+    CompletableFuture<List<Channel>> channels = cluster.channels();
+    CompletableFuture<Broadcasts> broadcasts = cluster.broadcasts();
+    CompletableFuture<List<Lock>> locks = cluster.locks();
+    return CompletableFuture.allOf(collections, channels, broadcasts, locks)
+        .thenApply(_ ->
+            new NodeState(
+                server(active.term()),
+                collections.join(),
+                channels.join(),
+                broadcasts.join().broadcasts(),
+                broadcasts.join().waiting(),
+                locks.join()));
+  }
+
+  private CompletableFuture<List<Collection>> collections(Coordinator active) {
+    CallContext context = new CallContext(Deadline.after(clock, TIMEOUT), "status page");
+    List<CompletableFuture<Optional<Collection>>> futures =
+        active.catalogView().collections().stream()
+            .map(meta -> collection(active, context, meta))
+            .toList();
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new))
+        .thenApply(_ -> futures.stream().flatMap(future -> future.join().stream()).toList());
+  }
+
+  @Override
+  public ManagementHandler.@Nullable Cluster cluster() {
+    Coordinator active = coordinator;
+    return active == null || !isLeader.getAsBoolean() ? null : new ClusterView(active, clock);
+  }
+
+  private Server server(long term) {
+    ServerRuntime runtime = node.runtime();
+    NodeFacts.Health health = runtime.health();
+    return new Server(
+        health.healthy() ? "healthy" : "abnormal: " + String.join(", ", health.reasons()),
+        node.id().value(),
+        node.roles().stream().map(Role::label).toList(),
+        BuildVersion.PRODUCT,
+        BuildVersion.CONTRACT,
+        runtime.port() < 0 ? "" : runtime.address() + ":" + runtime.port(),
+        node.data(),
+        (clock.nanoTime() - startedNanos) / 1_000_000_000,
+        term,
+        memory());
+  }
+
+  private static Memory memory() {
+    Runtime runtime = Runtime.getRuntime();
+    return new Memory(
+        runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory(), resident());
+  }
+
+  /// From the line `VmRSS: 123456 kB`.
+  private static @Nullable Long resident() {
+    try {
+      for (String line : Files.readAllLines(PROCESS_STATUS)) {
+        if (line.startsWith("VmRSS:")) {
+          return Long.parseLong(line.replaceAll("\\D", "")) << 10;
+        }
+      }
+    } catch (IOException e) {
+      return null; // Not Linux.
+    }
+    return null;
+  }
+
+  /// Nothing when it was dropped meanwhile.
+  private static CompletableFuture<Optional<Collection>> collection(
+      Coordinator coordinator, CallContext context, CollectionMeta meta) {
+    CompletableFuture<Long> rows =
+        coordinator
+            .dataCoord()
+            .countRows(context, new DataCoordService.CountRows(meta.id(), null))
+            .thenApply(DataCoordService.RowCount::rows);
+    CompletableFuture<List<IndexStatus>> indexes =
+        coordinator
+            .dataCoord()
+            .indexes(context, new DataCoordService.ListIndexes(meta.id()))
+            .thenApply(DataCoordService.IndexList::indexes);
+    CompletableFuture<LoadStatus> load =
+        coordinator
+            .queryCoord()
+            .loadStatus(context, new QueryCoordService.FindLoad(meta.id(), List.of()));
+    return CompletableFuture.allOf(rows, indexes, load)
+        .thenApply(_ -> Optional.of(collection(meta, rows.join(), indexes.join(), load.join())))
+        .exceptionallyCompose(failure -> {
+          DbException error = WireStatus.classify(failure);
+          return error.code() == ErrorCode.COLLECTION_NOT_FOUND
+              ? CompletableFuture.completedFuture(Optional.empty())
+              : CompletableFuture.failedFuture(error);
+        });
+  }
+
+  private static Collection collection(
+      CollectionMeta meta, long rows, List<IndexStatus> indexes, LoadStatus load) {
+    return new Collection(
+        meta.owner().databaseName(),
+        meta.name(),
+        switch (load.state()) {
+          case NOT_LOADED -> "not loaded";
+          case LOADING -> "loading";
+          case LOADED -> "loaded";
+        },
+        load.progress(),
+        rows,
+        indexes.stream().map(NodeStateCollector::index).toList(),
+        meta.schema().fields().size(),
+        meta.partitions().size(),
+        meta.shards());
+  }
+
+  private static Index index(IndexStatus status) {
+    return new Index(
+        status.index().name(),
+        status.index().buildParams().getOrDefault("index_type", ""),
+        switch (status.state()) {
+          case 1 -> "unissued";
+          case 2 -> "in progress";
+          case 3 -> "finished";
+          default -> "failed";
+        },
+        status.indexedRows(),
+        status.totalRows(),
+        status.failReason());
+  }
+}

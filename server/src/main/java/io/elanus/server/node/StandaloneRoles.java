@@ -1,0 +1,198 @@
+package io.elanus.server.node;
+
+import io.elanus.base.error.FaultHandler;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
+import io.elanus.base.trace.Tracer;
+import io.elanus.base.work.FairPool;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.text.file.TextFiles;
+import io.elanus.role.coord.Coordinator;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.data.DataNode;
+import io.elanus.role.proxy.model.Models;
+import io.elanus.role.proxy.task.ProxyNode;
+import io.elanus.role.proxy.task.ProxyServices;
+import io.elanus.role.query.QueryMetrics;
+import io.elanus.role.query.delegator.DelegatorDeps;
+import io.elanus.role.query.delegator.Delegators;
+import io.elanus.role.query.load.QueryNode;
+import io.elanus.role.query.load.SegmentLoader;
+import io.elanus.role.query.search.FilterCache;
+import io.elanus.role.streaming.StreamingDeps;
+import io.elanus.role.streaming.StreamingNode;
+import io.elanus.server.config.NodeSettings;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.StreamingService;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Every role of a standalone process, joined by plain references: what the process is made of.
+///
+/// Thread-safe: fields are set once.
+public final class StandaloneRoles implements AutoCloseable {
+  /// All roles of one process share its id; only further QueryNodes have their own.
+  static final NodeId NODE = new NodeId(1);
+
+  private static final int SEARCH_QUEUE_CAPACITY = 16_384;
+
+  /// What the process gives to its roles.
+  public record Host(
+      Threads threads,
+      Rng rng,
+      FaultHandler faults,
+      MeterRegistry metrics,
+      Tracer tracer,
+      MemoryBudget memory) {
+    private CoordinatorDeps.Seams seams() {
+      return new CoordinatorDeps.Seams(threads, threads.clock(), rng, metrics, tracer);
+    }
+  }
+
+  private final Coordinator coordinator;
+  private final StreamingNode streaming;
+  private final WalFailureDetector walFailures;
+  private final Delegators delegators;
+  private final List<QueryNode> queryNodes = new ArrayList<>();
+  private final Models models;
+  private final DataNode dataNode;
+  private final ProxyNode proxy;
+  private final TextFiles.Reading fileReading;
+
+  public StandaloneRoles(Host host, Engines engines, NodeSettings settings) {
+    Threads threads = host.threads();
+    LocalLinks<StreamingService> streamingLinks = new LocalLinks<>();
+    LocalLinks<DelegatorService> delegatorLinks = new LocalLinks<>();
+    LocalLinks<QueryNodeService> queryLinks = new LocalLinks<>();
+    LocalLinks<DataNodeService> dataLinks = new LocalLinks<>();
+    LocalLinks<ProxyCacheService> proxyLinks = new LocalLinks<>();
+    LateBoundStreamingService wal = new LateBoundStreamingService();
+    fileReading = TextFiles.from(engines.objects()::get);
+
+    coordinator =
+        new Coordinator(
+            new CoordinatorDeps(
+                host.seams(),
+                new CoordinatorDeps.Stores(engines.meta(), engines.objects()),
+                new CoordinatorDeps.Nodes(
+                    streamingLinks, delegatorLinks, queryLinks, dataLinks, proxyLinks),
+                wal,
+                settings.coord().coord()),
+            settings.coord().parts().within(host.memory()));
+    // Nobody else has any business with a standalone process's metadata.
+    coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
+    streaming = streamingNode(host, engines, coordinator, settings);
+    walFailures = new WalFailureDetector(streaming);
+    wal.forwardTo(streaming);
+    streamingLinks.add(NODE, walFailures);
+
+    FairPool readPool = readPool(threads);
+    FilterCache filters = new FilterCache(settings.workers().query().filterCacheSize());
+    QueryMetrics queryMetrics = new QueryMetrics(host.metrics());
+    SegmentLoader loader =
+        settings.workers().segmentLoader(engines.objects(), host.memory(), queryMetrics);
+    for (int i = 0; i < settings.frontend().server().queryNodes(); i++) {
+      add(new QueryNode(loader, threads, readPool, filters, queryMetrics), queryLinks);
+    }
+    delegators =
+        new Delegators(
+            new DelegatorDeps(
+                streaming,
+                queryLinks,
+                threads,
+                readPool,
+                filters,
+                settings.workers().query(),
+                queryMetrics,
+                host.memory()));
+    delegatorLinks.add(NODE, delegators);
+
+    models = Models.of(settings.frontend().proxy().models(), threads);
+    dataNode = dataNode(threads, engines.objects(), settings, models, host.memory());
+    dataLinks.add(NODE, dataNode);
+
+    proxy =
+        new ProxyNode(
+            new ProxyServices(
+                coordinator.tso(),
+                coordinator.catalog(),
+                coordinator.dataCoord(),
+                coordinator.queryCoord(),
+                streaming,
+                delegatorLinks),
+            new ProxyNode.Surroundings(threads, host.rng(), host.metrics(), models, host.memory()),
+            settings.frontend().proxy());
+    proxyLinks.add(NODE, proxy);
+  }
+
+  private static StreamingNode streamingNode(
+      Host host, Engines engines, Coordinator coordinator, NodeSettings settings) {
+    Threads threads = host.threads();
+    return new StreamingNode(
+        new StreamingDeps(
+            new StreamingDeps.Engines(engines.wal(), engines.meta(), engines.objects()),
+            new StreamingDeps.Coordinator(
+                coordinator.tso(), coordinator.dataCoord(), coordinator.acks()),
+            new StreamingDeps.Process(
+                threads, host.rng(), host.faults(), host.metrics(), host.memory()),
+            settings.workers().streaming()));
+  }
+
+  /// `models` are asked for the vectors that files to import lack.
+  static DataNode dataNode(
+      Threads threads,
+      ObjectStore objects,
+      NodeSettings settings,
+      Models models,
+      MemoryBudget memory) {
+    return new DataNode(
+        threads, objects, settings.workers().data(), models.embeddings()::completeImported, memory);
+  }
+
+  private static FairPool readPool(Threads threads) {
+    int cores = Runtime.getRuntime().availableProcessors();
+    return new FairPool(threads, "query/search", cores, SEARCH_QUEUE_CAPACITY);
+  }
+
+  private void add(QueryNode node, LocalLinks<QueryNodeService> links) {
+    links.add(new NodeId(NODE.value() + queryNodes.size()), node);
+    queryNodes.add(node);
+  }
+
+  /// Recovers what is stored; completes when DDL would be served: services are up, all channels
+  /// open. Fails when that can't be, as for a damaged log.
+  public CompletableFuture<Void> start() {
+    CompletableFuture<Void> ready =
+        coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady());
+    return CompletableFuture.anyOf(ready, walFailures.failure()).thenAccept(_ -> {});
+  }
+
+  Coordinator coordinator() {
+    return coordinator;
+  }
+
+  /// The client's side.
+  public ProxyNode proxy() {
+    return proxy;
+  }
+
+  /// Stops the roles, consumers before what they consume.
+  @Override
+  public void close() {
+    proxy.close();
+    coordinator.close();
+    delegators.close();
+    queryNodes.forEach(QueryNode::close);
+    dataNode.close();
+    models.close();
+    streaming.close();
+    fileReading.close();
+  }
+}

@@ -1,0 +1,31 @@
+package io.elanus.server.transport;
+
+import io.elanus.base.config.Key;
+import io.elanus.wire.http.OriginList;
+
+/// Which web pages and host names may use the HTTP ports.
+///
+/// Immutable.
+public record BrowserConfig(
+    @Key(
+            value = "elanus.http.allowedOrigins",
+            defaultValue = "",
+            doc =
+                "Comma-separated origins of web pages that may send requests (CORS), such as"
+                    + " `https://app.example.com`. Requests with any other Origin header are rejected.")
+        String allowedOrigins,
+    @Key(
+            value = "elanus.http.allowedHosts",
+            defaultValue = "",
+            doc =
+                "Comma-separated names accepted in the Host header besides `localhost` and IP"
+                    + " addresses; `*` accepts all. If empty, only ports bound to loopback check it.")
+        String allowedHosts) {
+  public BrowserConfig {
+    OriginList.parse("elanus.http.allowedOrigins", allowedOrigins); // Fails at startup.
+  }
+
+  OriginList origins() {
+    return OriginList.parse("elanus.http.allowedOrigins", allowedOrigins);
+  }
+}

@@ -1,0 +1,108 @@
+package io.elanus.server.transport;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpHandler;
+import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.http.OriginList;
+import io.netty.util.NetUtil;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Keeps web pages from using a port through their visitor's browser. It rejects cross-site
+/// requests by `Origin` and `Sec-Fetch-Site`, rejects DNS rebinding by `Host`, and adds the CORS
+/// headers for allowed origins. Other clients send neither of the first two headers.
+///
+/// Thread-safe.
+public final class BrowserGuard implements HttpHandler {
+  private final OriginList origins;
+  private final Set<String> hosts = new HashSet<>();
+  private final boolean checksHost;
+  private final HttpHandler next;
+
+  /// @param bind the name or address that the port listens on
+  /// @param isLoopback whether `bind` is a loopback address
+  public BrowserGuard(BrowserConfig config, String bind, boolean isLoopback, HttpHandler next) {
+    this.origins = config.origins();
+    this.next = next;
+    Arrays.stream(config.allowedHosts().split(","))
+        .filter(host -> !host.isBlank())
+        .forEach(host -> hosts.add(hostName(host.strip())));
+    this.checksHost = hosts.isEmpty() ? isLoopback : !hosts.contains("*");
+    hosts.add("localhost");
+    hosts.add(bind.toLowerCase(Locale.ROOT));
+  }
+
+  @Override
+  public CompletableFuture<HttpReply> handle(HttpCall call) {
+    String host = call.header("host");
+    if (checksHost && host != null && !isAllowed(hostName(host))) {
+      return reject("the Host header is not listed in the setting elanus.http.allowedHosts");
+    }
+    String origin = call.header("origin");
+    if (origin == null) {
+      return isCrossSite(call)
+          ? reject("cross-site requests need an Origin listed in elanus.http.allowedOrigins")
+          : next.handle(call);
+    }
+    // An origin equal to Host is no exception: that is what a DNS rebinding attack looks like.
+    if (!origins.contains(origin)) {
+      return reject("the Origin header is not listed in the setting elanus.http.allowedOrigins");
+    }
+    CompletableFuture<HttpReply> response =
+        call.method().equals("OPTIONS")
+            ? CompletableFuture.completedFuture(preflight(call))
+            : next.handle(call);
+    return response.thenApply(reply ->
+        reply.withHeaders(Map.of("Access-Control-Allow-Origin", origin, "Vary", "Origin")));
+  }
+
+  private static HttpReply preflight(HttpCall call) {
+    return HttpReply.text(204, "")
+        .withHeaders(
+            Map.of(
+                "Access-Control-Allow-Methods",
+                "POST, GET, OPTIONS",
+                "Access-Control-Allow-Headers",
+                call.headers().getOrDefault("access-control-request-headers", "")));
+  }
+
+  /// Images, scripts and frames are fetched without `Origin`. A plain link to a page is harmless.
+  private static boolean isCrossSite(HttpCall call) {
+    String site = call.header("sec-fetch-site");
+    if (site == null || site.equals("same-origin") || site.equals("none")) {
+      return false;
+    }
+    boolean isLink =
+        call.method().equals("GET")
+            && call.query().isEmpty()
+            && "document".equals(call.header("sec-fetch-dest"));
+    return !isLink;
+  }
+
+  /// An IP address involves no DNS, so it cannot be rebound.
+  private boolean isAllowed(String name) {
+    return hosts.contains(name)
+        || NetUtil.isValidIpV4Address(name)
+        || NetUtil.isValidIpV6Address(name);
+  }
+
+  private static String hostName(String authority) {
+    int colon = authority.lastIndexOf(':');
+    String name = colon > authority.lastIndexOf(']') ? authority.substring(0, colon) : authority;
+    return name.toLowerCase(Locale.ROOT);
+  }
+
+  private static CompletableFuture<HttpReply> reject(String message) {
+    Map<String, Object> body =
+        new TreeMap<>(
+            Map.of("code", ErrorCode.PRIVILEGE_NOT_PERMITTED.number(), "message", message));
+    return CompletableFuture.completedFuture(HttpReply.json(403, WireJson.write(body)));
+  }
+}

@@ -1,0 +1,140 @@
+package io.elanus.server.transport;
+
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
+import io.elanus.wire.http.HttpHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.HttpDecoderConfig;
+import io.netty.handler.codec.http.HttpObject;
+import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpServerCodec;
+import io.netty.handler.codec.http.HttpServerKeepAliveHandler;
+import io.netty.handler.timeout.IdleStateEvent;
+import io.netty.handler.timeout.IdleStateHandler;
+import io.netty.util.ReferenceCountUtil;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// One HTTP/1.1 connection. It serves one [HttpExchange] at a time and stops reading while a
+/// pipelined request waits, so a client that does not read its responses cannot make them pile up.
+/// Otherwise it keeps reading, which is how a disconnect is noticed.
+///
+/// Confined to its channel's event loop.
+final class HttpConnection extends ChannelInboundHandlerAdapter {
+  private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
+  private static final int IDLE_S = 300;
+
+  /// The estimated size of a decoded request head or body chunk, without its content.
+  private static final long PART_BYTES = 1024;
+
+  /// The configuration that all connections of a port share.
+  record Shared(HttpHandler handler, Admission admission, Duration timeout, int maxBodyBytes) {}
+
+  private final Shared shared;
+  private final ArrayDeque<HttpObject> pipelined = new ArrayDeque<>();
+  private final Reservation pipelinedMemory;
+  private @Nullable HttpExchange current;
+
+  private HttpConnection(Shared shared) {
+    this.shared = shared;
+    this.pipelinedMemory = shared.admission().budget().pool(MemoryUse.NETWORK).open("pipelining");
+  }
+
+  static void install(ChannelPipeline pipeline, Shared shared) {
+    pipeline.addLast(new IdleStateHandler(0, 0, IDLE_S));
+    pipeline.addLast(
+        new HttpServerCodec(
+            new HttpDecoderConfig()
+                .setHeadersFactory(new BoundedHeaders())
+                .setTrailersFactory(new BoundedHeaders())));
+    pipeline.addLast(new HttpServerKeepAliveHandler());
+    pipeline.addLast(new HttpConnection(shared));
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object message) {
+    if (!(message instanceof HttpObject part) || !context.channel().isActive()) {
+      ReferenceCountUtil.release(message);
+      return;
+    }
+    if (pipelined.isEmpty() && acceptsInput()) {
+      consume(context, part);
+    } else if (pipelinedMemory.tryGrow(sizeOf(part))) {
+      pipelined.add(part);
+    } else {
+      ReferenceCountUtil.release(part);
+      context.close();
+    }
+    advance(context);
+  }
+
+  private static long sizeOf(HttpObject part) {
+    return PART_BYTES + (part instanceof HttpContent chunk ? chunk.content().readableBytes() : 0);
+  }
+
+  private boolean acceptsInput() {
+    return current == null || current.isReceiving();
+  }
+
+  private void consume(ChannelHandlerContext context, HttpObject part) {
+    try {
+      if (part instanceof HttpRequest head && current == null) {
+        current = new HttpExchange(context, shared, head, () -> advance(context));
+      }
+      if (current != null) {
+        current.receive(part);
+      }
+    } finally {
+      ReferenceCountUtil.release(part);
+    }
+  }
+
+  private void advance(ChannelHandlerContext context) {
+    if (current != null && current.isDone()) {
+      current = null;
+    }
+    while (!pipelined.isEmpty() && acceptsInput() && context.channel().isActive()) {
+      HttpObject part = pipelined.remove();
+      pipelinedMemory.shrink(sizeOf(part));
+      consume(context, part);
+    }
+    context
+        .channel()
+        .config()
+        .setAutoRead(pipelined.isEmpty() && (current == null || !current.isPaused()));
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    pipelined.forEach(ReferenceCountUtil::release);
+    pipelined.clear();
+    pipelinedMemory.close();
+    if (current != null) {
+      current.disconnected();
+    }
+    context.fireChannelInactive();
+  }
+
+  @Override
+  public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof IdleStateEvent && current == null) {
+      context.close();
+    } else {
+      context.fireUserEventTriggered(event);
+    }
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+    (cause instanceof Error ? log.atError() : log.atDebug())
+        .setCause(cause)
+        .log("HTTP connection failed");
+    context.close();
+  }
+}

@@ -1,0 +1,150 @@
+package io.elanus.server.transport;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.ScheduledFuture;
+import java.time.Duration;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// The lifetime of one gRPC or HTTP request: its cancellation, its reservations and the timer that
+/// enforces its deadline and detects a stalled client.
+///
+/// Confined to the connection's event loop, except for the accessors and [#execute].
+final class RequestScope {
+  static final Duration STALL_CHECK = Duration.ofSeconds(5);
+
+  /// A transfer that moves less between two checks is aborted when others need its memory.
+  private static final int MIN_PROGRESS_BYTES = 64 * 1024;
+
+  /// A transfer that moves nothing for this many checks is always aborted.
+  private static final int MAX_IDLE_CHECKS = 12;
+
+  private static final long MAX_MARGIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final EventLoop loop;
+  private final Clock clock;
+  private final Runnable abort;
+  private final Deadline deadline;
+  private final Cancellation cancellation = new Cancellation();
+  private final Reservation heap;
+  private final Reservation network;
+
+  /// Waits for memory end this long before the deadline, so that the client still receives the
+  /// retriable error.
+  private final long marginNanos;
+
+  private ScheduledFuture<?> timer;
+  private @Nullable LongSupplier transfer;
+  private boolean sampled;
+  private long sampledPosition;
+  private int idleChecks;
+
+  /// @param abort closes the stream or connection of a stalled client
+  RequestScope(EventLoop loop, Admission admission, Duration timeout, Runnable abort) {
+    this.loop = loop;
+    this.clock = admission.clock();
+    this.abort = abort;
+    this.deadline = Deadline.after(clock, timeout);
+    this.heap = admission.budget().pool(MemoryUse.REQUESTS).open("the request");
+    this.network = admission.budget().pool(MemoryUse.NETWORK).open("the transfer");
+    long leftNanos = deadline.left(clock).toNanos();
+    this.marginNanos = Math.min(MAX_MARGIN_NANOS, leftNanos / 5);
+    this.timer = schedule(leftNanos - marginNanos);
+  }
+
+  Deadline deadline() {
+    return deadline;
+  }
+
+  Cancellation cancellation() {
+    return cancellation;
+  }
+
+  Reservation heap() {
+    return heap;
+  }
+
+  Reservation network() {
+    return network;
+  }
+
+  /// Runs `task` on the event loop, unless the server has shut down.
+  void execute(Runnable task) {
+    try {
+      loop.execute(task);
+    } catch (RejectedExecutionException e) {
+      heap.close();
+      network.close();
+    }
+  }
+
+  /// Starts or stops watching a transfer whose speed the client determines.
+  ///
+  /// @param position returns a counter of the bytes transferred; null while the server is working
+  void watch(@Nullable LongSupplier position) {
+    transfer = position;
+    sampled = false;
+    idleChecks = 0;
+  }
+
+  /// Cancels the work of a request whose client has gone. Its memory stays reserved until [#close].
+  void disconnected() {
+    watch(null);
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+  }
+
+  /// Releases the request's memory. Idempotent.
+  void close() {
+    timer.cancel(false);
+    heap.close();
+    network.close();
+  }
+
+  private ScheduledFuture<?> schedule(long delayNanos) {
+    boolean fullPeriod = delayNanos >= STALL_CHECK.toNanos();
+    return loop.schedule(
+        () -> onTimer(fullPeriod),
+        Math.min(delayNanos, STALL_CHECK.toNanos()),
+        TimeUnit.NANOSECONDS);
+  }
+
+  private void onTimer(boolean fullPeriod) {
+    long leftNanos = deadline.left(clock).toNanos();
+    if (leftNanos > marginNanos) {
+      timer = schedule(leftNanos - marginNanos);
+    } else {
+      timer = schedule(leftNanos > 0 ? leftNanos : Long.MAX_VALUE);
+      heap.stopWaiting();
+      network.stopWaiting();
+    }
+    if (leftNanos == 0) {
+      cancellation.cancel(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
+    }
+    if (fullPeriod && isStalled()) {
+      abort.run();
+    }
+  }
+
+  private boolean isStalled() {
+    if (transfer == null) {
+      return false;
+    }
+    long position = transfer.getAsLong();
+    long progress = sampled ? position - sampledPosition : Long.MAX_VALUE;
+    sampled = true;
+    sampledPosition = position;
+    idleChecks = progress == 0 ? idleChecks + 1 : 0;
+    return idleChecks >= MAX_IDLE_CHECKS
+        || (progress < MIN_PROGRESS_BYTES
+            && (heap.pool().isUnderPressure() || network.pool().isUnderPressure()));
+  }
+}

@@ -1,0 +1,140 @@
+package io.elanus.server.transport;
+
+import io.grpc.netty.GrpcSslContexts;
+import io.netty.handler.ssl.ApplicationProtocolConfig;
+import io.netty.handler.ssl.ApplicationProtocolConfig.Protocol;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectedListenerFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolConfig.SelectorFailureBehavior;
+import io.netty.handler.ssl.ApplicationProtocolNames;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PrivateKey;
+import java.security.PublicKey;
+import java.security.Signature;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// What the client port shows to clients, and whom it asks for the same: made from the files of
+/// [TlsConfig], and made anew when [#refresh] finds others there. Connections keep what they began
+/// with.
+///
+/// Thread-safe.
+public final class TlsIdentity {
+  private static final Logger log = LoggerFactory.getLogger(TlsIdentity.class);
+
+  /// A client that takes both speaks REST: those of gRPC offer nothing but HTTP/2.
+  private static final ApplicationProtocolConfig PROTOCOLS =
+      new ApplicationProtocolConfig(
+          Protocol.ALPN,
+          SelectorFailureBehavior.NO_ADVERTISE,
+          SelectedListenerFailureBehavior.ACCEPT,
+          ApplicationProtocolNames.HTTP_1_1,
+          ApplicationProtocolNames.HTTP_2);
+
+  private record Files(PemFile certificate, PemFile key, @Nullable PemFile authorities) {}
+
+  private record Loaded(Files files, SslContext context) {}
+
+  private final String settingPrefix;
+  private final TlsConfig config;
+  private volatile Loaded current;
+  private volatile String lastProblem = "";
+
+  /// Reads the files; the message of an [IOException] names the setting and what is wrong.
+  public TlsIdentity(TlsConfig config) throws IOException {
+    this("tls", config);
+  }
+
+  public TlsIdentity(String settingPrefix, TlsConfig config) throws IOException {
+    this.settingPrefix = settingPrefix;
+    this.config = config;
+    Files files = read();
+    current = new Loaded(files, context(files));
+  }
+
+  SslContext context() {
+    return current.context();
+  }
+
+  /// Returns a context that presents the same certificate as a gRPC client. Requires mutual TLS.
+  public SslContext clientContext() throws IOException {
+    Files files = current.files();
+    return GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+        .keyManager(files.key().privateKey(), files.certificate().certificates())
+        .trustManager(Objects.requireNonNull(files.authorities()).certificates())
+        .build();
+  }
+
+  /// Takes other files into use if they are whole and belong together; else the earlier ones stay,
+  /// and the log says why. Blocks on files.
+  public void refresh() {
+    try {
+      Files files = read();
+      if (!files.equals(current.files())) {
+        current = new Loaded(files, context(files));
+        log.atInfo().addKeyValue("certificate", config.certificate()).log("certificates renewed");
+      }
+      lastProblem = "";
+    } catch (IOException e) {
+      String problem = String.valueOf(e.getMessage());
+      if (!problem.equals(lastProblem)) {
+        lastProblem = problem;
+        log.atWarn().addKeyValue("problem", problem).log("the earlier certificates stay in use");
+      }
+    }
+  }
+
+  private Files read() throws IOException {
+    return new Files(
+        PemFile.read(settingPrefix + ".serverPemPath", config.certificate()),
+        PemFile.read(settingPrefix + ".serverKeyPath", config.key()),
+        config.requiresClientCertificate()
+            ? PemFile.read(settingPrefix + ".caPemPath", config.authorities())
+            : null);
+  }
+
+  private static SslContext context(Files files) throws IOException {
+    List<X509Certificate> chain = files.certificate().certificates();
+    PrivateKey key = files.key().privateKey();
+    if (!isKeyPair(key, chain.getFirst().getPublicKey())) {
+      throw files
+          .key()
+          .error("is not the key of the certificate " + files.certificate().path(), null);
+    }
+    SslContextBuilder builder =
+        SslContextBuilder.forServer(key, chain)
+            .sslProvider(SslProvider.JDK)
+            .protocols("TLSv1.3", "TLSv1.2")
+            .applicationProtocolConfig(PROTOCOLS);
+    if (files.authorities() != null) {
+      builder.clientAuth(ClientAuth.REQUIRE).trustManager(files.authorities().certificates());
+    }
+    return builder.build();
+  }
+
+  private static boolean isKeyPair(PrivateKey privateKey, PublicKey publicKey) {
+    String algorithm =
+        switch (privateKey.getAlgorithm()) {
+          case "RSA" -> "SHA256withRSA";
+          case "EC" -> "SHA256withECDSA";
+          default -> "EdDSA";
+        };
+    try {
+      Signature signature = Signature.getInstance(algorithm);
+      signature.initSign(privateKey);
+      byte[] signed = signature.sign();
+      signature.initVerify(publicKey);
+      return signature.verify(signed);
+    } catch (GeneralSecurityException e) {
+      return false; // A key of another kind.
+    }
+  }
+}

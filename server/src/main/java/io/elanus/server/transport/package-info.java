@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.server.transport;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,325 @@
+package io.elanus.server.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Loop;
+import io.elanus.engine.storage.meta.MemoryMetaStore;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.server.cluster.Session.Member;
+import io.elanus.testkit.FaultyMetaStore;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.ProxyCacheService;
+import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import java.net.ConnectException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/// Who is alive and who leads, by the metadata store.
+final class MembershipAndElectionTest {
+  private static final Duration TTL = Duration.ofSeconds(2);
+
+  private final TestThreads threads = new TestThreads();
+  private final FaultyMetaStore meta =
+      new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));
+  private final Loop loop = threads.loop("cluster", 1_000);
+  private static final InvalidateCache REQUEST =
+      new InvalidateCache("default", List.of(), new CollectionId(1));
+
+  private final List<Member> disconnected = new ArrayList<>();
+  private final List<Member> unreachable = new ArrayList<>();
+  private final Connector connector = new RecordingConnector();
+
+  private final class RecordingConnector implements Connector {
+    @Override
+    public <S> S connect(Member member, Class<S> service) {
+      ProxyCacheService client =
+          (_, _) ->
+              CompletableFuture.failedFuture(
+                  unreachable.contains(member)
+                      ? DbException.of(ErrorCode.NODE_NOT_AVAILABLE)
+                          .causedBy(new ConnectException("refused"))
+                      : new IllegalStateException(member.address()));
+      return service.cast(client);
+    }
+
+    @Override
+    public void disconnect(Member member) {
+      disconnected.add(member);
+    }
+  }
+
+  private LeaderElection candidate(long node) {
+    return new LeaderElection(
+        meta, threads, threads.loop("election", 1_000), new NodeId(node), TTL);
+  }
+
+  private Session register(long node, Role... roles) {
+    Member member = new Member(new NodeId(node), List.of(roles), "host:" + node);
+    return threads.await(Session.open(meta, threads, loop, member, TTL));
+  }
+
+  @Test
+  void allocatesDistinctNodeIdsConcurrently() {
+    CompletableFuture<NodeId> one = Session.newNodeId(meta);
+    CompletableFuture<NodeId> other = Session.newNodeId(meta);
+
+    assertThat(List.of(threads.await(one), threads.await(other)))
+        .containsExactlyInAnyOrder(new NodeId(1), new NodeId(2));
+  }
+
+  @Test
+  void electsStandbyOnlyAfterLeaderResigns() {
+    LeaderElection first = candidate(1);
+    LeaderElection second = candidate(2);
+    threads.await(first.campaign());
+    CompletableFuture<Void> waiting = second.campaign();
+    threads.advance(TTL.multipliedBy(5));
+
+    assertThat(first.isHeld()).isTrue();
+    assertThat(waiting).isNotDone();
+    assertThat(second.isHeld()).isFalse();
+
+    first.close();
+    threads.advance(Duration.ofSeconds(1));
+    assertThat(waiting).isCompleted();
+    assertThat(second.isHeld()).isTrue();
+  }
+
+  @Test
+  void losesLeadershipWhenLeaseCannotBeRenewed() {
+    LeaderElection first = candidate(1);
+    threads.await(first.campaign());
+    // No keepalive gets through, as for a process that is cut off.
+    threads.await(meta.revokeLease(leaseOfLeader()));
+    LeaderElection second = candidate(2);
+    CompletableFuture<Void> elected = second.campaign();
+    threads.advance(TTL);
+
+    assertThat(first.isHeld()).isFalse();
+    assertThat(first.lost()).isCompletedExceptionally();
+    assertThat(elected).isCompleted();
+  }
+
+  private io.elanus.engine.storage.meta.LeaseId leaseOfLeader() {
+    return threads.await(meta.get(LeaderElection.LEADER_KEY)).orElseThrow().lease();
+  }
+
+  @Test
+  void retriesElectionAfterUnknownOutcome() {
+    meta.failNextAfterApply(1, DbException.described(ErrorCode.IO_FAILED, "answer lost"));
+    LeaderElection candidate = candidate(1);
+    CompletableFuture<Void> elected = candidate.campaign();
+    threads.advance(TTL.multipliedBy(2));
+
+    assertThat(elected).isCompleted();
+    assertThat(candidate.isHeld()).isTrue();
+  }
+
+  @Test
+  void routesPendingCallToNextLeader() {
+    Membership members = new Membership(meta, threads, loop, connector);
+    LeaderLink leader = new LeaderLink(meta, threads, loop, members);
+    threads.await(members.start());
+    threads.await(leader.start());
+    LeaderElection departed = candidate(7); // It leads, and is no member any more.
+    threads.await(departed.campaign());
+    ProxyCacheService client = leader.client(ProxyCacheService.class);
+
+    CompletableFuture<?> call =
+        client.invalidate(
+            CallContext.background("test"),
+            new InvalidateCache("default", List.of(), new CollectionId(1)));
+    threads.advance(Duration.ofSeconds(1));
+    assertThat(call).isNotDone();
+
+    departed.close();
+    register(8, Role.COORDINATOR);
+    threads.await(candidate(8).campaign());
+    threads.advance(Duration.ofSeconds(1));
+    assertThat(call).isCompletedExceptionally();
+    assertThat(call.exceptionNow()).hasMessageContaining("host:8");
+  }
+
+  @Test
+  void evictedNodeClosesItsSession() {
+    Membership observer = new Membership(meta, threads, loop, connector);
+    Membership victim = new Membership(meta, threads, loop, connector);
+    threads.await(observer.start());
+    threads.await(victim.start());
+    Session proxy = register(7, Role.PROXY);
+    victim.setLocalSession(proxy);
+    threads.pump();
+    NodeLinks<ProxyCacheService> proxies = observer.links(Role.PROXY, ProxyCacheService.class);
+
+    proxies.dismiss(new NodeId(7));
+    threads.pump();
+
+    assertThat(proxy.isAlive()).isFalse();
+    assertThat(proxy.lost()).isCompletedExceptionally();
+    assertThat(proxies.nodes()).isEmpty();
+  }
+
+  @Test
+  void retriesUnreachableLeaderBeyondSessionTtl() {
+    Membership members = new Membership(meta, threads, loop, connector);
+    LeaderLink leader = new LeaderLink(meta, threads, loop, members);
+    threads.await(members.start());
+    threads.await(leader.start());
+    Session killed = register(7, Role.COORDINATOR);
+    LeaderElection leadership = candidate(7);
+    threads.await(leadership.campaign());
+    threads.pump();
+    unreachable.add(killed.member());
+    ProxyCacheService client = leader.client(ProxyCacheService.class);
+
+    CompletableFuture<?> call = client.invalidate(CallContext.background("test"), REQUEST);
+    threads.advance(Duration.ofSeconds(15));
+    assertThat(call).isNotDone();
+
+    leadership.close();
+    killed.close();
+    register(8, Role.COORDINATOR);
+    threads.await(candidate(8).campaign());
+    threads.advance(Duration.ofSeconds(1));
+    assertThat(call).isCompletedExceptionally();
+    assertThat(call.exceptionNow()).hasMessageContaining("host:8");
+  }
+
+  @Test
+  void membershipFollowsSessions() {
+    Membership members = new Membership(meta, threads, loop, connector);
+    threads.await(members.start());
+    Session proxy = register(7, Role.PROXY);
+    register(8, Role.QUERY_NODE, Role.DATA_NODE);
+    threads.pump();
+    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+
+    assertThat(proxies.nodes()).containsExactly(new NodeId(7));
+    assertThat(members.withRole(Role.DATA_NODE))
+        .extracting(Member::node)
+        .containsExactly(new NodeId(8));
+    assertThat(proxies.node(new NodeId(7))).isSameAs(proxies.node(new NodeId(7)));
+    assertThatThrownBy(() -> proxies.node(new NodeId(8)))
+        .extracting("code")
+        .isEqualTo(ErrorCode.NODE_NOT_FOUND);
+
+    proxy.close();
+    threads.pump();
+    assertThat(proxies.nodes()).isEmpty();
+    assertThat(disconnected).containsExactly(proxy.member());
+    assertThat(proxy.isAlive()).isFalse();
+  }
+
+  @Test
+  void refreshFindsMembersAheadOfTheWatch() {
+    TestThreads own = new TestThreads();
+    Membership members = new Membership(meta, own, own.loop("members", 1_000), connector);
+    own.await(members.start());
+    register(7, Role.PROXY);
+    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    assertThat(proxies.nodes()).isEmpty();
+
+    own.await(proxies.refresh());
+
+    assertThat(proxies.nodes()).containsExactly(new NodeId(7));
+  }
+
+  @Test
+  void coalescesPendingRefreshes() {
+    Membership members = new Membership(meta, threads, loop, connector);
+    threads.await(members.start());
+    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    int before = meta.rangeCount();
+
+    CompletableFuture<Void> first = proxies.refresh();
+    CompletableFuture<Void> second = proxies.refresh();
+    threads.await(CompletableFuture.allOf(first, second));
+    assertThat(meta.rangeCount()).isEqualTo(before + 1);
+
+    threads.await(proxies.refresh());
+    assertThat(meta.rangeCount()).isEqualTo(before + 2);
+  }
+
+  @Test
+  void rejectedRefreshDoesNotBlockLaterRefreshes() {
+    Loop small = threads.loop("members", 2);
+    Membership members = new Membership(meta, threads, small, connector);
+    threads.await(members.start());
+    NodeLinks<ProxyCacheService> proxies = members.links(Role.PROXY, ProxyCacheService.class);
+    small.execute(() -> {});
+    small.execute(() -> {});
+    assertThat(proxies.refresh()).isCompletedExceptionally();
+    threads.pump();
+
+    threads.await(proxies.refresh());
+  }
+
+  @Test
+  void losesSessionWhenLeaseIsRevoked() {
+    Session session = register(7, Role.PROXY);
+    threads.advance(TTL.multipliedBy(10));
+    assertThat(session.isAlive()).isTrue();
+
+    threads.await(
+        meta.revokeLease(threads.await(meta.get(Session.PREFIX + 7)).orElseThrow().lease()));
+    threads.advance(TTL);
+
+    assertThat(session.isAlive()).isFalse();
+    assertThat(session.lost()).isCompletedExceptionally();
+  }
+
+  @Test
+  void guardRejectsCallsWithoutLiveSession() {
+    boolean[] alive = {true};
+    ProxyCacheService target = (_, _) -> CompletableFuture.completedFuture(Done.INSTANCE);
+    ProxyCacheService guarded = SessionGuard.guard(ProxyCacheService.class, target, () -> alive[0]);
+    CallContext context = CallContext.background("test");
+    InvalidateCache request =
+        new InvalidateCache("default", List.of(), new io.elanus.base.id.CollectionId(1));
+
+    assertThat(guarded.invalidate(context, request)).isCompletedWithValue(Done.INSTANCE);
+    alive[0] = false;
+    assertThat(guarded.invalidate(context, request)).isCompletedExceptionally();
+  }
+
+  @Test
+  void watcherConvergesUnderConcurrentWrites() {
+    TreeMap<String, String> seen = new TreeMap<>();
+    threads.await(meta.txn(Txn.put("p/old", new byte[] {1})));
+    PrefixWatcher watcher =
+        new PrefixWatcher(
+            meta,
+            threads,
+            loop,
+            "p/",
+            entries -> {
+              seen.clear();
+              entries.forEach((key, entry) -> seen.put(key, entry.value()[0] + ""));
+            });
+    CompletableFuture<Void> ready = watcher.start();
+    meta.txn(Txn.put("p/new", new byte[] {2}));
+    threads.await(ready);
+    threads.await(meta.txn(Txn.put("p/old", new byte[] {3})));
+    threads.await(meta.txn(Txn.put("q/other", new byte[] {9})));
+    threads.await(meta.txn(Txn.delete("p/new")));
+    threads.pump();
+
+    assertThat(seen).containsExactly(java.util.Map.entry("p/old", "3"));
+    watcher.close();
+    threads.await(meta.txn(Txn.put("p/late", new byte[] {4})));
+    threads.pump();
+    assertThat(seen).doesNotContainKey("p/late");
+  }
+}

@@ -1,0 +1,27 @@
+package io.elanus.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.memory.MemoryUse;
+import org.junit.jupiter.api.Test;
+
+class MemoryConfigTest {
+  private static final long GB = 1L << 30;
+
+  @Test
+  void theBudgetIsTheSettingOrElseBoundedByContainerAndHeap() {
+    assertThat(new MemoryConfig(1024).totalBytes(64 * GB, 16 * GB)).isEqualTo(GB);
+    assertThat(new MemoryConfig(0).totalBytes(64 * GB, GB)).isEqualTo(2 * GB);
+    assertThat(new MemoryConfig(0).totalBytes(10 * GB, 8 * GB)).isEqualTo(9 * GB);
+    assertThatThrownBy(() -> new MemoryConfig(10)).hasMessageContaining("at least 256");
+  }
+
+  @Test
+  void requestsAreBoundedByBothTheBudgetAndTheHeap() {
+    assertThat(MemoryConfig.divide(GB, 16 * GB).pool(MemoryUse.REQUESTS).limitBytes())
+        .isBetween(GB / 8, GB / 4);
+    assertThat(MemoryConfig.divide(16 * GB, GB).pool(MemoryUse.REQUESTS).limitBytes())
+        .isBetween(GB / 4, GB / 2);
+  }
+}

@@ -1,0 +1,41 @@
+package io.elanus.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class UnsupportedSettingsTest {
+  @Test
+  void missingProtectionsPreventTheStart() {
+    Map.of(
+            "cipherPlugin.soPathGo",
+            "cipher.so",
+            "proxy.http.enabled",
+            "false",
+            "kafka.ssl.enabled",
+            "1")
+        .forEach((key, value) ->
+            assertThatThrownBy(() -> NodeSettings.bind(Settings.of(Map.of(key, value))))
+                .hasMessageContaining("setting " + key));
+  }
+
+  @Test
+  void theDefaultsOfMilvusAreAccepted() {
+    Settings stock =
+        Settings.of(
+            Map.of("proxy.http.enabled", "true", "kafka.ssl.enabled", "False", "proxy.soPath", ""));
+
+    assertThatCode(() -> NodeSettings.bind(stock)).doesNotThrowAnyException();
+  }
+
+  @Test
+  void noImplementedSettingIsRejected() {
+    assertThat(ConfigBinder.knownKeys(NodeSettings.records()))
+        .doesNotContainAnyElementsOf(UnsupportedSettings.keys());
+  }
+}

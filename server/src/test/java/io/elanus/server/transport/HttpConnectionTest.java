@@ -1,0 +1,268 @@
+package io.elanus.server.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.random.Rng;
+import io.elanus.server.rpc.Loopback;
+import io.elanus.testkit.ManualClock;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpReply;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.embedded.EmbeddedChannel;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(value = 60, unit = TimeUnit.SECONDS)
+class HttpConnectionTest {
+  /// All that comes until the server ends the connection, which it has to do.
+  private static String responseTo(String request) throws IOException {
+    try (Loopback process = new Loopback("http");
+        Socket socket =
+            new Socket(
+                InetAddress.getLoopbackAddress(),
+                process
+                    .listenWith(_ -> CompletableFuture.completedFuture(HttpReply.text(200, "fine")))
+                    .port())) {
+      socket.setSoTimeout(30_000);
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+    }
+  }
+
+  @Test
+  void rejectsMalformedRequests() throws IOException {
+    assertThat(responseTo("GET /% HTTP/1.1\r\nConnection: close\r\n\r\n")).contains(" 400 ");
+    assertThat(responseTo("GET / HTTP/1.1\r\nX: " + "x".repeat(9000) + "\r\n\r\n"))
+        .contains(" 400 ");
+    assertThat(responseTo("GET / HTTP/1.1\r\nConnection: close\r\n\r\n")).contains("fine");
+  }
+
+  /// Connections of a port that has room for one large body, and whose handler answers when told.
+  private static final class Port {
+    private static final int BODY_BYTES = 1 << 20;
+
+    final MemoryBudget budget = new MemoryBudget(2 << 20, 8 << 20);
+    final ManualClock clock = new ManualClock();
+    final List<HttpCall> calls = new ArrayList<>();
+    final List<CompletableFuture<HttpReply>> replies = new ArrayList<>();
+    private final HttpConnection.Shared shared =
+        new HttpConnection.Shared(
+            call -> {
+              calls.add(call);
+              replies.add(new CompletableFuture<>());
+              return replies.getLast();
+            },
+            new Admission(clock, new Rng(1), budget, Runnable::run),
+            Duration.ofSeconds(30),
+            BODY_BYTES);
+
+    EmbeddedChannel connect() {
+      EmbeddedChannel connection = new EmbeddedChannel();
+      connection.freezeTime();
+      HttpConnection.install(connection.pipeline(), shared);
+      return connection;
+    }
+
+    void elapse(EmbeddedChannel connection, int seconds) {
+      for (int i = 0; i < seconds; i++) {
+        clock.advance(Duration.ofSeconds(1));
+        connection.advanceTimeBy(1, TimeUnit.SECONDS);
+        connection.runPendingTasks();
+      }
+    }
+
+    void respondToLast() {
+      replies.getLast().complete(HttpReply.text(200, "fine"));
+    }
+  }
+
+  private static void sendHeaders(EmbeddedChannel connection, int bodyBytes) {
+    String head = "POST / HTTP/1.1\r\nContent-Length: " + bodyBytes + "\r\n\r\n";
+    connection.writeInbound(Unpooled.copiedBuffer(head, StandardCharsets.US_ASCII));
+  }
+
+  private static void send(EmbeddedChannel connection, int bytes) {
+    connection.writeInbound(Unpooled.wrappedBuffer(new byte[bytes]));
+  }
+
+  /// What was written since the last call.
+  private static String readOutput(EmbeddedChannel connection) {
+    connection.runPendingTasks();
+    StringBuilder text = new StringBuilder();
+    for (ByteBuf part = connection.readOutbound(); part != null; part = connection.readOutbound()) {
+      text.append(part.toString(StandardCharsets.US_ASCII));
+      part.release();
+    }
+    return text.toString();
+  }
+
+  @Test
+  void aLargeBodyWaitsInTheSocketWhileSmallOnesAreServed() {
+    Port port = new Port();
+    EmbeddedChannel first = port.connect();
+    EmbeddedChannel second = port.connect();
+    EmbeddedChannel small = port.connect();
+    sendHeaders(first, 900_000);
+    send(first, 800_000);
+
+    sendHeaders(second, 900_000);
+    send(second, 64_000);
+    assertThat(second.config().isAutoRead()).isFalse();
+    sendHeaders(small, 10);
+    send(small, 10);
+    port.respondToLast();
+    assertThat(readOutput(small)).contains(" 200 ", "fine");
+
+    send(first, 100_000);
+    port.respondToLast();
+    assertThat(readOutput(first)).contains("fine");
+    second.runPendingTasks();
+    assertThat(second.config().isAutoRead()).isTrue();
+    send(second, 836_000);
+    assertThat(port.calls.getLast().body()).hasSize(900_000);
+    port.respondToLast();
+    assertThat(readOutput(second)).contains("fine");
+    assertThat(port.budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void aWaitForMemoryEndsWithARetriableErrorBeforeTheDeadline() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    port.budget.pool(MemoryUse.REQUESTS).open("others").grow(1_000_000);
+    sendHeaders(connection, 900_000);
+    send(connection, 64_000);
+
+    port.elapse(connection, 29);
+    send(connection, 836_000);
+
+    assertThat(readOutput(connection)).contains("\"code\":8", "retry later");
+    assertThat(port.calls).isEmpty();
+  }
+
+  @Test
+  void aStalledUploadIsAbortedOnlyWhenItsMemoryIsNeeded() {
+    Port port = new Port();
+    EmbeddedChannel stalled = port.connect();
+    sendHeaders(stalled, 900_000);
+    send(stalled, 64_000);
+    port.elapse(stalled, 15);
+    assertThat(stalled.isOpen()).isTrue();
+
+    CompletableFuture<Void> other =
+        port.budget
+            .pool(MemoryUse.REQUESTS)
+            .open("others")
+            .growWhenFree(900_000, Cancellation.NONE);
+    port.elapse(stalled, 5);
+
+    assertThat(stalled.isOpen()).isFalse();
+    assertThat(other).isCompleted();
+  }
+
+  @Test
+  void abandonedAndOversizedBodiesReleaseTheirMemory() {
+    Port port = new Port();
+    EmbeddedChannel closed = port.connect();
+    sendHeaders(closed, 900_000);
+    send(closed, 800_000);
+    closed.close();
+    assertThat(port.budget.reservedBytes()).isZero();
+
+    EmbeddedChannel endless = port.connect();
+    endless.writeInbound(
+        Unpooled.copiedBuffer(
+            "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n200000\r\n",
+            StandardCharsets.US_ASCII));
+    send(endless, 1_000_000);
+    assertThat(port.budget.reservedBytes()).isGreaterThanOrEqualTo(1_000_000);
+    send(endless, 1_000_000);
+    assertThat(readOutput(endless)).contains(" 413 ");
+    assertThat(port.budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void aDisconnectCancelsTheRequestWhichKeepsItsMemoryWhileItIsHandled() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 900_000);
+    send(connection, 900_000);
+    connection.close();
+    assertThat(port.calls.getLast().context().cancellation().isCancelled()).isTrue();
+    assertThat(port.budget.reservedBytes()).isEqualTo(900_000);
+
+    port.respondToLast();
+    connection.runPendingTasks();
+    assertThat(port.budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void theDeadlineCancelsTheRequest() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    sendHeaders(connection, 0);
+    Cancellation cancellation = port.calls.getLast().context().cancellation();
+
+    port.elapse(connection, 29);
+    assertThat(cancellation.isCancelled()).isFalse();
+    port.elapse(connection, 1);
+    assertThatThrownBy(cancellation::check).hasMessage("deadline exceeded");
+  }
+
+  @Test
+  void producesNothingWhileTheClientDoesNotRead() {
+    Port port = new Port();
+    EmbeddedChannel connection = port.connect();
+    connection
+        .pipeline()
+        .addFirst(
+            "blocked",
+            new ChannelOutboundHandlerAdapter() {
+              @Override
+              public void flush(ChannelHandlerContext context) {}
+            });
+    sendHeaders(connection, 0);
+    sendHeaders(connection, 0);
+    Iterator<byte[]> more = List.of(new byte[] {'b'}).iterator();
+    port.replies
+        .getLast()
+        .complete(new HttpReply(200, "text/plain", Map.of(), new byte[] {'a'}, more));
+
+    assertThat(readOutput(connection)).isEmpty();
+    assertThat(more).hasNext();
+    assertThat(port.calls).hasSize(1);
+    assertThat(connection.config().isAutoRead()).isFalse();
+
+    connection.pipeline().remove("blocked");
+    connection.flush();
+    assertThat(readOutput(connection))
+        .contains("chunked")
+        .endsWith("1\r\na\r\n1\r\nb\r\n0\r\n\r\n");
+    assertThat(port.calls).hasSize(2);
+  }
+
+  @Test
+  void rejectsTooManyHeaders() throws IOException {
+    assertThat(
+            responseTo("GET / HTTP/1.1\r\nConnection: close\r\n" + "a:b\r\n".repeat(200) + "\r\n"))
+        .contains(" 400 ", "headers");
+  }
+}

@@ -1,0 +1,102 @@
+package io.elanus.server.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.testkit.Certificates;
+import io.elanus.testkit.Certificates.Pair;
+import io.netty.handler.ssl.SslContext;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Base64;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class TlsIdentityTest {
+  @TempDir private static Path directory;
+  private static Certificates certificates;
+  private static Pair rsa;
+
+  @BeforeAll
+  static void createCertificates() {
+    certificates = new Certificates(directory);
+    rsa = certificates.issue("rsa", "RSA");
+  }
+
+  private static TlsIdentity identity(int mode, Path certificate, Path key) throws IOException {
+    return new TlsIdentity(
+        new TlsConfig(
+            mode, certificate.toString(), key.toString(), certificates.authority().toString()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"EC", "Ed25519"})
+  void acceptsEcAndEdDsaKeys(String algorithm) throws IOException {
+    Pair pair = certificates.issue("as" + algorithm, algorithm);
+
+    assertThat(identity(2, pair.certificate(), pair.key()).context().isServer()).isTrue();
+  }
+
+  /// The form that `openssl genrsa` wrote before version 3.
+  @Test
+  void acceptsPkcs1RsaKey() throws IOException {
+    String text = Files.readString(rsa.key()).replaceAll("-----.*-----", "");
+    byte[] whole = Base64.getMimeDecoder().decode(text);
+    byte[] bare = Arrays.copyOfRange(whole, 26, whole.length);
+    Path key = directory.resolve("bare.key");
+    Files.writeString(
+        key,
+        "-----BEGIN RSA PRIVATE KEY-----\n"
+            + Base64.getEncoder().encodeToString(bare)
+            + "\n-----END RSA PRIVATE KEY-----\n");
+
+    assertThat(identity(1, rsa.certificate(), key).context().isServer()).isTrue();
+  }
+
+  @Test
+  void namesSettingAndProblemOfInvalidFile() throws IOException {
+    Path empty = Files.createFile(directory.resolve("empty"));
+    Path old = directory.resolve("old.key");
+    Files.writeString(old, "-----BEGIN EC PRIVATE KEY-----\nAA==\n-----END EC PRIVATE KEY-----");
+
+    assertRejected(
+        directory.resolve("none"), rsa.key(), "tls.serverPemPath", "none does not exist");
+    assertRejected(directory, rsa.key(), "tls.serverPemPath", "can't be read");
+    assertRejected(empty, rsa.key(), "tls.serverPemPath", "has no certificate");
+    assertRejected(rsa.certificate(), empty, "tls.serverKeyPath", "has no private key");
+    assertRejected(rsa.certificate(), old, "tls.serverKeyPath", "openssl pkcs8");
+    assertRejected(
+        certificates.authority(), rsa.key(), "tls.serverKeyPath", "is not the key of", "authority");
+  }
+
+  private static void assertRejected(Path certificate, Path key, String... fragments) {
+    assertThatThrownBy(() -> identity(1, certificate, key))
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll(fragments);
+  }
+
+  @Test
+  void reloadsOnlyMatchingCertificateAndKey() throws IOException {
+    Path certificate = Files.copy(rsa.certificate(), directory.resolve("server.pem"));
+    Path key = Files.copy(rsa.key(), directory.resolve("server.key"));
+    TlsIdentity identity = identity(1, certificate, key);
+    SslContext first = identity.context();
+    Pair next = certificates.issue("next", "RSA");
+
+    identity.refresh();
+    assertThat(identity.context()).isSameAs(first);
+
+    Files.writeString(certificate, Files.readString(next.certificate()));
+    identity.refresh();
+    assertThat(identity.context()).isSameAs(first);
+
+    Files.writeString(key, Files.readString(next.key()));
+    identity.refresh();
+    assertThat(identity.context()).isNotSameAs(first);
+  }
+}
