@@ -1,7 +1,7 @@
 package io.elanus.base.trace;
 
+import io.elanus.base.loop.Futures;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /// One step of a traced request. Whoever begins a step ends it; ending twice does nothing.
 ///
@@ -65,10 +65,7 @@ public interface Span {
   default <T> CompletableFuture<T> until(CompletableFuture<T> future) {
     return future.whenComplete((_, failure) -> {
       if (failure != null) {
-        failed(
-            failure instanceof CompletionException && failure.getCause() != null
-                ? failure.getCause()
-                : failure);
+        failed(Futures.unwrap(failure));
       }
       end();
     });

@@ -3,6 +3,7 @@ package io.elanus.server.cluster;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
@@ -109,14 +110,14 @@ public final class LeaderLink implements AutoCloseable {
               .exceptionallyCompose(failure ->
                   CompletableFuture.failedFuture(
                       context.deadline().hasPassed(threads.clock())
-                          ? Waits.cause(failure)
+                          ? Futures.unwrap(failure)
                           : DbException.described(
                               ErrorCode.SERVICE_UNAVAILABLE, "no coordinator is active")));
     }
     return currentLeader
         .thenCompose(node -> invoke(coordinator(links, node), method, arguments))
         .exceptionallyCompose(failure -> {
-          Throwable cause = Waits.cause(failure);
+          Throwable cause = Futures.unwrap(failure);
           boolean retry =
               isSafeToRetry(cause)
                   && !context.deadline().earlier(waitDeadline).hasPassed(threads.clock());

@@ -2,11 +2,11 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /// Watches the opening of channels for a log that is damaged or of a newer version. The coordinator
 /// keeps trying, as it must in a cluster; a process that is the only owner can only refuse to
@@ -30,11 +30,9 @@ final class WalFailureDetector implements StreamingService {
   public CompletableFuture<ChannelOpened> open(CallContext context, OpenChannel request) {
     return node.open(context, request)
         .whenComplete((_, fault) -> {
-          Throwable cause = fault;
-          while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-          }
-          if (cause instanceof DbException error && isPermanent(error.code())) {
+          if (fault != null
+              && Futures.unwrap(fault) instanceof DbException error
+              && isPermanent(error.code())) {
             failure.completeExceptionally(error);
           }
         });

@@ -2,10 +2,9 @@ package io.elanus.adapter.etcd;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.etcd.jetcd.common.exception.EtcdException;
 import io.grpc.Status;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 
 /// etcd's errors as those of the metadata store. The client's library passes on some of gRPC's
 /// exceptions as they are and wraps others: the status in them is what counts.
@@ -24,18 +23,9 @@ final class EtcdErrors {
         .asRetriable();
   }
 
-  static Throwable cause(Throwable failure) {
-    Throwable cause = failure;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause;
-  }
-
   /// The error that callers see.
   static DbException of(Throwable failure) {
-    Throwable cause = cause(failure);
+    Throwable cause = Futures.unwrap(failure);
     if (cause instanceof DbException known) {
       return known;
     }
@@ -52,14 +42,14 @@ final class EtcdErrors {
 
   /// gRPC's code of an error; the library's own exceptions use the same names.
   static Status.Code codeOf(Throwable failure) {
-    Throwable cause = cause(failure);
+    Throwable cause = Futures.unwrap(failure);
     return cause instanceof EtcdException etcd
         ? Status.Code.valueOf(etcd.getErrorCode().name())
         : Status.fromThrowable(cause).getCode();
   }
 
   static boolean isNoLease(Throwable failure) {
-    Throwable cause = cause(failure);
+    Throwable cause = Futures.unwrap(failure);
     return codeOf(cause) == Status.Code.NOT_FOUND
         || String.valueOf(cause.getMessage()).contains("requested lease not found");
   }

@@ -2,6 +2,7 @@ package io.elanus.adapter.etcd;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Timers;
@@ -118,7 +119,7 @@ public final class EtcdMetaStore implements MetaStore {
       if (failure == null) {
         answer.complete(result);
       } else {
-        answer.completeExceptionally(EtcdErrors.cause(failure));
+        answer.completeExceptionally(Futures.unwrap(failure));
       }
     });
     return answer;

@@ -3,10 +3,9 @@ package io.elanus.wire.status;
 import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.wire.proto.common.Status;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -64,11 +63,7 @@ public final class WireStatus {
   /// The product's error in `failure`: unwrapped from the wrappers of futures, and code 65535 for
   /// whatever nobody foresaw.
   public static DbException classify(Throwable failure) {
-    Throwable cause = failure;
-    while ((cause instanceof CompletionException || cause instanceof ExecutionException)
-        && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
+    Throwable cause = Futures.unwrap(failure);
     return switch (cause) {
       case DbException error -> error;
       case TimeoutException e -> DbException.of(ErrorCode.DEADLINE_EXCEEDED).causedBy(e);

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -331,7 +332,7 @@ public final class ChannelAssigner implements AutoCloseable {
               if (failure == null) {
                 opened(channel, node);
               } else {
-                notOpened(channel, node, Waits.cause(failure));
+                notOpened(channel, node, Futures.unwrap(failure));
               }
             },
             loop);

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.context.Waits;
@@ -102,7 +103,7 @@ final class AppendScheduler {
       @Nullable AppendReply reply,
       @Nullable Throwable failure) {
     if (reply == null || failure != null) {
-      task.lastError = failure == null ? null : Waits.cause(failure);
+      task.lastError = failure == null ? null : Futures.unwrap(failure);
       return;
     }
     AppendResult result = reply.results().getFirst();

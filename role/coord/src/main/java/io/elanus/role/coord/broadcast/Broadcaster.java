@@ -7,6 +7,7 @@ import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -131,7 +132,7 @@ public final class Broadcaster implements AutoCloseable {
     Waits.until(context.deadline(), deps.threads(), Waits.unlessClosed(loop), ready)
         .whenComplete((_, failure) -> {
           if (failure != null) {
-            opened.completeExceptionally(Waits.cause(failure));
+            opened.completeExceptionally(Futures.unwrap(failure));
           } else {
             onLoop(opened, () -> lock(context, keys, wanted, opened));
           }
@@ -285,7 +286,7 @@ public final class Broadcaster implements AutoCloseable {
             (ids, failure) -> {
               if (failure != null || stopped) {
                 guard.release();
-                result.completeExceptionally(failure == null ? closed() : Waits.cause(failure));
+                result.completeExceptionally(failure == null ? closed() : Futures.unwrap(failure));
                 return;
               }
               try {
@@ -342,7 +343,7 @@ public final class Broadcaster implements AutoCloseable {
           if (failure == null) {
             result.complete(value);
           } else {
-            result.completeExceptionally(Waits.cause(failure));
+            result.completeExceptionally(Futures.unwrap(failure));
           }
         });
   }
@@ -427,7 +428,7 @@ public final class Broadcaster implements AutoCloseable {
                 appends.submit(task);
                 return;
               }
-              Throwable cause = Waits.cause(failure);
+              Throwable cause = Futures.unwrap(failure);
               if (deps.store().isDeposed()) {
                 onDeposed();
               } else if (attempt == 0
@@ -585,7 +586,7 @@ public final class Broadcaster implements AutoCloseable {
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure != null) {
-                answer.completeExceptionally(Waits.cause(failure)); // The consumer repeats it.
+                answer.completeExceptionally(Futures.unwrap(failure)); // The consumer repeats it.
                 return;
               }
               copy.acked = true;
@@ -608,7 +609,7 @@ public final class Broadcaster implements AutoCloseable {
           if (failure == null) {
             answer.complete(Done.INSTANCE);
           } else {
-            answer.completeExceptionally(Waits.cause(failure));
+            answer.completeExceptionally(Futures.unwrap(failure));
           }
         });
   }

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.FencedStore;
@@ -130,7 +131,7 @@ final class CallbackScheduler {
             task.moveTo(BroadcastTask.State.TOMBSTONE);
             publish(task, effect.afterDurable());
           } else {
-            retryLater(task, Waits.cause(failure), () -> run(task));
+            retryLater(task, Futures.unwrap(failure), () -> run(task));
           }
         },
         loop);
@@ -155,7 +156,7 @@ final class CallbackScheduler {
           if (failure == null) {
             finish(task);
           } else {
-            retryLater(task, Waits.cause(failure), () -> publish(task, afterDurable));
+            retryLater(task, Futures.unwrap(failure), () -> publish(task, afterDurable));
           }
         },
         loop);

@@ -2,13 +2,13 @@ package io.elanus.role.coord.context;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
@@ -57,16 +57,10 @@ public final class Waits {
       if (failure == null) {
         bounded.complete(value);
       } else {
-        bounded.completeExceptionally(cause(failure));
+        bounded.completeExceptionally(Futures.unwrap(failure));
       }
     });
     return bounded;
-  }
-
-  /// The failure without the wrapper that futures put around it.
-  public static Throwable cause(Throwable failure) {
-    Throwable inner = failure.getCause();
-    return failure instanceof CompletionException && inner != null ? inner : failure;
   }
 
   /// `first` doubled `attempt` times, at most `limit`, less up to a quarter by `fraction` in [0,

@@ -2,6 +2,7 @@ package io.elanus.role.coord.schema;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.role.coord.broadcast.Addressing;
 import io.elanus.role.coord.broadcast.BroadcastHandle;
@@ -78,7 +79,7 @@ final class DdlRunner {
 
   /// The failure without wrappers; a loop that refuses steps is a coordinator that has ended.
   private static CompletableFuture<DdlReply> told(Throwable failure) {
-    Throwable cause = Waits.cause(failure);
+    Throwable cause = Futures.unwrap(failure);
     return CompletableFuture.failedFuture(
         cause instanceof RejectedExecutionException
             ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed")

@@ -2,8 +2,8 @@ package io.elanus.role.coord.segments;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 
 /// How a call ended.
@@ -16,10 +16,7 @@ public sealed interface Outcome<T> {
 
   /// What `fault` says to a caller: the error itself, or 65535 around a fault nobody foresaw.
   static DbException errorOf(Throwable fault) {
-    Throwable cause = fault;
-    while (cause instanceof CompletionException wrapped && wrapped.getCause() != null) {
-      cause = wrapped.getCause();
-    }
+    Throwable cause = Futures.unwrap(fault);
     return switch (cause) {
       case DbException error -> error;
       case RejectedExecutionException full ->

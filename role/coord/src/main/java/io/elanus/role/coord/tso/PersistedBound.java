@@ -3,6 +3,7 @@ package io.elanus.role.coord.tso;
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.role.coord.context.FencedStore;
@@ -105,7 +106,7 @@ final class PersistedBound {
 
   private void written(long target, @Nullable Throwable failure) {
     if (failure != null) {
-      failed(Waits.cause(failure));
+      failed(Futures.unwrap(failure));
       return;
     }
     Map<Long, CompletableFuture<Void>> reached;

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.rest;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
@@ -12,11 +13,9 @@ final class Faults {
   private Faults() {}
 
   static boolean hasCode(@Nullable Throwable fault, ErrorCode code) {
-    Throwable cause = fault;
-    while (cause instanceof CompletionException && cause.getCause() != null) {
-      cause = cause.getCause();
-    }
-    return cause instanceof DbException known && known.code() == code;
+    return fault != null
+        && Futures.unwrap(fault) instanceof DbException known
+        && known.code() == code;
   }
 
   /// `route`, which says that its collection is missing in the words that clients look for where

@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -28,7 +29,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
@@ -298,7 +298,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
 
   private void partEnded(@Nullable Throwable thrown) {
     if (thrown != null) {
-      failure.compareAndSet(null, unwrapped(thrown));
+      failure.compareAndSet(null, Futures.unwrap(thrown));
     }
     if (partsLeft.get() == 0 || partsLeft.decrementAndGet() == 0) {
       if (view().remote().copies().isEmpty() || failure.get() != null) {
@@ -308,12 +308,6 @@ abstract class ShardRead implements WaitQueue.Waiter {
         onPool(this::mergeAll);
       }
     }
-  }
-
-  private static Throwable unwrapped(Throwable thrown) {
-    return thrown instanceof CompletionException && thrown.getCause() != null
-        ? thrown.getCause()
-        : thrown;
   }
 
   private void onPool(Runnable task) {
@@ -359,7 +353,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
       answer.completeExceptionally(
           thrown == null
               ? new IllegalStateException("read ended without an answer")
-              : unwrapped(thrown));
+              : Futures.unwrap(thrown));
     }
   }
 

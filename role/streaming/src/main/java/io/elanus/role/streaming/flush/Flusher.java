@@ -7,6 +7,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -653,7 +654,8 @@ public final class Flusher {
   private static CompletableFuture<?> orAgain(CompletableFuture<?> report, Step again) {
     return report
         .<CompletableFuture<?>>handle((_, failure) ->
-            causeOf(failure) instanceof DbException e && e.code() == ErrorCode.IO_KEY_NOT_FOUND
+            Futures.unwrap(failure) instanceof DbException e
+                    && e.code() == ErrorCode.IO_KEY_NOT_FOUND
                 ? again.run()
                 : report)
         .thenCompose(ended -> ended);
@@ -735,15 +737,9 @@ public final class Flusher {
     return Retry.isGone(e) || e.code() == ErrorCode.IO_KEY_NOT_FOUND;
   }
 
-  private static @Nullable Throwable causeOf(@Nullable Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
-  }
-
   private CompletableFuture<?> obsoleteIsFine(ShardFlush shard, CompletableFuture<?> work) {
     return work.handle((value, failure) -> {
-      Throwable cause = causeOf(failure);
+      Throwable cause = failure == null ? null : Futures.unwrap(failure);
       if (cause == null
           || (cause instanceof DbException e
               && (Retry.isGone(e) || tail.isDropped(shard.vchannel())))) {

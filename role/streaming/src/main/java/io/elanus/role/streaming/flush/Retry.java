@@ -2,12 +2,12 @@ package io.elanus.role.streaming.flush;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -85,10 +85,7 @@ final class Retry {
       job.result.complete(value);
       return;
     }
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
+    Throwable cause = Futures.unwrap(failure);
     if (cause instanceof DbException e && job.finalError.test(e)) {
       job.result.completeExceptionally(e);
       return;

@@ -7,6 +7,7 @@ import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
@@ -35,7 +36,6 @@ import io.micrometer.core.instrument.Meter;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -378,7 +378,7 @@ public final class PChannelSequencer {
             run(() -> {
               asking = false;
               if (failure != null) {
-                tsoFailed(unwrap(failure), tick);
+                tsoFailed(Futures.unwrap(failure), tick);
               } else {
                 // Used by the pump alone: whatever else is answered inline while a batch is formed
                 // can't have later ticks used before these.
@@ -498,7 +498,7 @@ public final class PChannelSequencer {
             run(() -> {
               asking = false;
               if (failure != null) {
-                tsoFailed(unwrap(failure), false);
+                tsoFailed(Futures.unwrap(failure), false);
               } else {
                 ids.add(range);
               }
@@ -514,7 +514,7 @@ public final class PChannelSequencer {
     appended.whenComplete((positions, failure) ->
         run(() -> {
           if (failure != null) {
-            batch.fail(unwrap(failure));
+            batch.fail(Futures.unwrap(failure));
           } else {
             batch.succeed(positions);
           }
@@ -767,11 +767,5 @@ public final class PChannelSequencer {
       result.completeExceptionally(notHere(e));
     }
     return result;
-  }
-
-  private static Throwable unwrap(Throwable failure) {
-    return failure instanceof CompletionException && failure.getCause() != null
-        ? failure.getCause()
-        : failure;
   }
 }
