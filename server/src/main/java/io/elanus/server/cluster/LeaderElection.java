@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.context.Leadership;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
 public final class LeaderElection implements Leadership, AutoCloseable {
   static final String LEADER_KEY = "coord/leader";
   private static final Logger log = LoggerFactory.getLogger(LeaderElection.class);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(20);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(1);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(1));
 
   private final MetaStore meta;
   private final Threads threads;
@@ -91,7 +92,7 @@ public final class LeaderElection implements Leadership, AutoCloseable {
   }
 
   private void scheduleRetry() {
-    Duration pause = Waits.backoff(RETRY_FIRST, RETRY_LIMIT, attempts++, 0);
+    Duration pause = BACKOFF.delay(attempts++);
     threads.timers().after(pause, executor, this::tryAcquire);
   }
 

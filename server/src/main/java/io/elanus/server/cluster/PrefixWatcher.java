@@ -2,6 +2,7 @@ package io.elanus.server.cluster;
 
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
@@ -29,8 +30,8 @@ import org.slf4j.LoggerFactory;
 /// Owned by: its loop; the listener is called there.
 final class PrefixWatcher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PrefixWatcher.class);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(20);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(2);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(2));
 
   private final MetaStore meta;
   private final Threads threads;
@@ -152,7 +153,7 @@ final class PrefixWatcher implements AutoCloseable {
     current.cancel();
     current = new Subscription();
     log.atDebug().addKeyValue("prefix", prefix).setCause(cause).log("watch is begun anew");
-    Duration pause = Waits.backoff(RETRY_FIRST, RETRY_LIMIT, attempts++, 0);
+    Duration pause = BACKOFF.delay(attempts++);
     threads.timers().after(pause, Waits.unlessClosed(loop), this::subscribe);
   }
 

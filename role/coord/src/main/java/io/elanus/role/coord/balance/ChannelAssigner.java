@@ -8,6 +8,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyValue;
@@ -63,8 +64,8 @@ public final class ChannelAssigner implements AutoCloseable {
   /// Channels assigned with one transaction; etcd takes 128 operations.
   private static final int AT_ONCE = 100;
 
-  private static final Duration RETRY_FIRST = Duration.ofMillis(20);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(5);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(5));
 
   enum ChannelState {
     /// Not looked at since the start.
@@ -282,7 +283,7 @@ public final class ChannelAssigner implements AutoCloseable {
               wanted.forEach(channel -> channel.moveTo(ChannelState.UNAVAILABLE));
               if (!store.isDeposed()) {
                 log.atWarn().setCause(failure).log("assignment not persisted, retrying");
-                later(RETRY_LIMIT, () -> assign(wanted));
+                later(BACKOFF.max(), () -> assign(wanted));
               }
             },
             loop);
@@ -365,8 +366,7 @@ public final class ChannelAssigner implements AutoCloseable {
         .addKeyValue("term", channel.term)
         .setCause(cause)
         .log("channel not opened, retrying");
-    Duration pause =
-        Waits.backoff(RETRY_FIRST, RETRY_LIMIT, channel.attempts++, runtime.rng().nextDouble());
+    Duration pause = BACKOFF.jitteredDelay(channel.attempts++, runtime.rng());
     boolean rejected =
         cause instanceof DbException error && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE;
     if (rejected || !nodes.nodes().contains(node)) {

@@ -3,6 +3,7 @@ package io.elanus.role.coord.broadcast;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.StreamingService;
@@ -25,8 +26,8 @@ import org.slf4j.LoggerFactory;
 /// Owned by: the broadcaster's loop.
 final class AppendScheduler {
   private static final Logger log = LoggerFactory.getLogger(AppendScheduler.class);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(10);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(5);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(5));
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
 
   private final BroadcasterDeps deps;
@@ -130,8 +131,7 @@ final class AppendScheduler {
   }
 
   private void retryLater(BroadcastTask task) {
-    Duration pause =
-        Waits.backoff(RETRY_FIRST, RETRY_LIMIT, task.appendAttempts, deps.rng().nextDouble());
+    Duration pause = BACKOFF.jitteredDelay(task.appendAttempts, deps.rng());
     task.appendAttempts++;
     deps.insight().metrics().appendRetried();
     if (task.appendAttempts % 10 == 1) {

@@ -10,6 +10,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.KeyRange;
@@ -53,8 +54,8 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: every step runs on one loop, which owns all state.
 public final class Broadcaster implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Broadcaster.class);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(10);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(5);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(5));
 
   /// Requests that wait or run; one more is refused with error 4.
   private static final int MAX_ACTIVE = 16_384;
@@ -443,7 +444,7 @@ public final class Broadcaster implements AutoCloseable {
                 deps.threads()
                     .timers()
                     .after(
-                        Waits.backoff(RETRY_FIRST, RETRY_LIMIT, attempt, deps.rng().nextDouble()),
+                        BACKOFF.jitteredDelay(attempt, deps.rng()),
                         Waits.unlessClosed(loop),
                         () -> persistNew(task, bytes, attempt + 1));
               }

@@ -2,6 +2,7 @@ package io.elanus.role.coord.broadcast;
 
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Waits;
@@ -30,8 +31,8 @@ import org.slf4j.LoggerFactory;
 /// Owned by: the broadcaster's loop.
 final class CallbackScheduler {
   private static final Logger log = LoggerFactory.getLogger(CallbackScheduler.class);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(10);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(10);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(10));
 
   private final BroadcasterDeps deps;
   private final FencedStore store;
@@ -181,8 +182,7 @@ final class CallbackScheduler {
       return;
     }
     task.lastError = cause;
-    Duration pause =
-        Waits.backoff(RETRY_FIRST, RETRY_LIMIT, task.callbackAttempts, deps.rng().nextDouble());
+    Duration pause = BACKOFF.jitteredDelay(task.callbackAttempts, deps.rng());
     task.callbackAttempts++;
     deps.insight().metrics().callbackRetried();
     if (task.callbackAttempts < 3 || task.callbackAttempts % 10 == 0) {

@@ -7,7 +7,6 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.Timers;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -61,12 +60,5 @@ public final class Waits {
       }
     });
     return bounded;
-  }
-
-  /// `first` doubled `attempt` times, at most `limit`, less up to a quarter by `fraction` in [0,
-  /// 1).
-  public static Duration backoff(Duration first, Duration limit, int attempt, double fraction) {
-    long nanos = Math.min(limit.toNanos(), first.toNanos() << Math.min(attempt, 20));
-    return Duration.ofNanos(nanos - (long) (nanos * 0.25 * fraction));
   }
 }

@@ -1,7 +1,7 @@
 package io.elanus.role.coord.imports;
 
 import io.elanus.base.error.DbException;
-import io.elanus.role.coord.segments.Backoff;
+import io.elanus.base.time.ExponentialBackoff;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
@@ -10,7 +10,8 @@ import java.util.TreeMap;
 ///
 /// Owned by: the coordinator's data loop.
 final class FileAttempts {
-  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
   /// Per file, for errors that are not the file's own.
   private static final int MAX_ATTEMPTS = 10;
@@ -33,6 +34,6 @@ final class FileAttempts {
 
   /// Returns the pause before the next attempt on a file.
   Duration pause(int file) {
-    return BACKOFF.after(all.getOrDefault(file, 0));
+    return BACKOFF.delayAfterFailures(all.getOrDefault(file, 0));
   }
 }

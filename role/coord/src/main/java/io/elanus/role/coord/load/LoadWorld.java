@@ -1,9 +1,9 @@
 package io.elanus.role.coord.load;
 
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorDeps;
-import io.elanus.role.coord.segments.Backoff;
 import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.LoopWork;
 import io.elanus.wire.service.DelegatorService;
@@ -27,7 +27,7 @@ final class LoadWorld {
   final Predicate<CollectionId> altered;
 
   final LoadConfig config;
-  final Backoff backoff;
+  final ExponentialBackoff backoff;
   final LoadSlots slots;
   private long lastVersion;
 
@@ -48,7 +48,7 @@ final class LoadWorld {
     this.replicaNodes = replicaNodes;
     this.altered = altered;
     this.config = config;
-    this.backoff = new Backoff(config.retryPause(), config.maxRetryPause());
+    this.backoff = new ExponentialBackoff(config.retryPause(), config.maxRetryPause());
     this.slots = new LoadSlots(config.loadsPerNode());
   }
 

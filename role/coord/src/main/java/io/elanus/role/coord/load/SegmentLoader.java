@@ -226,7 +226,7 @@ final class SegmentLoader {
       return;
     }
     int failures = before == null ? 1 : before.failures() + 1;
-    Duration pause = world.backoff.after(failures);
+    Duration pause = world.backoff.delayAfterFailures(failures);
     state.troubles.put(
         place, new Trouble(failures, error, world.work.nanoTime() + pause.toNanos(), skipped));
     if (Integer.bitCount(failures) == 1) {
@@ -307,7 +307,8 @@ final class SegmentLoader {
                   .addKeyValue("reason", error.getMessage())
                   .log("release failed, will try again");
               world.work.after(
-                  world.backoff.after(attempt), () -> release(node, segments, attempt + 1, done));
+                  world.backoff.delayAfterFailures(attempt),
+                  () -> release(node, segments, attempt + 1, done));
             }
           }
         });

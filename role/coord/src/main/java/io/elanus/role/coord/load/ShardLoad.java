@@ -427,7 +427,7 @@ final class ShardLoad {
   private void delegatorFailed(String what, DbException error) {
     failures++;
     trouble = String.valueOf(error.getMessage());
-    notBeforeNanos = world.work.nanoTime() + world.backoff.after(failures).toNanos();
+    notBeforeNanos = world.work.nanoTime() + world.backoff.delayAfterFailures(failures).toNanos();
     if (Integer.bitCount(failures) == 1) {
       LOG.atWarn()
           .addKeyValue("call", what)

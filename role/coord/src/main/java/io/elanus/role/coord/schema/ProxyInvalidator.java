@@ -5,6 +5,7 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.NodeLinks;
@@ -32,8 +33,8 @@ final class ProxyInvalidator {
   private static final Logger log = LoggerFactory.getLogger(ProxyInvalidator.class);
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(3);
   private static final Duration PATIENCE = Duration.ofSeconds(10);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(10);
-  private static final Duration RETRY_LIMIT = Duration.ofMillis(500);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofMillis(500));
 
   private final NodeLinks<ProxyCacheService> proxies;
   private final Threads threads;
@@ -102,7 +103,7 @@ final class ProxyInvalidator {
               .filter(node ->
                   round.patience().getOrDefault(node, Deadline.NONE).hasPassed(threads.clock()))
               .forEach(proxies::dismiss);
-          Duration pause = Waits.backoff(RETRY_FIRST, RETRY_LIMIT, attempt, 0);
+          Duration pause = BACKOFF.delay(attempt);
           threads.timers().after(pause, timeouts, () -> tell(round, attempt + 1));
         });
   }

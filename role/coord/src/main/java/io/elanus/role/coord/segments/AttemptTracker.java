@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.service.Done;
 import java.net.ConnectException;
@@ -47,11 +48,11 @@ final class AttemptTracker {
   private final LoopWork work;
   private final CatalogView catalog;
   private final SegmentCatalog segments;
-  private final Backoff backoff;
+  private final ExponentialBackoff backoff;
   private final long startedNanos;
   private final Map<Key, Recent> recent = new LinkedHashMap<>();
 
-  AttemptTracker(IndexScheduler.Parts parts, Backoff backoff) {
+  AttemptTracker(IndexScheduler.Parts parts, ExponentialBackoff backoff) {
     this.work = parts.work();
     this.catalog = parts.catalog();
     this.segments = parts.segments();
@@ -201,7 +202,8 @@ final class AttemptTracker {
     long since = errors == null ? startedNanos : errors.atNanos();
     long pause =
         Math.max(
-            quarantine.toNanos(), errors == null ? 0 : backoff.after(errors.count()).toNanos());
+            quarantine.toNanos(),
+            errors == null ? 0 : backoff.delayAfterFailures(errors.count()).toNanos());
     return Math.max(0, pause - (work.nanoTime() - since));
   }
 

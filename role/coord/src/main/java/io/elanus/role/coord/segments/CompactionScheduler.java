@@ -9,6 +9,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
@@ -43,7 +44,8 @@ final class CompactionScheduler {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
   private static final Duration TIMEOUT = Duration.ofHours(1);
   private static final int MAX_TASKS = 10_000;
-  private static final Backoff BACKOFF = new Backoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
 
   /// How often a compaction waits for memory that is in use before it fails.
   private static final int MAX_MEMORY_WAITS = 6;
@@ -465,7 +467,7 @@ final class CompactionScheduler {
           attempts.prune();
           if (error.code() == ErrorCode.RATE_LIMIT && ++task.memoryWaits <= MAX_MEMORY_WAITS) {
             slots.free(node);
-            work.after(BACKOFF.after(task.memoryWaits), () -> enqueue(task));
+            work.after(BACKOFF.delayAfterFailures(task.memoryWaits), () -> enqueue(task));
           } else {
             task.ending.failed(error);
             ended(task);

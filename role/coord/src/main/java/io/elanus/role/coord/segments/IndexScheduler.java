@@ -7,6 +7,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.meta.CollectionMeta;
@@ -104,7 +105,8 @@ final class IndexScheduler {
     this.ids = parts.ids();
     this.config = config;
     this.indexed = indexed;
-    this.attempts = new AttemptTracker(parts, new Backoff(config.retryPause(), MAX_PAUSE));
+    this.attempts =
+        new AttemptTracker(parts, new ExponentialBackoff(config.retryPause(), MAX_PAUSE));
   }
 
   void close() {

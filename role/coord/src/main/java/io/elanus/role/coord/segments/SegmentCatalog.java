@@ -3,6 +3,7 @@ package io.elanus.role.coord.segments;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.RangeResult;
 import io.elanus.role.coord.context.FencedStore;
@@ -30,7 +31,8 @@ import org.slf4j.LoggerFactory;
 /// Owned by: the coordinator's data loop.
 public final class SegmentCatalog {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentCatalog.class);
-  private static final Backoff RETRY = new Backoff(Duration.ofMillis(10), Duration.ofSeconds(10));
+  private static final ExponentialBackoff RETRY =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(10));
 
   private final FencedStore store;
   private final LoopWork work;
@@ -171,7 +173,8 @@ public final class SegmentCatalog {
                 .setCause(error)
                 .log("change of segments may be stored or not, writing it again");
           }
-          work.after(RETRY.after(failures + 1), () -> commit(change, failures + 1, known));
+          work.after(
+              RETRY.delayAfterFailures(failures + 1), () -> commit(change, failures + 1, known));
         });
   }
 

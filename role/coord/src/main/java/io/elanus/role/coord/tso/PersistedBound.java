@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Waits;
 import java.nio.charset.StandardCharsets;
@@ -27,8 +28,8 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: `bound` is volatile and only grows; the rest is guarded by `lock`.
 final class PersistedBound {
   private static final Logger log = LoggerFactory.getLogger(PersistedBound.class);
-  private static final Duration RETRY_FIRST = Duration.ofMillis(10);
-  private static final Duration RETRY_LIMIT = Duration.ofSeconds(1);
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(1));
 
   private final String key;
   private final FencedStore store;
@@ -142,12 +143,7 @@ final class PersistedBound {
     lost.values().forEach(future -> future.completeExceptionally(deposed));
     if (lost.isEmpty()) {
       log.atWarn().addKeyValue("key", key).setCause(cause).log("bound not persisted, retrying");
-      threads
-          .timers()
-          .after(
-              Waits.backoff(RETRY_FIRST, RETRY_LIMIT, attempt, 0),
-              Waits.unlessClosed(loop),
-              this::write);
+      threads.timers().after(BACKOFF.delay(attempt), Waits.unlessClosed(loop), this::write);
     }
   }
 }

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import io.elanus.wire.rows.JsonWeight;
 import java.io.IOException;
@@ -40,6 +41,8 @@ final class ModelHttp implements AutoCloseable {
   private static final long MAX_PARSED_BYTES = 128L << 20;
 
   private static final int TRIES = 3;
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(1), TIMEOUT);
   private static final int SHOWN_CHARS = 500;
 
   private final int tries;
@@ -102,7 +105,7 @@ final class ModelHttp implements AutoCloseable {
             return CompletableFuture.failedFuture(error);
           }
           CompletableFuture<JsonNode> next = new CompletableFuture<>();
-          Duration pause = Duration.ofSeconds(1L << (attempt - 1));
+          Duration pause = BACKOFF.delayAfterFailures(attempt);
           threads
               .timers()
               .after(

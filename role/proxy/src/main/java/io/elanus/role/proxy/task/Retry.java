@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.Clock;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.time.Duration;
@@ -19,8 +20,8 @@ import java.util.function.Supplier;
 ///
 /// Thread-safe.
 final class Retry {
-  private static final int FIRST_PAUSE_MS = 5;
-  private static final int MAX_PAUSE_MS = 500;
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(5), Duration.ofMillis(500));
   private static final int MAX_OUTDATED = 4;
   private static final int MAX_MEMORY_RETRIES = 10;
 
@@ -79,7 +80,7 @@ final class Retry {
       CallContext context, Predicate<DbException> passing, Supplier<CompletableFuture<T>> call) {
     CompletableFuture<T> result = new CompletableFuture<>();
     long giveUpNanos = threads.clock().nanoTime() + PATIENCE.toNanos();
-    attempt(context, passing, call, result, FIRST_PAUSE_MS, giveUpNanos);
+    attempt(context, passing, call, result, 0, giveUpNanos);
     return result;
   }
 
@@ -131,7 +132,7 @@ final class Retry {
       Predicate<DbException> passing,
       Supplier<CompletableFuture<T>> call,
       CompletableFuture<T> result,
-      int pauseMs,
+      int retries,
       long giveUpNanos) {
     CompletableFuture<T> answer;
     try {
@@ -144,7 +145,7 @@ final class Retry {
         result.complete(value);
         return;
       }
-      Duration pause = Duration.ofMillis(pauseMs);
+      Duration pause = BACKOFF.delay(retries);
       boolean inTime =
           context.deadline().left(threads.clock()).compareTo(pause) > 0
               && threads.clock().nanoTime() - giveUpNanos < 0;
@@ -153,38 +154,38 @@ final class Retry {
         result.completeExceptionally(error);
         return;
       }
-      int nextPause = Math.min(MAX_PAUSE_MS, pauseMs * 2);
+
       threads
           .timers()
           .after(
               pause,
               executor,
-              () -> attempt(context, passing, call, result, nextPause, giveUpNanos));
+              () -> attempt(context, passing, call, result, retries + 1, giveUpNanos));
     });
   }
 
   /// Asks until the answer is yes; error 10001 when time is up before.
   CompletableFuture<Void> untilTrue(
       CallContext context, Supplier<CompletableFuture<Boolean>> question) {
-    return untilTrue(context, question, FIRST_PAUSE_MS);
+    return untilTrue(context, question, 0);
   }
 
   private CompletableFuture<Void> untilTrue(
-      CallContext context, Supplier<CompletableFuture<Boolean>> question, int pauseMs) {
+      CallContext context, Supplier<CompletableFuture<Boolean>> question, int retries) {
     return question
         .get()
         .thenCompose(yes -> {
           if (yes) {
             return CompletableFuture.completedFuture(null);
           }
-          Duration pause = Duration.ofMillis(pauseMs);
+          Duration pause = BACKOFF.delay(retries);
           if (context.deadline().left(threads.clock()).compareTo(pause) <= 0) {
             throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
           }
           CompletableFuture<Void> paused = new CompletableFuture<>();
           threads.timers().after(pause, executor, () -> paused.complete(null));
-          int nextPause = Math.min(MAX_PAUSE_MS, pauseMs * 2);
-          return paused.thenCompose(_ -> untilTrue(context, question, nextPause));
+
+          return paused.thenCompose(_ -> untilTrue(context, question, retries + 1));
         });
   }
 }

@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -27,7 +28,7 @@ final class Retry {
   private final Loop loop;
   private final Timers timers;
   private final Rng rng;
-  private final Duration maxPause;
+  private final ExponentialBackoff backoff;
   private final FlushMetrics metrics;
   private boolean stopped;
   private Timers.Cancellable waiting = () -> {};
@@ -37,7 +38,7 @@ final class Retry {
     this.loop = loop;
     this.timers = timers;
     this.rng = rng;
-    this.maxPause = maxPause;
+    this.backoff = new ExponentialBackoff(FIRST_PAUSE, maxPause);
     this.metrics = metrics;
   }
 
@@ -50,7 +51,7 @@ final class Retry {
   <T> CompletableFuture<T> until(
       String what, Predicate<DbException> finalError, Supplier<CompletableFuture<T>> attempt) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    run(new Job<>(what, finalError, attempt, result), FIRST_PAUSE);
+    run(new Job<>(what, finalError, attempt, result), 0);
     return result;
   }
 
@@ -60,7 +61,7 @@ final class Retry {
       Supplier<CompletableFuture<T>> attempt,
       CompletableFuture<T> result) {}
 
-  private <T> void run(Job<T> job, Duration pause) {
+  private <T> void run(Job<T> job, int retries) {
     if (stopped) {
       return;
     }
@@ -70,12 +71,12 @@ final class Retry {
     } catch (RuntimeException e) {
       attempted = CompletableFuture.failedFuture(e);
     }
-    attempted.whenComplete((value, failure) -> onLoop(() -> finish(job, pause, value, failure)));
+    attempted.whenComplete((value, failure) -> onLoop(() -> finish(job, retries, value, failure)));
   }
 
   private <T> void finish(
       Job<T> job,
-      Duration pause,
+      int retries,
       @org.jspecify.annotations.Nullable T value,
       @org.jspecify.annotations.Nullable Throwable failure) {
     if (stopped) {
@@ -91,14 +92,13 @@ final class Retry {
       return;
     }
     metrics.retried();
+    Duration pause = backoff.delay(retries);
     Duration wait = pause.plusMillis(rng.nextInt((int) Math.max(1, pause.toMillis() / 2)));
     LOG.atWarn()
         .addKeyValue("component", name)
         .addKeyValue("waitMs", wait.toMillis())
         .log("{} failed and is tried again: {}", job.what, String.valueOf(cause));
-    Duration doubled = pause.multipliedBy(2);
-    Duration next = doubled.compareTo(maxPause) > 0 ? maxPause : doubled;
-    waiting = timers.after(wait, loop, () -> run(job, next));
+    waiting = timers.after(wait, loop, () -> run(job, retries + 1));
   }
 
   private void onLoop(Runnable task) {
