@@ -61,4 +61,15 @@ final class CatalogErrors {
   static String list(Collection<String> names) {
     return "[" + String.join(" ", names) + "]";
   }
+
+  static DbException notEnoughNodes(String group, int current, int expected) {
+    return DbException.withFields(
+        ErrorCode.RESOURCE_GROUP_NODE_NOT_ENOUGH,
+        "rg",
+        group,
+        "currentNodeNum",
+        current,
+        "expectedNodeNum",
+        expected);
+  }
 }

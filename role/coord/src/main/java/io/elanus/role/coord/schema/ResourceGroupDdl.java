@@ -160,7 +160,7 @@ final class ResourceGroupDdl {
     ResourceGroupMeta target = groups.require(transfer.target());
     int there = groups.nodes().getOrDefault(source.name(), List.of()).size();
     if (there < count) {
-      throw notEnoughNodes(source.name(), there, count);
+      throw CatalogErrors.notEnoughNodes(source.name(), there, count);
     }
     ResourceGroupMeta.Config less = source.config();
     ResourceGroupMeta.Config more = target.config();
@@ -170,17 +170,6 @@ final class ResourceGroupDdl {
     configs.put(source.name(), less.withNodes(Math.max(0, less.requests() - count), limits));
     configs.put(target.name(), more.withNodes(requests, Math.max(requests, more.limits())));
     return checkUpdate(configs);
-  }
-
-  static DbException notEnoughNodes(String group, int current, int expected) {
-    return DbException.withFields(
-        ErrorCode.RESOURCE_GROUP_NODE_NOT_ENOUGH,
-        "rg",
-        group,
-        "currentNodeNum",
-        current,
-        "expectedNodeNum",
-        expected);
   }
 
   private static void refuseSame(String source, String target) {

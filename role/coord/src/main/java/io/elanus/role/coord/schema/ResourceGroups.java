@@ -137,7 +137,7 @@ final class ResourceGroups implements ReplicaNodes {
       int there = nodes.getOrDefault(group, List.of()).size();
       int wanted = Collections.frequency(placed, group);
       if (checked && any && wanted > there) {
-        throw ResourceGroupDdl.notEnoughNodes(group, there, wanted);
+        throw CatalogErrors.notEnoughNodes(group, there, wanted);
       }
     }
     return placed;

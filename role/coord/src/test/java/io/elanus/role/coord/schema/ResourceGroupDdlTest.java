@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
-import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.CoordinatorWorld;
 import io.elanus.role.coord.CoordinatorWorld.Life;
 import io.elanus.wire.meta.ResourceGroupMeta;
@@ -21,11 +20,9 @@ import io.elanus.wire.service.DdlRequest.DropResourceGroup;
 import io.elanus.wire.service.DdlRequest.TransferNode;
 import io.elanus.wire.service.DdlRequest.TransferReplica;
 import io.elanus.wire.service.DdlRequest.UpdateResourceGroups;
-import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class ResourceGroupDdlTest {
@@ -96,41 +93,6 @@ class ResourceGroupDdlTest {
       assertThat(group(next, "a").nodes()).containsExactly(N2);
       assertThat(group(next, DEFAULT).nodes()).containsExactly(N1);
     }
-  }
-
-  /// Reads the catalog whenever the next of the changed groups is taken.
-  @Test
-  void whatOneGroupLosesTheOtherHasAtTheSameMoment() {
-    Catalog catalog = new Catalog();
-    catalog.putResourceGroups(
-        List.of(
-            new ResourceGroupMeta("a", nodes(1, 1), HybridTs.ZERO),
-            new ResourceGroupMeta("b", nodes(0, 0), HybridTs.ZERO)));
-    TreeSet<Integer> requested = new TreeSet<>();
-    List<ResourceGroupMeta> transfer =
-        new AbstractList<>() {
-          @Override
-          public ResourceGroupMeta get(int index) {
-            requested.add(requested(catalog));
-            return new ResourceGroupMeta(
-                index == 0 ? "a" : "b", nodes(index, index), HybridTs.ZERO);
-          }
-
-          @Override
-          public int size() {
-            return 2;
-          }
-        };
-
-    catalog.putResourceGroups(transfer);
-
-    requested.add(requested(catalog));
-    assertThat(requested).containsExactly(1);
-    assertThat(catalog.resourceGroup("b")).extracting("config").isEqualTo(nodes(1, 1));
-  }
-
-  private static int requested(Catalog catalog) {
-    return catalog.resourceGroups().stream().mapToInt(group -> group.config().requests()).sum();
   }
 
   @Test

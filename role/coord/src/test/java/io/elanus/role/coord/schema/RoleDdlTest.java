@@ -438,8 +438,7 @@ class RoleDdlTest {
         finished = !first.threads.step();
       }
 
-      int stored =
-          fresh.memory.range(KeyRange.prefix(CatalogKeys.GRANTS + "r")).join().entries().size();
+      int stored = fresh.memory.range(KeyRange.prefix("catalog/grant/r")).join().entries().size();
       sawAPart |= stored > all;
       Life second = fresh.start();
       second.threads.advance(Duration.ofSeconds(1));
