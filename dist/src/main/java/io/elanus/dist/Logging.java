@@ -37,7 +37,7 @@ final class Logging {
 
   private Logging() {}
 
-  /// Drops what is said of a server that only exists for a [StandbyWarmup].
+  /// Drops what is said of a server that only exists for a [io.elanus.server.node.StandbyWarmup].
   private static final class WarmupFilter extends TurboFilter {
     @Override
     public FilterReply decide(

@@ -1,4 +1,4 @@
-/// Passwords as they are stored: [io.elanus.base.secret.Bcrypt].
+/// Passwords as they are stored: [Bcrypt].
 @NullMarked
 package io.elanus.base.secret;
 

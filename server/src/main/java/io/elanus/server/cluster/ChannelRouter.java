@@ -8,7 +8,7 @@ import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.role.coord.balance.Assignment;
+import io.elanus.role.coord.balance.ChannelAssignment;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
@@ -27,12 +27,12 @@ import java.util.concurrent.CompletableFuture;
 public final class ChannelRouter implements StreamingService, AutoCloseable {
   private final NodeLinks<StreamingService> nodes;
   private final PrefixWatcher watcher;
-  private volatile Map<PChannel, Assignment> owners = Map.of();
+  private volatile Map<PChannel, ChannelAssignment> owners = Map.of();
 
   public ChannelRouter(
       MetaStore meta, Threads threads, Loop loop, NodeLinks<StreamingService> nodes) {
     this.nodes = nodes;
-    this.watcher = new PrefixWatcher(meta, threads, loop, Assignment.PREFIX, this::onChange);
+    this.watcher = new PrefixWatcher(meta, threads, loop, ChannelAssignment.PREFIX, this::onChange);
   }
 
   /// Completes once the present owners are known.
@@ -41,16 +41,16 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
   }
 
   private void onChange(Map<String, KeyValue> entries) {
-    TreeMap<PChannel, Assignment> updated = new TreeMap<>();
+    TreeMap<PChannel, ChannelAssignment> updated = new TreeMap<>();
     for (KeyValue entry : entries.values()) {
-      Assignment assignment = WireJson.read(entry.value(), Assignment.class);
+      ChannelAssignment assignment = WireJson.read(entry.value(), ChannelAssignment.class);
       updated.put(assignment.pchannel(), assignment);
     }
     owners = updated;
   }
 
   private StreamingService owner(PChannel pchannel) {
-    Assignment assignment = owners.get(pchannel);
+    ChannelAssignment assignment = owners.get(pchannel);
     if (assignment == null) {
       throw DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", pchannel);
     }

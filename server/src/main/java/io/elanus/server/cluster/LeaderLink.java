@@ -70,7 +70,7 @@ public final class LeaderLink implements AutoCloseable {
   }
 
   /// A client of one of the coordinator's services: an interface of `wire.service` whose methods
-  /// take a [CallContext] and a request and answer a future.
+  /// take a [io.elanus.wire.service.CallContext] and a request and answer a future.
   public <S> S client(Class<S> service) {
     NodeLinks<S> links = members.links(Role.COORDINATOR, service);
     Object client =

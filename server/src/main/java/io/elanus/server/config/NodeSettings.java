@@ -6,7 +6,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.role.coord.context.PrivilegeGroups;
+import io.elanus.role.coord.context.PrivilegeGroupConfig;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.segments.SegmentsConfig;
@@ -47,8 +47,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
 
   public record Coord(
       CoordConfig coord, SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
-    public Coordinator.Parts parts() {
-      return new Coordinator.Parts(segments, loads, imports);
+    public Coordinator.Options parts() {
+      return new Coordinator.Options(segments, loads, imports);
     }
   }
 
@@ -85,7 +85,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(CoordConfig.Broadcasts.class);
     records.add(CoordConfig.Users.class);
     records.add(CoordConfig.Roles.class);
-    records.add(PrivilegeGroups.class);
+    records.add(PrivilegeGroupConfig.class);
     records.add(SegmentsConfig.Indexing.class);
     records.add(SegmentsConfig.Compaction.class);
     records.add(SegmentsConfig.Garbage.class);

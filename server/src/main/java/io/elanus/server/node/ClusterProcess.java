@@ -175,7 +175,7 @@ public final class ClusterProcess implements AutoCloseable {
         register(
             new Coordinator(
                 new CoordinatorDeps(
-                    new CoordinatorDeps.Seams(
+                    new CoordinatorDeps.Environment(
                         host.threads(),
                         host.threads().clock(),
                         host.rng(),
@@ -191,7 +191,7 @@ public final class ClusterProcess implements AutoCloseable {
                     router,
                     leadership,
                     settings.coord().coord()),
-                settings.coord().parts().within(host.memory())));
+                settings.coord().parts().withMemoryBudget(host.memory())));
     serveAsLeader(TsoService.class, built.tso());
     serveAsLeader(CatalogService.class, built.catalog());
     serveAsLeader(DataCoordService.class, built.dataCoord());

@@ -8,9 +8,9 @@ import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.balance.ChannelView;
+import io.elanus.role.coord.broadcast.BroadcastTaskView;
 import io.elanus.role.coord.broadcast.LockView;
-import io.elanus.role.coord.broadcast.TaskView;
-import io.elanus.role.coord.broadcast.WaitView;
+import io.elanus.role.coord.broadcast.LockWaitView;
 import io.elanus.server.management.ManagementHandler;
 import io.elanus.server.management.ManagementHandler.Broadcasts;
 import io.elanus.server.management.NodeState.Broadcast;
@@ -44,15 +44,15 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
         .broadcaster()
         .tasks()
         .thenCombine(
-            coordinator.broadcaster().waiting(),
+            coordinator.broadcaster().lockWaits(),
             (tasks, waiting) ->
                 new Broadcasts(
                     tasks.stream().map(ClusterView::broadcast).toList(),
                     waiting.stream().map(ClusterView::waiting).toList()));
   }
 
-  private static Broadcast broadcast(TaskView task) {
-    TaskView.Progress progress = task.progress();
+  private static Broadcast broadcast(BroadcastTaskView task) {
+    BroadcastTaskView.Progress progress = task.progress();
     return new Broadcast(
         task.id().value(),
         task.type().toString(),
@@ -69,7 +69,7 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
             progress.lastError()));
   }
 
-  private static Waiting waiting(WaitView view) {
+  private static Waiting waiting(LockWaitView view) {
     return new Waiting(
         view.request(), view.age().toMillis(), names(view.holds()), name(view.waitsFor()));
   }
@@ -86,7 +86,7 @@ record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHa
   public CompletableFuture<List<Lock>> locks() {
     return coordinator
         .broadcaster()
-        .keys()
+        .heldLocks()
         .thenApply(locks -> locks.stream().map(ClusterView::lock).toList());
   }
 

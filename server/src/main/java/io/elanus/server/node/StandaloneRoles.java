@@ -51,8 +51,8 @@ public final class StandaloneRoles implements AutoCloseable {
       MeterRegistry metrics,
       Tracer tracer,
       MemoryBudget memory) {
-    private CoordinatorDeps.Seams seams() {
-      return new CoordinatorDeps.Seams(threads, threads.clock(), rng, metrics, tracer);
+    private CoordinatorDeps.Environment seams() {
+      return new CoordinatorDeps.Environment(threads, threads.clock(), rng, metrics, tracer);
     }
   }
 
@@ -85,7 +85,7 @@ public final class StandaloneRoles implements AutoCloseable {
                     streamingLinks, delegatorLinks, queryLinks, dataLinks, proxyLinks),
                 wal,
                 settings.coord().coord()),
-            settings.coord().parts().within(host.memory()));
+            settings.coord().parts().withMemoryBudget(host.memory()));
     // Nobody else has any business with a standalone process's metadata.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
     streaming = streamingNode(host, engines, coordinator, settings);

@@ -13,15 +13,15 @@ import io.elanus.role.coord.broadcast.Broadcaster;
 import io.elanus.role.coord.broadcast.BroadcasterDeps;
 import io.elanus.role.coord.broadcast.BroadcasterMetrics;
 import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
-import io.elanus.role.coord.context.PartContext;
 import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.ddl.RootCoord;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.load.QueryCoord;
-import io.elanus.role.coord.schema.RootCoord;
 import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.SegmentsConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
@@ -58,109 +58,111 @@ public final class Coordinator implements AutoCloseable {
   private final FencedStore store;
   private final Tso tso;
   private final ChannelAssigner channels;
-  private final RootCoord schema;
+  private final RootCoord rootCoord;
   private final Broadcaster broadcaster;
   private final CatalogService catalogService;
-  private final DataCoord segments;
-  private final QueryCoord loads;
-  private final ImportCoord imports;
+  private final DataCoord dataCoord;
+  private final QueryCoord queryCoord;
+  private final ImportCoord importCoord;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   /// With default settings for segments and loads.
   public Coordinator(CoordinatorDeps deps) {
-    this(deps, Parts.DEFAULT);
+    this(deps, Options.DEFAULT);
   }
 
   /// Settings of the parts.
-  public record Parts(
+  public record Options(
       SegmentsConfig segments, LoadConfig loads, ImportConfig imports, long maxCatalogBytes) {
-    public static final Parts DEFAULT =
-        new Parts(SegmentsConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
+    public static final Options DEFAULT =
+        new Options(SegmentsConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
 
     /// Creates settings without a limit on the catalog's size.
-    public Parts(SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
+    public Options(SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
       this(segments, loads, imports, Long.MAX_VALUE);
     }
 
     /// Returns these settings with the catalog limited to what `budget` leaves room for.
-    public Parts within(MemoryBudget budget) {
-      return new Parts(segments, loads, imports, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
+    public Options withMemoryBudget(MemoryBudget budget) {
+      return new Options(
+          segments, loads, imports, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
     }
   }
 
-  public Coordinator(CoordinatorDeps deps, Parts parts) {
+  public Coordinator(CoordinatorDeps deps, Options options) {
     this.deps = deps;
-    CoordinatorDeps.Seams runtime = deps.runtime();
+    CoordinatorDeps.Environment runtime = deps.runtime();
     this.store = new FencedStore(deps.stores().meta());
     ChannelTerms terms = new ChannelTerms();
     this.tso = new Tso(runtime.threads(), store, terms, deps.leadership(), runtime.metrics());
     this.channels = new ChannelAssigner(deps, store, terms);
-    this.schema = new RootCoord(deps, store, channels.pchannels());
+    this.rootCoord = new RootCoord(deps, store, channels.pchannels());
     AckCallbacks callbacks = new AckCallbacks();
-    BroadcasterDeps.Outside outside =
-        new BroadcasterDeps.Outside(
+    BroadcasterDeps.Services services =
+        new BroadcasterDeps.Services(
             deps.wal(),
             tso,
-            () -> schema.whenProxiesForgot().thenCompose(_ -> channels.whenReady()));
+            () -> rootCoord.whenProxyCachesInvalidated().thenCompose(_ -> channels.whenReady()));
     this.broadcaster =
         new Broadcaster(
             new BroadcasterDeps(
                 runtime.threads(),
                 runtime.rng().split("broadcast"),
                 store,
-                outside,
-                schema::role,
-                new BroadcasterDeps.Insight(
+                services,
+                rootCoord::role,
+                new BroadcasterDeps.Telemetry(
                     runtime.tracer(), new BroadcasterMetrics(runtime.metrics()))),
             deps.config().broadcasts(),
             callbacks);
-    PartContext context = new PartContext(deps, store, schema.catalog(), tso);
-    this.segments = new DataCoord(context, parts.segments());
-    this.loads =
+    CoordinatorContext context = new CoordinatorContext(deps, store, rootCoord.catalog(), tso);
+    this.dataCoord = new DataCoord(context, options.segments());
+    this.queryCoord =
         new QueryCoord(
             context,
-            segments,
+            dataCoord,
             channels::owner,
-            schema.replicaNodes(),
+            rootCoord.replicaNodes(),
             broadcaster::isChanging,
-            parts.loads());
-    this.imports = new ImportCoord(context, segments, loads, parts.imports());
-    imports.register(callbacks);
-    schema.register(callbacks, broadcaster.executor(), imports);
+            options.loads());
+    this.importCoord = new ImportCoord(context, dataCoord, queryCoord, options.imports());
+    importCoord.register(callbacks);
+    rootCoord.register(callbacks, broadcaster.executor(), importCoord);
     callbacks.checkComplete();
     this.catalogService =
-        schema.service(broadcaster, tso, segments, loads, imports, parts.maxCatalogBytes());
-    schema.listen(segments);
-    schema.listen(loads);
-    schema.listen(imports);
-    channels.onOwnersChanged(loads::ownersChanged);
+        rootCoord.createService(
+            broadcaster, tso, dataCoord, queryCoord, importCoord, options.maxCatalogBytes());
+    rootCoord.addListener(dataCoord);
+    rootCoord.addListener(queryCoord);
+    rootCoord.addListener(importCoord);
+    channels.onOwnersChanged(queryCoord::ownersChanged);
   }
 
   /// Completes when every service answers. DDL waits beyond that until all channels are open and
   /// the proxies' caches are new.
   public CompletableFuture<Void> start() {
-    long began = deps.runtime().clock().nanoTime();
+    long startNanos = deps.runtime().clock().nanoTime();
     return store
-        .takeTerm()
+        .acquireTerm()
         .thenCompose(_ -> channels.load())
         .thenCompose(_ -> tso.start())
-        .thenCompose(_ -> schema.load())
+        .thenCompose(_ -> rootCoord.load())
         // StreamingNodes ask for recovery points while they open channels.
-        .thenCompose(_ -> imports.open())
-        .thenCompose(_ -> segments.start())
+        .thenCompose(_ -> importCoord.open())
+        .thenCompose(_ -> dataCoord.start())
         .thenCompose(_ -> channels.start())
         .thenCompose(_ -> broadcaster.recover())
-        .thenCompose(_ -> loads.start())
-        .thenCompose(_ -> imports.start())
+        .thenCompose(_ -> queryCoord.start())
+        .thenCompose(_ -> importCoord.start())
         .thenRun(() -> {
-          schema.serve(true);
+          rootCoord.setServing(true);
           broadcaster
-              .recoveredApplied()
-              .thenRun(() -> segments.collectGarbage(broadcaster::isChanging));
-          long micros = (deps.runtime().clock().nanoTime() - began) / 1000;
+              .whenRecoveredTasksApplied()
+              .thenRun(() -> dataCoord.collectGarbage(broadcaster::isChanging));
+          long micros = (deps.runtime().clock().nanoTime() - startNanos) / 1000;
           log.atInfo()
               .addKeyValue("term", store.term())
-              .addKeyValue("collections", schema.catalog().collections().size())
+              .addKeyValue("collections", rootCoord.catalog().collections().size())
               .addKeyValue("micros", micros)
               .log("coordinator serves");
         });
@@ -175,11 +177,11 @@ public final class Coordinator implements AutoCloseable {
   }
 
   public DataCoordService dataCoord() {
-    return segments;
+    return dataCoord;
   }
 
   public QueryCoordService queryCoord() {
-    return loads;
+    return queryCoord;
   }
 
   /// What consumers of channels acknowledge.
@@ -193,7 +195,7 @@ public final class Coordinator implements AutoCloseable {
   }
 
   public CatalogView catalogView() {
-    return schema.catalog();
+    return rootCoord.catalog();
   }
 
   /// All physical channels, in index order.
@@ -209,23 +211,24 @@ public final class Coordinator implements AutoCloseable {
   /// How far each loaded shard has consumed its log, by name; those are left out whose node does
   /// not tell before the deadline.
   public CompletableFuture<List<ShardStatus>> shards(CallContext context) {
-    List<CompletableFuture<Optional<ShardStatus>>> asked = new ArrayList<>();
-    for (LoadMeta load : schema.catalog().loads()) {
-      CollectionMeta collection = schema.catalog().collection(load.collectionId());
+    List<CompletableFuture<Optional<ShardStatus>>> statuses = new ArrayList<>();
+    for (LoadMeta load : rootCoord.catalog().loads()) {
+      CollectionMeta collection = rootCoord.catalog().collection(load.collectionId());
       if (collection != null) {
-        collection.vchannels().forEach(vchannel -> asked.add(shard(context, vchannel)));
+        collection.vchannels().forEach(vchannel -> statuses.add(shardStatus(context, vchannel)));
       }
     }
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(statuses.toArray(CompletableFuture[]::new))
         .thenApply(_ ->
-            asked.stream()
-                .flatMap(answer -> answer.join().stream())
+            statuses.stream()
+                .flatMap(status -> status.join().stream())
                 .sorted(Comparator.comparing(ShardStatus::vchannel))
                 .toList());
   }
 
   /// Shards are served where their channel is.
-  private CompletableFuture<Optional<ShardStatus>> shard(CallContext context, VChannel vchannel) {
+  private CompletableFuture<Optional<ShardStatus>> shardStatus(
+      CallContext context, VChannel vchannel) {
     NodeId owner = channels.owner(vchannel.pchannel());
     if (owner == null) {
       return CompletableFuture.completedFuture(Optional.empty());
@@ -234,7 +237,7 @@ public final class Coordinator implements AutoCloseable {
       CompletableFuture<ShardStatus> status =
           deps.nodes().delegators().node(owner).status(context, new FindShardStatus(vchannel));
       return Waits.until(context.deadline(), deps.runtime().threads(), Runnable::run, status)
-          .handle((known, _) -> Optional.ofNullable(known));
+          .handle((response, _) -> Optional.ofNullable(response));
     } catch (DbException e) {
       return CompletableFuture.completedFuture(Optional.empty()); // The node is gone.
     }
@@ -266,10 +269,10 @@ public final class Coordinator implements AutoCloseable {
     if (!closed.compareAndSet(false, true)) {
       return;
     }
-    schema.serve(false);
-    imports.close();
-    loads.close();
-    segments.close();
+    rootCoord.setServing(false);
+    importCoord.close();
+    queryCoord.close();
+    dataCoord.close();
     broadcaster.close();
     channels.close();
     tso.close();

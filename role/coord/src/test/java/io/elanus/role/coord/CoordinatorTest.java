@@ -1,13 +1,13 @@
 package io.elanus.role.coord;
 
-import static io.elanus.role.coord.CoordinatorWorld.CONTEXT;
-import static io.elanus.role.coord.CoordinatorWorld.DB;
-import static io.elanus.role.coord.CoordinatorWorld.alias;
-import static io.elanus.role.coord.CoordinatorWorld.index;
-import static io.elanus.role.coord.CoordinatorWorld.load;
-import static io.elanus.role.coord.CoordinatorWorld.newCollection;
-import static io.elanus.role.coord.CoordinatorWorld.partition;
-import static io.elanus.role.coord.CoordinatorWorld.rename;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.alias;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.load;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.partition;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.rename;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,6 +20,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;
@@ -37,11 +38,11 @@ import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
 class CoordinatorTest {
-  private final CoordinatorWorld world = new CoordinatorWorld();
+  private final CoordinatorFixture fixture = new CoordinatorFixture();
 
   @Test
   void restartFindsTheWholeCatalog() {
-    CoordinatorWorld.Life first = world.start();
+    CoordinatorFixture.Instance first = fixture.start();
     first.ddl(new DdlRequest.CreateDatabase("other", Map.of("k", "v")));
     first.ddl(newCollection("c"));
     first.ddl(partition("c", "p"));
@@ -52,14 +53,16 @@ class CoordinatorTest {
     CollectionMeta before = first.collection("d");
     var view = first.coordinator.catalogView();
 
-    CoordinatorWorld.Life second = world.start();
+    CoordinatorFixture.Instance second = fixture.start();
 
     var again = second.coordinator.catalogView();
     assertThat(second.collection("d")).isEqualTo(before);
     assertThat(second.collection("al")).isEqualTo(before);
     assertThat(again.indexes(before.id())).isEqualTo(view.indexes(before.id()));
     assertThat(again.load(before.id())).isEqualTo(view.load(before.id()));
-    assertThat(again.starts(before.id())).isEqualTo(view.starts(before.id())).hasSize(1);
+    assertThat(again.startPositions(before.id()))
+        .isEqualTo(view.startPositions(before.id()))
+        .hasSize(1);
     assertThat(
             second
                 .threads
@@ -74,14 +77,14 @@ class CoordinatorTest {
 
   @Test
   void everyChannelIsOpenedUnderAGrowingTerm() {
-    world.start();
-    assertThat(world.wal.terms()).hasSize(16).allSatisfy((_, term) -> assertThat(term).isOne());
+    fixture.start();
+    assertThat(fixture.wal.terms()).hasSize(16).allSatisfy((_, term) -> assertThat(term).isOne());
 
-    world.wal.restart();
-    CoordinatorWorld.Life second = world.start();
+    fixture.wal.restart();
+    CoordinatorFixture.Instance second = fixture.start();
     second.threads.pump();
 
-    assertThat(world.wal.terms())
+    assertThat(fixture.wal.terms())
         .hasSize(16)
         .allSatisfy((_, term) -> assertThat(term).isEqualTo(2));
     assertThat(second.coordinator.channelOwner(PChannel.of("by-dev-rootcoord-dml", 3)))
@@ -90,7 +93,7 @@ class CoordinatorTest {
 
   @Test
   void moreChannelsThanATransactionTakesAreAssignedToo() {
-    world.config =
+    fixture.config =
         new CoordConfig(
             new CoordConfig.Channels("c", "dml", 300),
             CoordConfig.DEFAULT.limits(),
@@ -99,22 +102,22 @@ class CoordinatorTest {
             CoordConfig.DEFAULT.roles(),
             CoordConfig.DEFAULT.groups());
 
-    CoordinatorWorld.Life life = world.start();
-    life.threads.pump();
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.threads.pump();
 
-    assertThat(world.wal.terms()).hasSize(300);
-    life.ddl(newCollection("c"));
+    assertThat(fixture.wal.terms()).hasSize(300);
+    instance.ddl(newCollection("c"));
   }
 
   @Test
   void aNewCoordinatorLeavesChannelsWithTheNodesThatServeThem() {
-    world.start();
-    world.wal.lose(PChannel.of("by-dev-rootcoord-dml", 5));
+    fixture.start();
+    fixture.wal.stopServing(PChannel.of("by-dev-rootcoord-dml", 5));
 
-    CoordinatorWorld.Life second = world.start();
+    CoordinatorFixture.Instance second = fixture.start();
     second.threads.pump();
 
-    assertThat(world.wal.terms())
+    assertThat(fixture.wal.terms())
         .allSatisfy(
             (pchannel, term) -> assertThat(term).isEqualTo(pchannel.name().endsWith("_5") ? 2 : 1));
     second.ddl(newCollection("c"));
@@ -122,155 +125,156 @@ class CoordinatorTest {
 
   @Test
   void aChannelThatItsNodeStoppedServingIsOpenedAnew() {
-    CoordinatorWorld.Life life = world.start();
-    life.threads.pump();
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.threads.pump();
     PChannel lost = PChannel.of("by-dev-rootcoord-dml", 5);
 
-    world.wal.lose(lost);
-    life.threads.advance(Duration.ofSeconds(3));
+    fixture.wal.stopServing(lost);
+    instance.threads.advance(Duration.ofSeconds(3));
 
-    assertThat(world.wal.terms())
+    assertThat(fixture.wal.terms())
         .allSatisfy((pchannel, term) -> assertThat(term).isEqualTo(pchannel.equals(lost) ? 2 : 1));
-    assertThat(life.coordinator.channelOwner(lost)).isNotNull();
-    life.ddl(newCollection("c"));
+    assertThat(instance.coordinator.channelOwner(lost)).isNotNull();
+    instance.ddl(newCollection("c"));
   }
 
   @Test
   void truncationEndsWhenEveryConsumerHasDroppedTheRowsAndMovesWhatReadsMustHaveSeen() {
-    CoordinatorWorld.Life life = world.start();
-    life.ddl(newCollection(CoordinatorWorld.schema("c"), 2));
-    life.ddl(alias("c", "also"));
-    CollectionMeta before = life.collection("c");
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.ddl(newCollection(CoordinatorFixture.schema("c"), 2));
+    instance.ddl(alias("c", "also"));
+    CollectionMeta before = instance.collection("c");
 
-    var truncated = life.send(new DdlRequest.TruncateCollection(DB, "also"));
-    life.threads.pump();
+    var truncated = instance.send(new DdlRequest.TruncateCollection(DB, "also"));
+    instance.threads.pump();
     List<WalMessage> copies =
-        world.wal.log().stream()
+        fixture.wal.log().stream()
             .filter(copy -> copy.body() instanceof Message.TruncateCollection)
             .toList();
     assertThat(copies).hasSize(3);
     for (WalMessage copy : copies) {
       assertThat(truncated).isNotDone();
-      life.threads.await(life.coordinator.acks().ack(CONTEXT, new AckCopy(copy, new MessageId(1))));
+      instance.threads.await(
+          instance.coordinator.acks().ack(CONTEXT, new AckCopy(copy, new MessageId(1))));
     }
 
-    HybridTs effective = life.threads.await(truncated).effectiveTs();
-    CollectionMeta after = life.collection("c");
+    HybridTs effective = instance.threads.await(truncated).effectiveTs();
+    CollectionMeta after = instance.collection("c");
     assertThat(after.updateTs()).isEqualTo(effective);
     assertThat(after.schema()).isEqualTo(before.schema());
-    assertThat(life.refused(new DdlRequest.TruncateCollection(DB, "none")).code())
+    assertThat(instance.expectFailure(new DdlRequest.TruncateCollection(DB, "none")).code())
         .isEqualTo(ErrorCode.COLLECTION_NOT_FOUND);
   }
 
   @Test
   void flushAllReachesEveryPChannelOnceTheControlChannelForItsOwn() {
-    CoordinatorWorld.Life life = world.start();
+    CoordinatorFixture.Instance instance = fixture.start();
 
-    var copies = life.ddl(new DdlRequest.FlushAll()).copies();
+    var copies = instance.ddl(new DdlRequest.FlushAll()).copies();
 
     assertThat(copies)
         .extracting(copy -> copy.vchannel().pchannel())
-        .containsExactlyInAnyOrderElementsOf(life.coordinator.pchannels());
+        .containsExactlyInAnyOrderElementsOf(instance.coordinator.pchannels());
     assertThat(copies).filteredOn(copy -> copy.vchannel().isControlChannel()).hasSize(1);
-    life.ddl(newCollection("c"));
+    instance.ddl(newCollection("c"));
   }
 
   @Test
   void ddlWaitsForTheChannelsButNotBeyondItsDeadline() {
-    world.wal.setOpens(false);
-    CoordinatorWorld.Life life = world.start();
-    Deadline soon = Deadline.after(life.threads.clock(), Duration.ofMillis(300));
-    var impatient =
-        life.coordinator.catalog().ddl(new CallContext(soon, "impatient"), newCollection("a"));
-    var patient = life.send(newCollection("b"));
+    fixture.wal.setOpenable(false);
+    CoordinatorFixture.Instance instance = fixture.start();
+    Deadline soon = Deadline.after(instance.threads.clock(), Duration.ofMillis(300));
+    var withDeadline =
+        instance.coordinator.catalog().ddl(new CallContext(soon, "impatient"), newCollection("a"));
+    var withoutDeadline = instance.send(newCollection("b"));
 
-    life.threads.advance(Duration.ofSeconds(1));
-    assertThatThrownBy(impatient::join)
+    instance.threads.advance(Duration.ofSeconds(1));
+    assertThatThrownBy(withDeadline::join)
         .cause()
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DEADLINE_EXCEEDED));
-    assertThat(patient).isNotDone();
+    assertThat(withoutDeadline).isNotDone();
 
-    world.wal.setOpens(true);
-    life.threads.await(patient, Duration.ofSeconds(20));
-    assertThat(life.find(DB, "b")).isNotNull();
-    assertThat(life.find(DB, "a")).isNull();
+    fixture.wal.setOpenable(true);
+    instance.threads.await(withoutDeadline, Duration.ofSeconds(20));
+    assertThat(instance.find(DB, "b")).isNotNull();
+    assertThat(instance.find(DB, "a")).isNull();
   }
 
   @Test
   void channelsOfALostNodeMoveUnderAHigherTerm() {
-    world.wal.setNodes(List.of(new NodeId(1), new NodeId(2)));
-    CoordinatorWorld.Life life = world.start();
-    life.threads.pump();
+    fixture.wal.setNodes(List.of(new NodeId(1), new NodeId(2)));
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.threads.pump();
     List<NodeId> owners =
-        life.coordinator.pchannels().stream().map(life.coordinator::channelOwner).toList();
+        instance.coordinator.pchannels().stream().map(instance.coordinator::channelOwner).toList();
     assertThat(owners).filteredOn(owner -> new NodeId(1).equals(owner)).hasSize(8);
 
-    world.wal.setNodes(List.of(new NodeId(2)));
-    life.threads.advance(Duration.ofSeconds(3));
+    fixture.wal.setNodes(List.of(new NodeId(2)));
+    instance.threads.advance(Duration.ofSeconds(3));
 
-    assertThat(life.coordinator.pchannels())
-        .allSatisfy(p -> assertThat(life.coordinator.channelOwner(p)).isEqualTo(new NodeId(2)));
-    assertThat(world.wal.terms().values()).containsOnly(1L, 2L);
-    life.ddl(newCollection("c"));
+    assertThat(instance.coordinator.pchannels())
+        .allSatisfy(p -> assertThat(instance.coordinator.channelOwner(p)).isEqualTo(new NodeId(2)));
+    assertThat(fixture.wal.terms().values()).containsOnly(1L, 2L);
+    instance.ddl(newCollection("c"));
   }
 
   @Test
   void silentProxyDelaysADdlByABoundOnly() {
-    CoordinatorWorld.Life life = world.start();
-    life.proxies.silent = true;
-    var sent = life.send(newCollection("c"));
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.proxies.unresponsive = true;
+    var sent = instance.send(newCollection("c"));
 
-    life.threads.advance(Duration.ofSeconds(8));
+    instance.threads.advance(Duration.ofSeconds(8));
     assertThat(sent).isNotDone();
-    life.threads.advance(Duration.ofSeconds(8));
+    instance.threads.advance(Duration.ofSeconds(8));
 
     assertThat(sent).isCompleted();
-    assertThat(life.proxies.invalidated).isNotEmpty();
+    assertThat(instance.proxies.invalidated).isNotEmpty();
   }
 
   @Test
   void aCollectionCountsAsAlteredFromTheFirstCopyUntilTheCatalogHasTheChange() {
-    CoordinatorWorld.Life life = world.start();
-    life.ddl(newCollection("c"));
-    CollectionId id = life.collection("c").id();
-    assertThat(life.coordinator.broadcaster().isChanging(id)).isFalse();
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    CollectionId id = instance.collection("c").id();
+    assertThat(instance.coordinator.broadcaster().isChanging(id)).isFalse();
 
-    life.proxies.silent = true;
-    var renamed = life.send(rename("c", "d"));
-    while (world.wal.log().stream()
+    instance.proxies.unresponsive = true;
+    var renamed = instance.send(rename("c", "d"));
+    while (fixture.wal.log().stream()
         .noneMatch(copy -> copy.body() instanceof Message.AlterCollection)) {
-      assertThat(life.threads.step()).isTrue();
+      assertThat(instance.threads.step()).isTrue();
     }
-    assertThat(life.coordinator.broadcaster().isChanging(id)).isTrue();
-    life.threads.pump();
-    assertThat(life.find(DB, "d")).isNotNull();
+    assertThat(instance.coordinator.broadcaster().isChanging(id)).isTrue();
+    instance.threads.pump();
+    assertThat(instance.find(DB, "d")).isNotNull();
 
-    life.proxies.silent = false;
-    life.threads.await(renamed, Duration.ofSeconds(10));
-    assertThat(life.coordinator.broadcaster().isChanging(id)).isFalse();
+    instance.proxies.unresponsive = false;
+    instance.threads.await(renamed, Duration.ofSeconds(10));
+    assertThat(instance.coordinator.broadcaster().isChanging(id)).isFalse();
   }
 
   @Test
   void servicesRefuseBeforeTheStartAndAfterTheEnd() {
-    CoordinatorWorld.Life life = world.new Life();
-    assertThatThrownBy(() -> life.ddl(newCollection("c")))
+    CoordinatorFixture.Instance instance = fixture.new Instance();
+    assertThatThrownBy(() -> instance.ddl(newCollection("c")))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.SERVICE_NOT_READY));
-    assertNoTimestampFrom(life);
-    life.started();
-    life.ddl(newCollection("c"));
+    assertNoTimestampFrom(instance);
+    instance.start();
+    instance.ddl(newCollection("c"));
 
-    life.coordinator.close();
-    life.coordinator.close();
+    instance.coordinator.close();
+    instance.coordinator.close();
 
-    assertThatThrownBy(() -> life.ddl(newCollection("d"))).isInstanceOf(DbException.class);
-    assertNoTimestampFrom(life);
+    assertThatThrownBy(() -> instance.ddl(newCollection("d"))).isInstanceOf(DbException.class);
+    assertNoTimestampFrom(instance);
   }
 
   /// Clients wait for the next coordinator when this one answers that it isn't ready.
-  private static void assertNoTimestampFrom(CoordinatorWorld.Life life) {
-    assertThat(life.coordinator.tso().allocTimestamp(CONTEXT, new AllocTimestamp(1, null)))
+  private static void assertNoTimestampFrom(CoordinatorFixture.Instance instance) {
+    assertThat(instance.coordinator.tso().allocTimestamp(CONTEXT, new AllocTimestamp(1, null)))
         .failsWithin(Duration.ZERO)
         .withThrowableOfType(ExecutionException.class)
         .havingCause()
@@ -280,14 +284,14 @@ class CoordinatorTest {
 
   @Test
   void aNewCoordinatorGrantsNoTicksToOwnersOfEarlierTerms() {
-    world.start();
-    world.wal.restart();
-    world.start().threads.pump();
-    assertThat(world.wal.terms().values()).containsOnly(2L);
+    fixture.start();
+    fixture.wal.restart();
+    fixture.start().threads.pump();
+    assertThat(fixture.wal.terms().values()).containsOnly(2L);
     PChannel pchannel = PChannel.of("by-dev-rootcoord-dml", 3);
     AllocTimestamp tick = new AllocTimestamp(1, new ChannelTerm(pchannel, 1));
 
-    CoordinatorWorld.Life third = world.new Life();
+    CoordinatorFixture.Instance third = fixture.new Instance();
     CompletableFuture<Void> started = third.coordinator.start();
 
     do {
@@ -298,12 +302,12 @@ class CoordinatorTest {
 
   @Test
   void aCoordinatorThatMayHaveASuccessorAnswersNoLookUps() {
-    CoordinatorWorld.Life life = world.start();
-    life.ddl(newCollection("c"));
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
 
-    life.leads = false;
+    instance.isLeader = false;
 
-    assertThatThrownBy(() -> life.view("c"))
+    assertThatThrownBy(() -> instance.view("c"))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.SERVICE_NOT_READY));
   }
@@ -313,15 +317,15 @@ class CoordinatorTest {
     boolean finished = false;
     int seen = 0;
     for (int steps = 0; !finished; steps += 1) {
-      CoordinatorWorld fresh = new CoordinatorWorld();
-      CoordinatorWorld.Life first = fresh.start();
+      CoordinatorFixture fresh = new CoordinatorFixture();
+      CoordinatorFixture.Instance first = fresh.start();
       first.threads.pump();
-      var sent = first.send(newCollection(CoordinatorWorld.schema("c"), 2));
+      var sent = first.send(newCollection(CoordinatorFixture.schema("c"), 2));
       for (int i = 0; i < steps; i++) {
         finished = !first.threads.step();
       }
 
-      CoordinatorWorld.Life second = fresh.start();
+      CoordinatorFixture.Instance second = fresh.start();
       second.threads.pump();
 
       CollectionMeta found = second.find(DB, "c");
@@ -332,9 +336,9 @@ class CoordinatorTest {
       } else {
         seen++;
         assertThat(copies).isEqualTo(3);
-        assertThat(second.coordinator.catalogView().starts(found.id())).hasSize(2);
+        assertThat(second.coordinator.catalogView().startPositions(found.id())).hasSize(2);
       }
-      second.ddl(newCollection(CoordinatorWorld.schema("c"), 2));
+      second.ddl(newCollection(CoordinatorFixture.schema("c"), 2));
       assertThat(second.coordinator.catalogView().collections()).hasSize(1);
     }
     assertThat(seen).isPositive();
@@ -342,18 +346,18 @@ class CoordinatorTest {
 
   @Test
   void aliasThatMovesBetweenLookUpAndLockIsFollowed() {
-    CoordinatorWorld.Life life = world.start();
-    life.ddl(newCollection("c"));
-    life.ddl(newCollection("d"));
-    life.ddl(alias("c", "al"));
+    CoordinatorFixture.Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    instance.ddl(newCollection("d"));
+    instance.ddl(alias("c", "al"));
 
-    var moved = life.send(new DdlRequest.AlterAlias(DB, "d", "al"));
-    var made = life.send(partition("al", "p"));
-    life.threads.pump();
+    var moved = instance.send(new DdlRequest.AlterAlias(DB, "d", "al"));
+    var created = instance.send(partition("al", "p"));
+    instance.threads.pump();
 
     assertThat(moved).isCompleted();
-    assertThat(made).isCompleted();
-    assertThat(life.collection("d").partition("p")).isNotNull();
-    assertThat(life.collection("c").partition("p")).isNull();
+    assertThat(created).isCompleted();
+    assertThat(instance.collection("d").partition("p")).isNotNull();
+    assertThat(instance.collection("c").partition("p")).isNull();
   }
 }

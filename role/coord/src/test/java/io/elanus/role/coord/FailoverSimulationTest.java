@@ -1,6 +1,6 @@
 package io.elanus.role.coord;
 
-import static io.elanus.role.coord.CoordinatorWorld.DB;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -11,6 +11,8 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.fixture.CoordinatorFixture;
+import io.elanus.role.coord.fixture.FakeWalConsumers;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.Message;
@@ -48,20 +50,20 @@ class FailoverSimulationTest {
   @Test
   void everySeedLeavesTheCatalogOfAMomentOfThePrimary() {
     for (int seed = 0; seed < SEEDS; seed++) {
-      new Run(seed).play();
+      new Run(seed).run();
     }
   }
 
   /// A cluster, and its coordinator of the moment.
-  private static final class Side {
+  private static final class TestCluster {
     final String id;
-    final CoordinatorWorld world = new CoordinatorWorld();
-    final Consumers consumers = new Consumers(world.wal);
-    CoordinatorWorld.Life life;
+    final CoordinatorFixture fixture = new CoordinatorFixture();
+    final FakeWalConsumers consumers = new FakeWalConsumers(fixture.wal);
+    CoordinatorFixture.Instance instance;
 
-    Side(String id, Rng rng) {
+    TestCluster(String id, Rng rng) {
       this.id = id;
-      world.config =
+      fixture.config =
           new CoordConfig(
               new CoordConfig.Channels(id, "dml", CHANNELS),
               CoordConfig.DEFAULT.limits(),
@@ -69,15 +71,15 @@ class FailoverSimulationTest {
               CoordConfig.DEFAULT.users(),
               CoordConfig.DEFAULT.roles(),
               CoordConfig.DEFAULT.groups());
-      life = start(rng);
+      instance = start(rng);
     }
 
-    private CoordinatorWorld.Life start(Rng rng) {
-      return world.new Life(new TestThreads(new Rng(rng.nextLong()))).started();
+    private CoordinatorFixture.Instance start(Rng rng) {
+      return fixture.new Instance(new TestThreads(new Rng(rng.nextLong()))).start();
     }
 
     void crash(Rng rng) {
-      life = start(rng);
+      instance = start(rng);
       consumers.restart(rng.nextInt(5));
     }
 
@@ -86,13 +88,13 @@ class FailoverSimulationTest {
     }
 
     void consume(int index) {
-      consumers.step(pchannel(index), life.coordinator.broadcaster());
+      consumers.step(pchannel(index), instance.coordinator.broadcaster());
     }
 
     /// Runs until `future` has ended, consumers included.
-    <T> boolean finish(CompletableFuture<T> future) {
+    <T> boolean runUntilDone(CompletableFuture<T> future) {
       for (int i = 0; i < 10_000 && !future.isDone(); i++) {
-        life.threads.advance(Duration.ofMillis(5));
+        instance.threads.advance(Duration.ofMillis(5));
         for (int channel = 0; channel < CHANNELS; channel++) {
           consume(channel);
         }
@@ -107,8 +109,8 @@ class FailoverSimulationTest {
   private static final class Run {
     private final int seed;
     private final Rng rng;
-    private final Side primary;
-    private final Side secondary;
+    private final TestCluster primary;
+    private final TestCluster secondary;
     private final int[] sent = new int[CHANNELS];
     private final int[] pace = new int[CHANNELS];
     private final List<String> catalogs = new ArrayList<>();
@@ -117,8 +119,8 @@ class FailoverSimulationTest {
     Run(int seed) {
       this.seed = seed;
       this.rng = new Rng(seed);
-      this.primary = new Side("p", rng);
-      this.secondary = new Side("s", rng);
+      this.primary = new TestCluster("p", rng);
+      this.secondary = new TestCluster("s", rng);
       for (int i = 0; i < CHANNELS; i++) {
         pace[i] = 1 + rng.nextInt(10);
       }
@@ -145,35 +147,37 @@ class FailoverSimulationTest {
       return new Cluster(id, new Connection("http://" + id + ":19530", "secret"), pchannels);
     }
 
-    void play() {
-      for (Side side : List.of(primary, secondary)) {
-        assertThat(side.finish(side.life.send(new DdlRequest.AlterReplication(config(), false))))
+    void run() {
+      for (TestCluster cluster : List.of(primary, secondary)) {
+        assertThat(
+                cluster.runUntilDone(
+                    cluster.instance.send(new DdlRequest.AlterReplication(config(), false))))
             .isTrue();
       }
       for (int i = 0; i < CHANNELS; i++) {
-        sent[i] = primary.world.wal.on(primary.pchannel(i)).size();
+        sent[i] = primary.fixture.wal.messagesOn(primary.pchannel(i)).size();
       }
-      catalogs.add(catalog(primary));
+      catalogs.add(describeCatalog(primary));
       failAppends(10);
       int ddl = 5 + rng.nextInt(40);
       for (int i = 0; i < ddl; i++) {
-        change();
+        runRandomDdl();
         for (int steps = rng.nextInt(40); steps > 0; steps--) {
           step();
         }
       }
       failAppends(4);
       promote();
-      secondary.world.wal.failBefore(_ -> false);
-      secondary.world.wal.failAfter(_ -> false);
+      secondary.fixture.wal.failBefore(_ -> false);
+      secondary.fixture.wal.failAfter(_ -> false);
       check();
     }
 
     /// One of `odds` appends to the secondary fails, and of those that don't one loses its answer.
     private void failAppends(int odds) {
       Rng faults = rng.split("faults" + odds);
-      secondary.world.wal.failBefore(_ -> faults.nextInt(odds) == 0);
-      secondary.world.wal.failAfter(_ -> faults.nextInt(odds) == 0);
+      secondary.fixture.wal.failBefore(_ -> faults.nextInt(odds) == 0);
+      secondary.fixture.wal.failAfter(_ -> faults.nextInt(odds) == 0);
     }
 
     private void step() {
@@ -182,7 +186,7 @@ class FailoverSimulationTest {
       switch (rng.nextInt(8)) {
         case 0, 1 -> {
           if (due) {
-            send(channel);
+            replicateNext(channel);
           }
         }
         case 2, 3 -> {
@@ -190,8 +194,8 @@ class FailoverSimulationTest {
             secondary.consume(channel);
           }
         }
-        case 4 -> secondary.life.threads.advance(Duration.ofMillis(rng.nextInt(20)));
-        default -> secondary.life.threads.step();
+        case 4 -> secondary.instance.threads.advance(Duration.ofMillis(rng.nextInt(20)));
+        default -> secondary.instance.threads.step();
       }
       if (rng.nextInt(200) == 0) {
         secondary.crash(rng);
@@ -199,21 +203,22 @@ class FailoverSimulationTest {
     }
 
     /// A DDL on the primary, run to its end.
-    private void change() {
+    private void runRandomDdl() {
       if (rng.nextInt(8) == 0) {
         ReplicateConfig next = rng.nextInt(2) == 0 ? config() : config("t");
-        primary.finish(primary.life.send(new DdlRequest.AlterReplication(next, false)));
+        primary.runUntilDone(primary.instance.send(new DdlRequest.AlterReplication(next, false)));
         return;
       }
-      DdlRequest request = anyRequest();
+      DdlRequest request = randomRequest();
       // The key of an index belongs to its collection, which may have gone by the time of a retry.
       boolean retried = rng.nextInt(3) == 0 && !(request instanceof DdlRequest.CreateIndex);
       String key = retried ? "key-" + keyed.size() : "";
       CallContext context = new CallContext(Deadline.NONE, "sim", key);
-      CompletableFuture<DdlReply> reply = primary.life.coordinator.catalog().ddl(context, request);
-      boolean changed = primary.finish(reply) && ddlOf(primary).size() == catalogs.size();
+      CompletableFuture<DdlReply> reply =
+          primary.instance.coordinator.catalog().ddl(context, request);
+      boolean changed = primary.runUntilDone(reply) && ddlOf(primary).size() == catalogs.size();
       if (changed) {
-        catalogs.add(catalog(primary));
+        catalogs.add(describeCatalog(primary));
         if (retried) {
           keyed.add(new Retry(request, context, catalogs.size() - 1));
         }
@@ -224,39 +229,39 @@ class FailoverSimulationTest {
       return "n" + rng.nextInt(4);
     }
 
-    private DdlRequest anyRequest() {
+    private DdlRequest randomRequest() {
       return switch (rng.nextInt(14)) {
         case 0, 1, 2, 13 ->
-            CoordinatorWorld.newCollection(CoordinatorWorld.schema(name()), 1 + rng.nextInt(2));
-        case 3 -> CoordinatorWorld.drop(name());
-        case 4, 5 -> CoordinatorWorld.rename(name(), name());
-        case 6 -> CoordinatorWorld.alias(name(), name());
+            CoordinatorFixture.newCollection(CoordinatorFixture.schema(name()), 1 + rng.nextInt(2));
+        case 3 -> CoordinatorFixture.drop(name());
+        case 4, 5 -> CoordinatorFixture.rename(name(), name());
+        case 6 -> CoordinatorFixture.alias(name(), name());
         case 7 -> new DdlRequest.DropAlias(DB, name());
-        case 8 -> CoordinatorWorld.partition(name(), "x");
-        case 9 -> CoordinatorWorld.dropPartition(name(), "x");
-        case 10 -> CoordinatorWorld.index(name(), "vec", "");
-        case 11 -> CoordinatorWorld.load(name());
+        case 8 -> CoordinatorFixture.partition(name(), "x");
+        case 9 -> CoordinatorFixture.dropPartition(name(), "x");
+        case 10 -> CoordinatorFixture.index(name(), "vec", "");
+        case 11 -> CoordinatorFixture.load(name());
         default -> new DdlRequest.CreateDatabase("d" + rng.nextInt(4), Map.of());
       };
     }
 
     /// Copies of a cluster's DDL on its control channel, changes of the replication left out.
-    private static List<WalMessage> ddlOf(Side side) {
-      return side.world.wal.on(side.pchannel(0).controlChannel()).stream()
+    private static List<WalMessage> ddlOf(TestCluster cluster) {
+      return cluster.fixture.wal.messagesOn(cluster.pchannel(0).controlChannel()).stream()
           .filter(message -> !(message.body() instanceof Message.AlterReplicateConfig))
           .toList();
     }
 
     /// Sends the channel's next message, or once more the one before.
-    private void send(int channel) {
-      List<WalMessage> log = primary.world.wal.on(primary.pchannel(channel));
+    private void replicateNext(int channel) {
+      List<WalMessage> log = primary.fixture.wal.messagesOn(primary.pchannel(channel));
       int next = sent[channel] - (sent[channel] > CHANNELS && rng.nextInt(6) == 0 ? 1 : 0);
-      if (next >= log.size() || !mayGo(channel, log.get(next))) {
+      if (next >= log.size() || !mayReplicate(channel, log.get(next))) {
         return;
       }
-      WalMessage copy = copied(log.get(next));
+      WalMessage copy = toReplicated(log.get(next));
       CompletableFuture<?> appended =
-          secondary.world.wal.append(
+          secondary.fixture.wal.append(
               CallContext.background("sender"),
               new AppendRequest(copy.vchannel(), List.of(copy), false));
       if (!appended.isCompletedExceptionally()) {
@@ -266,27 +271,27 @@ class FailoverSimulationTest {
 
     /// The other channels stay behind the control channel's: what is known of a DDL implies all DDL
     /// that had ended before it began.
-    private boolean mayGo(int channel, WalMessage message) {
-      List<WalMessage> control = primary.world.wal.on(primary.pchannel(0));
+    private boolean mayReplicate(int channel, WalMessage message) {
+      List<WalMessage> control = primary.fixture.wal.messagesOn(primary.pchannel(0));
       return channel == 0
           || sent[0] == control.size()
           || control.get(sent[0]).timeTick().isAfter(message.timeTick());
     }
 
-    private static VChannel moved(VChannel vchannel) {
+    private static VChannel toSecondary(VChannel vchannel) {
       return new VChannel(vchannel.name().replaceFirst("^p-", "s-"));
     }
 
-    private static WalMessage copied(WalMessage message) {
+    private static WalMessage toReplicated(WalMessage message) {
       MessageHeader header = message.header();
       BroadcastHeader broadcast = header.broadcast();
       if (broadcast == null) {
         throw new AssertionError("only DDL is made here: " + message);
       }
-      BroadcastHeader moved =
+      BroadcastHeader retargeted =
           new BroadcastHeader(
               broadcast.id(),
-              broadcast.targets().stream().map(Run::moved).toList(),
+              broadcast.targets().stream().map(Run::toSecondary).toList(),
               broadcast.keys(),
               broadcast.ackSyncUp());
       ReplicateHeader source =
@@ -299,21 +304,22 @@ class FailoverSimulationTest {
       Message body =
           switch (message.body()) {
             case Message.CreateCollection create ->
-                new Message.CreateCollection(moved(create.collection()));
+                new Message.CreateCollection(toSecondary(create.collection()));
             case Message.AlterCollection alter ->
                 new Message.AlterCollection(
-                    moved(alter.after()), alter.nameBefore(), alter.schemaChanged());
+                    toSecondary(alter.after()), alter.nameBefore(), alter.schemaChanged());
             default -> message.body();
           };
       return new WalMessage(
-          header.on(moved(message.vchannel())).withBroadcast(moved).replicatedAs(source), body);
+          header.on(toSecondary(message.vchannel())).withBroadcast(retargeted).replicatedAs(source),
+          body);
     }
 
-    private static CollectionMeta moved(CollectionMeta meta) {
+    private static CollectionMeta toSecondary(CollectionMeta meta) {
       return new CollectionMeta(
           meta.owner(),
           meta.schema(),
-          meta.vchannels().stream().map(Run::moved).toList(),
+          meta.vchannels().stream().map(Run::toSecondary).toList(),
           meta.partitions(),
           meta.options(),
           meta.createdTs(),
@@ -324,21 +330,21 @@ class FailoverSimulationTest {
       DdlRequest promotion =
           new DdlRequest.AlterReplication(
               new ReplicateConfig(List.of(cluster("s")), List.of()), true);
-      CompletableFuture<DdlReply> reply = secondary.life.send(promotion);
+      CompletableFuture<DdlReply> reply = secondary.instance.send(promotion);
       for (int crashes = rng.nextInt(4); crashes > 0; crashes--) {
         for (int steps = rng.nextInt(200); steps > 0; steps--) {
           step();
         }
         secondary.crash(rng);
-        reply = secondary.life.send(promotion);
+        reply = secondary.instance.send(promotion);
       }
-      assertThat(secondary.finish(reply)).as("promoted, seed %d", seed).isTrue();
+      assertThat(secondary.runUntilDone(reply)).as("promoted, seed %d", seed).isTrue();
     }
 
     private void check() {
       Map<BroadcastId, Integer> copies = new TreeMap<>();
       Map<BroadcastId, Integer> targets = new HashMap<>();
-      for (WalMessage message : secondary.world.wal.log()) {
+      for (WalMessage message : secondary.fixture.wal.log()) {
         BroadcastHeader header = message.header().broadcast();
         if (header != null && !(message.body() instanceof Message.AlterReplicateConfig)) {
           copies.merge(header.id(), 1, Integer::sum);
@@ -347,41 +353,48 @@ class FailoverSimulationTest {
       }
       copies.forEach((id, count) ->
           assertThat(count).as("copies of %s, seed %d", id, seed).isEqualTo(targets.get(id)));
-      assertThat(secondary.life.threads.await(secondary.life.coordinator.broadcaster().tasks()))
+      assertThat(
+              secondary.instance.threads.await(
+                  secondary.instance.coordinator.broadcaster().tasks()))
           .as("unfinished, seed %d", seed)
           .isEmpty();
-      assertThat(secondary.life.coordinator.lost()).isNotDone();
+      assertThat(secondary.instance.coordinator.lost()).isNotDone();
       int reached = ddlOf(secondary).size();
-      assertThat(catalog(secondary))
+      assertThat(describeCatalog(secondary))
           .as("catalog after %d of %d DDL, seed %d", reached, catalogs.size() - 1, seed)
           .isEqualTo(catalogs.get(reached));
       for (Retry retry : keyed) {
         if (retry.after() <= reached) {
           assertThat(
-                  secondary.finish(
-                      secondary.life.coordinator.catalog().ddl(retry.context(), retry.request())))
+                  secondary.runUntilDone(
+                      secondary
+                          .instance
+                          .coordinator
+                          .catalog()
+                          .ddl(retry.context(), retry.request())))
               .as("retry of %s, seed %d", retry.request(), seed)
               .isTrue();
         }
       }
       assertThat(ddlOf(secondary)).as("nothing ran twice, seed %d", seed).hasSize(reached);
       // Every channel takes this cluster's own messages again.
-      secondary.life.ddl(
-          CoordinatorWorld.newCollection(CoordinatorWorld.schema("after"), CHANNELS));
+      secondary.instance.ddl(
+          CoordinatorFixture.newCollection(CoordinatorFixture.schema("after"), CHANNELS));
     }
 
     /// Everything but times and places.
-    private static String catalog(Side side) {
-      CatalogView view = side.life.coordinator.catalogView();
+    private static String describeCatalog(TestCluster cluster) {
+      CatalogView view = cluster.instance.coordinator.catalogView();
       StringBuilder text = new StringBuilder();
       for (int i = 0; i < 4; i++) {
         try {
-          side.life.threads.await(
-              side.life
+          cluster.instance.threads.await(
+              cluster
+                  .instance
                   .coordinator
                   .catalog()
                   .aliases(
-                      CoordinatorWorld.CONTEXT,
+                      CoordinatorFixture.CONTEXT,
                       new io.elanus.wire.service.CatalogService.ListAliases("d" + i, null)));
           text.append("database d").append(i).append('\n');
         } catch (DbException e) {
@@ -390,8 +403,9 @@ class FailoverSimulationTest {
       }
       for (CollectionMeta meta : view.collections()) {
         text.append(meta.owner()).append(meta.schema()).append(meta.options());
-        meta.partitions().forEach(part -> text.append(part.id()).append(part.name()).append(' '));
-        text.append(side.life.view(meta.name()).aliases());
+        meta.partitions()
+            .forEach(partition -> text.append(partition.id()).append(partition.name()).append(' '));
+        text.append(cluster.instance.view(meta.name()).aliases());
         view.indexes(meta.id())
             .forEach(index -> text.append(index.id()).append(index.name()).append(' '));
         LoadMeta load = view.load(meta.id());

@@ -54,7 +54,7 @@ public final class TombstoneBench {
       // Opened again, so that the start reads files as after a real one.
       try (Stores stores = Stores.open(Stores.Kind.EMBEDDED, directory, threads)) {
         FencedStore store = new FencedStore(stores.engines().meta());
-        store.takeTerm().join();
+        store.acquireTerm().join();
         long before = heap();
         Cost cost = Cost.now();
         long start = System.nanoTime();
@@ -128,12 +128,12 @@ public final class TombstoneBench {
             threads,
             new Rng(1),
             store,
-            new BroadcasterDeps.Outside(
+            new BroadcasterDeps.Services(
                 one.streaming(),
                 one.coordinator().tso(),
                 () -> CompletableFuture.completedFuture(null)),
             () -> BroadcasterDeps.ClusterRole.PRIMARY,
-            new BroadcasterDeps.Insight(
+            new BroadcasterDeps.Telemetry(
                 Tracer.NONE, new BroadcasterMetrics(new SimpleMeterRegistry()))),
         ConfigBinder.bind(CoordConfig.Broadcasts.class, settings),
         new AckCallbacks());
@@ -155,7 +155,7 @@ public final class TombstoneBench {
       Map<String, String> properties = properties(key(rng.nextInt(count)));
       long start = System.nanoTime();
       CompletableFuture.supplyAsync(
-              () -> handle.original(MessageType.CREATE_COLLECTION, properties),
+              () -> handle.findOriginal(MessageType.CREATE_COLLECTION, properties),
               broadcaster.executor())
           .thenCompose(answer -> answer)
           .exceptionally(_ -> null) // The digest is another: that is known once it is read.
@@ -181,7 +181,7 @@ public final class TombstoneBench {
     }
     long start = System.nanoTime();
     for (int i = 0; i < LOOK_UPS; i++) {
-      if (handle.original(MessageType.CREATE_COLLECTION, asked.get(i % 1000)) != null) {
+      if (handle.findOriginal(MessageType.CREATE_COLLECTION, asked.get(i % 1000)) != null) {
         throw new IllegalStateException("an unknown key was found");
       }
     }

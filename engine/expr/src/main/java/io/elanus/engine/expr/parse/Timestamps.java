@@ -20,7 +20,7 @@ final class Timestamps {
 
   private Timestamps() {}
 
-  /// As [TimestampText#micros].
+  /// As [io.elanus.base.time.TimestampText#micros].
   static long instantMicros(String text, ZoneId zone) {
     try {
       return TimestampText.micros(text, zone);

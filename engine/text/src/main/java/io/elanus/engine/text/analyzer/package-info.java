@@ -1,6 +1,5 @@
-/// Analyzers by their JSON parameters (analyzer contract). Start at
-/// [io.elanus.engine.text.analyzer.Analyzers]. Dictionaries and models are loaded by the first
-/// analyzer that needs them.
+/// Analyzers by their JSON parameters (analyzer contract). Start at [Analyzers]. Dictionaries and
+/// models are loaded by the first analyzer that needs them.
 @NullMarked
 package io.elanus.engine.text.analyzer;
 

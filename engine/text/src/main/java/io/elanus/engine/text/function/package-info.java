@@ -1,5 +1,5 @@
 /// Functions that fill a vector field from a field of texts: counted terms for full text search,
-/// signatures that find near duplicates. Start at [io.elanus.engine.text.function.TextFunctions].
+/// signatures that find near duplicates. Start at [TextFunctions].
 @NullMarked
 package io.elanus.engine.text.function;
 

@@ -1,5 +1,5 @@
 /// Which rows of a column hold which terms, for `text_match` and `phrase_match`. Start at
-/// [io.elanus.engine.text.terms.TermIndex].
+/// [TermIndex].
 @NullMarked
 package io.elanus.engine.text.terms;
 

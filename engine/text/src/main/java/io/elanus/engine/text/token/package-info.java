@@ -1,4 +1,4 @@
-/// Texts split into terms: [io.elanus.engine.text.token.Tokenizer] and its simple kinds.
+/// Texts split into terms: [Tokenizer] and its simple kinds.
 @NullMarked
 package io.elanus.engine.text.token;
 

@@ -56,13 +56,13 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: state is owned by the loop `coord/balance`; `owners` and `ready` are for readers.
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
-  private static final Duration OPEN_WITHIN = Duration.ofSeconds(60);
-  private static final Duration TELL_WITHIN = Duration.ofMillis(500);
-  private static final Duration NO_NODE_PAUSE = Duration.ofMillis(50);
-  private static final Duration CHECK_EVERY = Duration.ofSeconds(1);
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
+  private static final Duration NO_NODE_DELAY = Duration.ofMillis(50);
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   /// Channels assigned with one transaction; etcd takes 128 operations.
-  private static final int AT_ONCE = 100;
+  private static final int MAX_CHANNELS_PER_TXN = 100;
 
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(5));
@@ -77,7 +77,7 @@ public final class ChannelAssigner implements AutoCloseable {
     /// Its node is gone or refused it.
     UNAVAILABLE;
 
-    private boolean leadsTo(ChannelState next) {
+    private boolean canTransitionTo(ChannelState next) {
       return switch (this) {
         case UNINITIALIZED -> next == ASSIGNING || next == ASSIGNED;
         case UNAVAILABLE -> next == ASSIGNING;
@@ -98,18 +98,18 @@ public final class ChannelAssigner implements AutoCloseable {
       this.pchannel = pchannel;
     }
 
-    OpenChannel open() {
+    OpenChannel openRequest() {
       return new OpenChannel(pchannel, term);
     }
 
-    void moveTo(ChannelState next) {
+    void transitionTo(ChannelState next) {
       Invariant.check(
-          state.leadsTo(next), "channel %s can't go from %s to %s", pchannel, state, next);
+          state.canTransitionTo(next), "channel %s can't go from %s to %s", pchannel, state, next);
       state = next;
     }
   }
 
-  private final CoordinatorDeps.Seams runtime;
+  private final CoordinatorDeps.Environment runtime;
   private final NodeLinks<StreamingService> nodes;
   private final FencedStore store;
   private final ChannelTerms terms;
@@ -119,7 +119,7 @@ public final class ChannelAssigner implements AutoCloseable {
   private final ConcurrentSkipListMap<PChannel, NodeId> owners = new ConcurrentSkipListMap<>();
   private volatile CompletableFuture<Void> ready = new CompletableFuture<>();
   private volatile boolean closed;
-  private Timers.@Nullable Cancellable check;
+  private Timers.@Nullable Cancellable checkTimer;
   private volatile Runnable ownersChanged = () -> {};
 
   public ChannelAssigner(CoordinatorDeps deps, FencedStore store, ChannelTerms terms) {
@@ -141,68 +141,69 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// Reads earlier assignments. Before the timestamp oracle starts: it has to know their terms.
   public CompletableFuture<Void> load() {
-    return store.prefix(Assignment.PREFIX).thenAcceptAsync(this::load, loop);
+    return store.prefix(ChannelAssignment.PREFIX).thenAcceptAsync(this::load, loop);
   }
 
   /// Starts assigning; completes when that has begun. [#whenReady] tells when it is done.
   public CompletableFuture<Void> start() {
     return CompletableFuture.runAsync(
         () -> {
-          check =
+          checkTimer =
               runtime
                   .threads()
                   .timers()
-                  .every(CHECK_EVERY, Waits.unlessClosed(loop), this::checkNodes);
-          adopt();
+                  .every(CHECK_INTERVAL, Waits.unlessClosed(loop), this::checkNodes);
+          adoptServedChannels();
         },
         loop);
   }
 
   /// Leaves channels where they are served, and assigns the others.
-  private void adopt() {
-    ask()
+  private void adoptServedChannels() {
+    pollNodes()
         .thenAcceptAsync(
             served -> {
-              List<Channel> others = new ArrayList<>();
+              List<Channel> unassigned = new ArrayList<>();
               for (Channel channel : channels.values()) {
                 NodeId node = channel.node;
-                if (node != null && tick(served.get(node), channel.open()) != null) {
-                  opened(channel, node);
+                if (node != null && lastTick(served.get(node), channel.openRequest()) != null) {
+                  onOpened(channel, node);
                 } else {
-                  others.add(channel);
+                  unassigned.add(channel);
                 }
               }
-              assign(others);
+              assign(unassigned);
             },
             Waits.unlessClosed(loop));
   }
 
   /// What each node serves; nothing of those that don't answer in time.
-  private CompletableFuture<Map<NodeId, List<ServedChannel>>> ask() {
+  private CompletableFuture<Map<NodeId, List<ServedChannel>>> pollNodes() {
     Map<NodeId, List<ServedChannel>> served = new ConcurrentSkipListMap<>();
-    List<CompletableFuture<?>> asked = new ArrayList<>();
-    Deadline deadline = Deadline.after(runtime.clock(), TELL_WITHIN);
+    List<CompletableFuture<?>> polls = new ArrayList<>();
+    Deadline deadline = Deadline.after(runtime.clock(), POLL_TIMEOUT);
     CallContext context = new CallContext(deadline, "channels");
     for (NodeId node : nodes.nodes()) {
-      CompletableFuture<OpenChannels> answer;
+      CompletableFuture<OpenChannels> response;
       try {
-        answer = nodes.node(node).openChannels(context, new FindOpenChannels());
+        response = nodes.node(node).openChannels(context, new FindOpenChannels());
       } catch (RuntimeException e) {
         continue; // Gone since the list was read.
       }
-      asked.add(
-          Waits.until(deadline, runtime.threads(), Waits.unlessClosed(loop), answer)
+      polls.add(
+          Waits.until(deadline, runtime.threads(), Waits.unlessClosed(loop), response)
               .handle(
                   (open, failure) -> failure == null ? served.put(node, open.channels()) : null));
     }
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new)).thenApply(_ -> served);
+    return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new)).thenApply(_ -> served);
   }
 
   /// The last tick of a channel among those that a node serves; null when it is not among them.
-  private static @Nullable HybridTs tick(@Nullable List<ServedChannel> served, OpenChannel wanted) {
-    for (ServedChannel each : served == null ? List.<ServedChannel>of() : served) {
-      if (each.channel().equals(wanted)) {
-        return each.lastTick();
+  private static @Nullable HybridTs lastTick(
+      @Nullable List<ServedChannel> served, OpenChannel channel) {
+    for (ServedChannel candidate : served == null ? List.<ServedChannel>of() : served) {
+      if (candidate.channel().equals(channel)) {
+        return candidate.lastTick();
       }
     }
     return null;
@@ -210,7 +211,7 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// Every channel as it is now, by name.
   public CompletableFuture<List<ChannelView>> views() {
-    return ask()
+    return pollNodes()
         .thenApplyAsync(
             served -> channels.values().stream().map(channel -> view(channel, served)).toList(),
             loop);
@@ -218,18 +219,18 @@ public final class ChannelAssigner implements AutoCloseable {
 
   private static ChannelView view(Channel channel, Map<NodeId, List<ServedChannel>> served) {
     NodeId node = channel.state == ChannelState.ASSIGNED ? channel.node : null;
-    HybridTs tick = node == null ? null : tick(served.get(node), channel.open());
+    HybridTs tick = node == null ? null : lastTick(served.get(node), channel.openRequest());
     return new ChannelView(channel.pchannel, node, channel.term, tick);
   }
 
   private void load(RangeResult stored) {
     pchannels.forEach(pchannel -> channels.put(pchannel, new Channel(pchannel)));
     for (KeyValue entry : stored.entries()) {
-      Assignment earlier = WireJson.read(entry.value(), Assignment.class);
-      Channel channel = channels.computeIfAbsent(earlier.pchannel(), Channel::new);
-      channel.term = earlier.term();
-      channel.node = earlier.node();
-      terms.raise(earlier.pchannel(), earlier.term());
+      ChannelAssignment assignment = WireJson.read(entry.value(), ChannelAssignment.class);
+      Channel channel = channels.computeIfAbsent(assignment.pchannel(), Channel::new);
+      channel.term = assignment.term();
+      channel.node = assignment.node();
+      terms.raise(assignment.pchannel(), assignment.term());
     }
   }
 
@@ -248,42 +249,45 @@ public final class ChannelAssigner implements AutoCloseable {
     ownersChanged = listener;
   }
 
-  private void assign(List<Channel> wanted) {
-    if (closed || wanted.isEmpty()) {
+  private void assign(List<Channel> unassigned) {
+    if (closed || unassigned.isEmpty()) {
       return;
     }
-    List<NodeId> up = nodes.nodes();
-    if (up.isEmpty()) {
-      later(NO_NODE_PAUSE, () -> assign(wanted));
+    List<NodeId> liveNodes = nodes.nodes();
+    if (liveNodes.isEmpty()) {
+      schedule(NO_NODE_DELAY, () -> assign(unassigned));
       return;
     }
-    for (int from = 0; from < wanted.size(); from += AT_ONCE) {
-      assign(wanted.subList(from, Math.min(wanted.size(), from + AT_ONCE)), up);
+    for (int from = 0; from < unassigned.size(); from += MAX_CHANNELS_PER_TXN) {
+      assign(
+          unassigned.subList(from, Math.min(unassigned.size(), from + MAX_CHANNELS_PER_TXN)),
+          liveNodes);
     }
   }
 
-  private void assign(List<Channel> wanted, List<NodeId> up) {
+  private void assign(List<Channel> unassigned, List<NodeId> liveNodes) {
     Txn.Builder txn = Txn.builder();
-    for (Channel channel : wanted) {
-      channel.moveTo(ChannelState.ASSIGNING);
-      channel.node = choose(channel, up);
+    for (Channel channel : unassigned) {
+      channel.transitionTo(ChannelState.ASSIGNING);
+      channel.node = chooseNode(channel, liveNodes);
       channel.term = Math.max(channel.term, terms.term(channel.pchannel)) + 1;
       terms.raise(channel.pchannel, channel.term);
-      Assignment assignment = new Assignment(channel.pchannel, channel.node, channel.term);
-      txn.put(Assignment.PREFIX + channel.pchannel.name(), WireJson.write(assignment));
+      ChannelAssignment assignment =
+          new ChannelAssignment(channel.pchannel, channel.node, channel.term);
+      txn.put(ChannelAssignment.PREFIX + channel.pchannel.name(), WireJson.write(assignment));
     }
     store
         .commit(txn)
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure == null) {
-                wanted.forEach(this::open);
+                unassigned.forEach(this::open);
                 return;
               }
-              wanted.forEach(channel -> channel.moveTo(ChannelState.UNAVAILABLE));
+              unassigned.forEach(channel -> channel.transitionTo(ChannelState.UNAVAILABLE));
               if (!store.isDeposed()) {
                 log.atWarn().setCause(failure).log("assignment not persisted, retrying");
-                later(BACKOFF.max(), () -> assign(wanted));
+                schedule(BACKOFF.max(), () -> assign(unassigned));
               }
             },
             loop);
@@ -291,27 +295,27 @@ public final class ChannelAssigner implements AutoCloseable {
 
   /// The node it had, when that is up and not busier than others by more than a channel; else the
   /// one with the fewest.
-  private NodeId choose(Channel channel, List<NodeId> up) {
+  private NodeId chooseNode(Channel channel, List<NodeId> liveNodes) {
     Map<NodeId, Integer> load = new TreeMap<>();
-    up.forEach(node -> load.put(node, 0));
+    liveNodes.forEach(node -> load.put(node, 0));
     for (Channel other : channels.values()) {
       NodeId node = other.node;
       if (other != channel && node != null) {
         load.computeIfPresent(node, (_, count) -> count + 1);
       }
     }
-    NodeId best = up.getFirst();
-    for (NodeId node : up) {
+    NodeId best = liveNodes.getFirst();
+    for (NodeId node : liveNodes) {
       if (load.getOrDefault(node, 0) < load.getOrDefault(best, 0)) {
         best = node;
       }
     }
-    NodeId before = channel.node;
-    boolean keeps =
-        before != null
-            && load.containsKey(before)
-            && load.getOrDefault(before, 0) <= load.getOrDefault(best, 0);
-    return keeps && before != null ? before : best;
+    NodeId previous = channel.node;
+    boolean keepsPrevious =
+        previous != null
+            && load.containsKey(previous)
+            && load.getOrDefault(previous, 0) <= load.getOrDefault(best, 0);
+    return keepsPrevious && previous != null ? previous : best;
   }
 
   private void open(Channel channel) {
@@ -319,11 +323,11 @@ public final class ChannelAssigner implements AutoCloseable {
     if (closed || node == null) {
       return;
     }
-    Deadline deadline = Deadline.after(runtime.clock(), OPEN_WITHIN);
+    Deadline deadline = Deadline.after(runtime.clock(), OPEN_TIMEOUT);
     CallContext context = new CallContext(deadline, "open-" + channel.pchannel);
     CompletableFuture<?> opened;
     try {
-      opened = nodes.node(node).open(context, channel.open());
+      opened = nodes.node(node).open(context, channel.openRequest());
     } catch (RuntimeException e) {
       opened = CompletableFuture.failedFuture(e);
     }
@@ -331,16 +335,16 @@ public final class ChannelAssigner implements AutoCloseable {
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure == null) {
-                opened(channel, node);
+                onOpened(channel, node);
               } else {
-                notOpened(channel, node, Futures.unwrap(failure));
+                onOpenFailed(channel, node, Futures.unwrap(failure));
               }
             },
             loop);
   }
 
-  private void opened(Channel channel, NodeId node) {
-    channel.moveTo(ChannelState.ASSIGNED);
+  private void onOpened(Channel channel, NodeId node) {
+    channel.transitionTo(ChannelState.ASSIGNED);
     channel.attempts = 0;
     owners.put(channel.pchannel, node);
     log.atDebug()
@@ -348,15 +352,16 @@ public final class ChannelAssigner implements AutoCloseable {
         .addKeyValue("node", node)
         .addKeyValue("term", channel.term)
         .log("channel assigned");
-    boolean all = channels.values().stream().allMatch(c -> c.state == ChannelState.ASSIGNED);
-    if (all && !ready.isDone()) {
+    boolean allAssigned =
+        channels.values().stream().allMatch(c -> c.state == ChannelState.ASSIGNED);
+    if (allAssigned && !ready.isDone()) {
       log.atInfo().addKeyValue("channels", channels.size()).log("all channels are assigned");
       ready.complete(null);
     }
     ownersChanged.run();
   }
 
-  private void notOpened(Channel channel, NodeId node, Throwable cause) {
+  private void onOpenFailed(Channel channel, NodeId node, Throwable cause) {
     if (closed) {
       return;
     }
@@ -366,42 +371,42 @@ public final class ChannelAssigner implements AutoCloseable {
         .addKeyValue("term", channel.term)
         .setCause(cause)
         .log("channel not opened, retrying");
-    Duration pause = BACKOFF.jitteredDelay(channel.attempts++, runtime.rng());
+    Duration delay = BACKOFF.jitteredDelay(channel.attempts++, runtime.rng());
     boolean rejected =
         cause instanceof DbException error && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE;
     if (rejected || !nodes.nodes().contains(node)) {
-      channel.moveTo(ChannelState.UNAVAILABLE);
-      later(pause, () -> assign(List.of(channel)));
+      channel.transitionTo(ChannelState.UNAVAILABLE);
+      schedule(delay, () -> assign(List.of(channel)));
     } else {
-      later(pause, () -> open(channel));
+      schedule(delay, () -> open(channel));
     }
   }
 
   /// Moves the channels of nodes that are gone, and opens those anew that a node serves no more.
   private void checkNodes() {
-    List<NodeId> up = nodes.nodes();
+    List<NodeId> liveNodes = nodes.nodes();
     reassign(
         channels.values().stream()
             .filter(channel -> channel.state == ChannelState.ASSIGNED)
-            .filter(channel -> channel.node != null && !up.contains(channel.node))
+            .filter(channel -> channel.node != null && !liveNodes.contains(channel.node))
             .toList());
     Map<OpenChannel, Channel> assigned = new LinkedHashMap<>();
     for (Channel channel : channels.values()) {
       if (channel.state == ChannelState.ASSIGNED) {
-        assigned.put(channel.open(), channel);
+        assigned.put(channel.openRequest(), channel);
       }
     }
-    ask()
+    pollNodes()
         .thenAcceptAsync(
             served -> {
               List<Channel> lost = new ArrayList<>();
               assigned.forEach((open, channel) -> {
                 NodeId node = channel.node;
-                List<ServedChannel> told = node == null ? null : served.get(node);
+                List<ServedChannel> reported = node == null ? null : served.get(node);
                 // Only what was assigned when it was asked for, and still is.
-                boolean same =
-                    channel.state == ChannelState.ASSIGNED && channel.open().equals(open);
-                if (same && told != null && tick(told, open) == null) {
+                boolean unchanged =
+                    channel.state == ChannelState.ASSIGNED && channel.openRequest().equals(open);
+                if (unchanged && reported != null && lastTick(reported, open) == null) {
                   lost.add(channel);
                 }
               });
@@ -412,7 +417,7 @@ public final class ChannelAssigner implements AutoCloseable {
 
   private void reassign(List<Channel> lost) {
     for (Channel channel : lost) {
-      channel.moveTo(ChannelState.UNAVAILABLE);
+      channel.transitionTo(ChannelState.UNAVAILABLE);
       owners.remove(channel.pchannel);
     }
     if (!lost.isEmpty()) {
@@ -424,8 +429,8 @@ public final class ChannelAssigner implements AutoCloseable {
     }
   }
 
-  private void later(Duration pause, Runnable step) {
-    runtime.threads().timers().after(pause, Waits.unlessClosed(loop), step);
+  private void schedule(Duration delay, Runnable step) {
+    runtime.threads().timers().after(delay, Waits.unlessClosed(loop), step);
   }
 
   @Override
@@ -433,8 +438,8 @@ public final class ChannelAssigner implements AutoCloseable {
     closed = true;
     try {
       loop.execute(() -> {
-        if (check != null) {
-          check.cancel();
+        if (checkTimer != null) {
+          checkTimer.cancel();
         }
         ready.completeExceptionally(
             DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));

@@ -13,18 +13,20 @@ import java.util.function.Supplier;
 public interface AckCallback<M extends Message.Broadcast> {
   /// The effect of `message` on the catalog as it is now; `acked` says where its copies lie. What
   /// it throws is retried.
-  Effect apply(M message, Acked acked);
+  Effect apply(M message, AckedBroadcast acked);
 
   /// A change in two steps: `changes` are written in one transaction with the task's tombstone,
   /// under the coordinator's term; then `afterDurable` runs on the loop: it makes the change
   /// visible and tells who has to know. The broadcast is done when its future completes; a failure
   /// makes it run again.
   ///
-  /// `ahead` has no bound: what one transaction can't hold of it is written before `changes`, puts
-  /// before deletes. A coordinator that ends in between leaves a part of it, and the callback runs
-  /// again over that: what it decides by belongs into `changes`.
+  /// `bulkChanges` has no bound: what one transaction can't hold of it is written before `changes`,
+  /// puts before deletes. A coordinator that ends in between leaves a part of it, and the callback
+  /// runs again over that: what it decides by belongs into `changes`.
   record Effect(
-      Txn.Builder ahead, Txn.Builder changes, Supplier<CompletableFuture<Void>> afterDurable) {
+      Txn.Builder bulkChanges,
+      Txn.Builder changes,
+      Supplier<CompletableFuture<Void>> afterDurable) {
     /// A change that fits into one transaction.
     public Effect(Txn.Builder changes, Supplier<CompletableFuture<Void>> afterDurable) {
       this(Txn.builder(), changes, afterDurable);

@@ -13,14 +13,14 @@ import java.util.function.Function;
 ///
 /// Confined to the caller while filled, then read only.
 public final class AckCallbacks {
-  private final Map<MessageType, Function<Acked, AckCallback.Effect>> callbacks =
+  private final Map<MessageType, Function<AckedBroadcast, AckCallback.Effect>> callbacks =
       new EnumMap<>(MessageType.class);
 
   public <M extends Message.Broadcast> AckCallbacks on(Class<M> body, AckCallback<M> callback) {
     MessageType type = MessageType.of(body);
-    Function<Acked, AckCallback.Effect> before =
+    Function<AckedBroadcast, AckCallback.Effect> previous =
         callbacks.putIfAbsent(type, acked -> callback.apply(body.cast(acked.message()), acked));
-    Invariant.check(before == null, "two callbacks for %s", type);
+    Invariant.check(previous == null, "two callbacks for %s", type);
     return this;
   }
 
@@ -33,8 +33,8 @@ public final class AckCallbacks {
     Invariant.check(missing.isEmpty(), "no callback for %s", missing);
   }
 
-  AckCallback.Effect apply(Acked acked) {
-    Function<Acked, AckCallback.Effect> callback = callbacks.get(acked.message().type());
+  AckCallback.Effect apply(AckedBroadcast acked) {
+    Function<AckedBroadcast, AckCallback.Effect> callback = callbacks.get(acked.message().type());
     if (callback == null) {
       throw new IllegalStateException("no callback for " + acked.message().type());
     }

@@ -28,25 +28,25 @@ final class AppendScheduler {
   private static final Logger log = LoggerFactory.getLogger(AppendScheduler.class);
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(5));
-  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(10);
+  private static final Duration APPEND_TIMEOUT = Duration.ofSeconds(10);
 
   private final BroadcasterDeps deps;
   private final StreamingService wal;
   private final Loop loop;
   private final int parallelTasks;
-  private final Consumer<BroadcastTask> appended;
+  private final Consumer<BroadcastTask> onAppended;
   private final ArrayDeque<BroadcastTask> waiting = new ArrayDeque<>();
   private int running;
   private boolean stopped;
 
-  /// `appended` hears of every task whose copies are all in the WAL.
+  /// `onAppended` hears of every task whose copies are all in the WAL.
   AppendScheduler(
-      BroadcasterDeps deps, Loop loop, int parallelTasks, Consumer<BroadcastTask> appended) {
+      BroadcasterDeps deps, Loop loop, int parallelTasks, Consumer<BroadcastTask> onAppended) {
     this.deps = deps;
-    this.wal = deps.outside().wal();
+    this.wal = deps.services().wal();
     this.loop = loop;
     this.parallelTasks = parallelTasks;
-    this.appended = appended;
+    this.onAppended = onAppended;
   }
 
   void submit(BroadcastTask task) {
@@ -67,25 +67,25 @@ final class AppendScheduler {
   }
 
   private void start(BroadcastTask task) {
-    Deadline deadline = Deadline.after(deps.threads().clock(), ANSWER_WITHIN);
+    Deadline deadline = Deadline.after(deps.threads().clock(), APPEND_TIMEOUT);
     CallContext context =
         new CallContext(deadline, "broadcast-" + task.id())
-            .within(task.message().header().maker(deps.insight().tracer()));
-    int[] open = {1};
+            .within(task.message().header().maker(deps.telemetry().tracer()));
+    int[] outstanding = {1};
     for (BroadcastTask.Copy copy : task.copies()) {
       if (copy.appended) {
         continue;
       }
-      open[0]++;
+      outstanding[0]++;
       Waits.until(deadline, deps.threads(), Waits.unlessClosed(loop), append(context, task, copy))
           .whenCompleteAsync(
               (reply, failure) -> {
-                answered(task, copy, reply, failure);
-                countDown(task, open);
+                recordResponse(task, copy, reply, failure);
+                countDown(task, outstanding);
               },
               loop);
     }
-    countDown(task, open);
+    countDown(task, outstanding);
   }
 
   private CompletableFuture<AppendReply> append(
@@ -98,7 +98,7 @@ final class AppendScheduler {
     }
   }
 
-  private static void answered(
+  private static void recordResponse(
       BroadcastTask task,
       BroadcastTask.Copy copy,
       @Nullable AppendReply reply,
@@ -113,8 +113,8 @@ final class AppendScheduler {
     copy.appended = true;
   }
 
-  private void countDown(BroadcastTask task, int[] open) {
-    if (--open[0] > 0) {
+  private void countDown(BroadcastTask task, int[] outstanding) {
+    if (--outstanding[0] > 0) {
       return;
     }
     running--;
@@ -123,7 +123,7 @@ final class AppendScheduler {
     }
     if (task.isAppended()) {
       task.lastError = null;
-      appended.accept(task);
+      onAppended.accept(task);
     } else {
       retryLater(task);
     }
@@ -131,9 +131,9 @@ final class AppendScheduler {
   }
 
   private void retryLater(BroadcastTask task) {
-    Duration pause = BACKOFF.jitteredDelay(task.appendAttempts, deps.rng());
+    Duration delay = BACKOFF.jitteredDelay(task.appendAttempts, deps.rng());
     task.appendAttempts++;
-    deps.insight().metrics().appendRetried();
+    deps.telemetry().metrics().appendRetried();
     if (task.appendAttempts % 10 == 1) {
       log.atWarn()
           .addKeyValue("broadcast", task.id())
@@ -142,6 +142,6 @@ final class AppendScheduler {
           .setCause(task.lastError)
           .log("broadcast not appended everywhere, retrying");
     }
-    deps.threads().timers().after(pause, Waits.unlessClosed(loop), () -> submit(task));
+    deps.threads().timers().after(delay, Waits.unlessClosed(loop), () -> submit(task));
   }
 }

@@ -38,21 +38,22 @@ public final class BroadcastHandle implements AutoCloseable {
     }
     Span span = context.span().child("wal.broadcast");
     span.with("message.type", message.body().type().name());
-    return span.until(broadcaster.broadcast(guard, context.deadline(), message.madeBy(span)));
+    return span.until(
+        broadcaster.broadcast(guard, context.deadline(), message.withTraceContext(span)));
   }
 
   /// The answer of the broadcast that was made under these properties' idempotency key before, once
   /// that is done; null when there is none. Then the handle is as it was, else its locks are freed.
   /// For requests whose check would no longer pass, because the original changed what it looks at.
   /// To be called on the broadcaster's loop. Error 1100 when the key was used for another request.
-  public @Nullable CompletableFuture<BroadcastResult> original(
+  public @Nullable CompletableFuture<BroadcastResult> findOriginal(
       MessageType type, Map<String, String> properties) {
-    CompletableFuture<BroadcastResult> answer =
-        broadcaster.original(type, properties, context.deadline());
-    if (answer != null) {
+    CompletableFuture<BroadcastResult> original =
+        broadcaster.findOriginal(type, properties, context.deadline());
+    if (original != null) {
       close();
     }
-    return answer;
+    return original;
   }
 
   @Override

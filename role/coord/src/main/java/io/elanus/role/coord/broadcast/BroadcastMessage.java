@@ -25,21 +25,24 @@ public record BroadcastMessage(
   }
 
   /// The same message under an idempotency key.
-  public BroadcastMessage under(IdempotencyKey key) {
-    return with(key.isNone() ? Map.of() : Map.of(MessageHeader.IDEMPOTENCY_KEY, key.text()));
+  public BroadcastMessage withIdempotencyKey(IdempotencyKey key) {
+    return withProperties(
+        key.isNone() ? Map.of() : Map.of(MessageHeader.IDEMPOTENCY_KEY, key.encoded()));
   }
 
   /// The same message with more properties.
-  public BroadcastMessage with(Map<String, String> added) {
-    Map<String, String> more = new TreeMap<>(properties);
-    more.putAll(added);
-    return new BroadcastMessage(body, targets, ackSyncUp, more);
+  public BroadcastMessage withProperties(Map<String, String> added) {
+    Map<String, String> merged = new TreeMap<>(properties);
+    merged.putAll(added);
+    return new BroadcastMessage(body, targets, ackSyncUp, merged);
   }
 
   /// The same message with the trace context of the step that broadcasts it (rule B-04).
-  BroadcastMessage madeBy(Span step) {
-    String traceparent = step.traceparent();
-    return traceparent.isEmpty() ? this : with(Map.of(MessageHeader.TRACE_PARENT, traceparent));
+  BroadcastMessage withTraceContext(Span span) {
+    String traceparent = span.traceparent();
+    return traceparent.isEmpty()
+        ? this
+        : withProperties(Map.of(MessageHeader.TRACE_PARENT, traceparent));
   }
 
   public static BroadcastMessage of(Message.Broadcast body, List<VChannel> targets) {

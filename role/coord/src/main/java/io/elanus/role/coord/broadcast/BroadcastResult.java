@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public record BroadcastResult(
-    BroadcastId id, List<Acked.Copy> copies, @Nullable Message duplicated) {
+    BroadcastId id, List<AckedBroadcast.Copy> copies, @Nullable Message duplicated) {
   public BroadcastResult {
     copies = List.copyOf(copies);
   }
@@ -19,7 +19,7 @@ public record BroadcastResult(
   /// The largest tick over all copies.
   public HybridTs largestTick() {
     HybridTs largest = HybridTs.ZERO;
-    for (Acked.Copy copy : copies) {
+    for (AckedBroadcast.Copy copy : copies) {
       largest = HybridTs.max(largest, copy.tick());
     }
     return largest;

@@ -48,7 +48,7 @@ final class BroadcastTask {
       return number;
     }
 
-    private boolean leadsTo(State next) {
+    private boolean canTransitionTo(State next) {
       return switch (this) {
         case PENDING, REPLICATED -> next == TOMBSTONE;
         case TOMBSTONE -> next == DONE;
@@ -57,16 +57,15 @@ final class BroadcastTask {
     }
   }
 
-  /// One target's copy. `position` is [io.elanus.base.id.MessageId#NONE] and `tick` zero until
-  /// known.
+  /// One target's copy. `position` is [MessageId#NONE] and `tick` zero until known.
   static final class Copy {
     final VChannel vchannel;
     MessageId position = MessageId.NONE;
     HybridTs tick = HybridTs.ZERO;
     boolean appended;
 
-    /// Its consumer has read it; [#acked] says that this, or that nobody needs to, is settled.
-    boolean seen;
+    /// Its consumer has read it; [#toAcked] says that this, or that nobody needs to, is settled.
+    boolean ackReceived;
 
     boolean acked;
 
@@ -81,7 +80,7 @@ final class BroadcastTask {
   private State state;
 
   /// When this coordinator began with it, by the monotonic clock.
-  long sinceNanos;
+  long startNanos;
 
   /// Lock-phase keys; null for replicated tasks.
   ResourceLockTable.@Nullable Request guard;
@@ -90,7 +89,7 @@ final class BroadcastTask {
   ResourceLockTable.@Nullable Request callbackKeys;
 
   /// Its callback in the trace of the request that broadcast it.
-  Span callback = Span.NONE;
+  Span callbackSpan = Span.NONE;
 
   final CompletableFuture<BroadcastResult> done = new CompletableFuture<>();
   int appendAttempts;
@@ -151,8 +150,9 @@ final class BroadcastTask {
   }
 
   /// The only way to change the state.
-  void moveTo(State next) {
-    Invariant.check(state.leadsTo(next), "broadcast %s can't go from %s to %s", id(), state, next);
+  void transitionTo(State next) {
+    Invariant.check(
+        state.canTransitionTo(next), "broadcast %s can't go from %s to %s", id(), state, next);
     state = next;
   }
 
@@ -180,7 +180,7 @@ final class BroadcastTask {
   }
 
   /// Its key in the [IdempotencyIndex], null without one.
-  @Nullable String key() {
+  @Nullable String idempotencyKey() {
     return IdempotencyIndex.keyOf(message);
   }
 
@@ -191,11 +191,11 @@ final class BroadcastTask {
         && alter.forcePromote();
   }
 
-  TombstoneKeeper.Kind kind() {
+  TombstoneKeeper.Kind tombstoneKind() {
     if (isReplicated()) {
       return TombstoneKeeper.Kind.REPLICATED;
     }
-    return key() == null ? TombstoneKeeper.Kind.PLAIN : TombstoneKeeper.Kind.KEYED;
+    return idempotencyKey() == null ? TombstoneKeeper.Kind.PLAIN : TombstoneKeeper.Kind.KEYED;
   }
 
   boolean isAppended() {
@@ -215,18 +215,19 @@ final class BroadcastTask {
     throw new IllegalStateException("broadcast " + id() + " has no control channel");
   }
 
-  List<Acked.Copy> places() {
-    return places(copies);
+  List<AckedBroadcast.Copy> positions() {
+    return positions(copies);
   }
 
-  static List<Acked.Copy> places(List<Copy> copies) {
-    List<Acked.Copy> places = new ArrayList<>(copies.size());
-    copies.forEach(copy -> places.add(new Acked.Copy(copy.vchannel, copy.position, copy.tick)));
-    return places;
+  static List<AckedBroadcast.Copy> positions(List<Copy> copies) {
+    List<AckedBroadcast.Copy> positions = new ArrayList<>(copies.size());
+    copies.forEach(
+        copy -> positions.add(new AckedBroadcast.Copy(copy.vchannel, copy.position, copy.tick)));
+    return positions;
   }
 
-  Acked acked() {
-    return new Acked(id(), body(), places());
+  AckedBroadcast toAcked() {
+    return new AckedBroadcast(id(), body(), positions());
   }
 
   Message.Broadcast body() {

@@ -79,7 +79,7 @@ public final class Broadcaster implements AutoCloseable {
   private final AppendScheduler appends;
   private final CallbackScheduler callbacks;
   private final TombstoneKeeper tombstones;
-  private final Promotion promotion;
+  private final ForcePromotion promotion;
   private final IdempotencyIndex idempotency;
   private final AtomicInteger active = new AtomicInteger();
   private volatile boolean stopped;
@@ -95,7 +95,7 @@ public final class Broadcaster implements AutoCloseable {
     this.callbacks = new CallbackScheduler(deps, loop, registry, this::onFinished, this::onDeposed);
     this.idempotency = new IdempotencyIndex(deps.store());
     this.tombstones = new TombstoneKeeper(deps, config, loop, idempotency::removeTombstone);
-    this.promotion = new Promotion(appends, callbacks, loop);
+    this.promotion = new ForcePromotion(appends, callbacks, loop);
   }
 
   /// Where callbacks run; checks against the catalog under a handle belong here too.
@@ -108,7 +108,7 @@ public final class Broadcaster implements AutoCloseable {
   /// too many wait, 65535 on a cluster that is not primary.
   public CompletableFuture<BroadcastHandle> withResourceKeys(
       CallContext context, Collection<ResourceKey> keys) {
-    return open(context, ResourceKeys.normalized(keys), ClusterRole.PRIMARY);
+    return open(context, ResourceKeys.normalize(keys), ClusterRole.PRIMARY);
   }
 
   /// The same for the force promote of a secondary cluster: takes the exclusive cluster key.
@@ -129,7 +129,7 @@ public final class Broadcaster implements AutoCloseable {
         active.decrementAndGet();
       }
     });
-    CompletableFuture<Void> ready = deps.outside().ready().get();
+    CompletableFuture<Void> ready = deps.services().ready().get();
     Waits.until(context.deadline(), deps.threads(), Waits.unlessClosed(loop), ready)
         .whenComplete((_, failure) -> {
           if (failure != null) {
@@ -231,7 +231,9 @@ public final class Broadcaster implements AutoCloseable {
       waiter.opened.completeExceptionally(stopped ? closed() : wrongRole(wanted));
       return;
     }
-    deps.insight().metrics().locked(deps.threads().clock().nanoTime() - waiter.sinceNanos);
+    deps.telemetry()
+        .metrics()
+        .recordLockWait(deps.threads().clock().nanoTime() - waiter.sinceNanos);
     waiter.opened.complete(new BroadcastHandle(this, request, waiter.context));
   }
 
@@ -280,7 +282,7 @@ public final class Broadcaster implements AutoCloseable {
     }
     checkAgainstTable(message, guard.keys());
     VChannel control = controlChannel(message);
-    deps.outside()
+    deps.services()
         .tso()
         .allocId(CallContext.background("broadcast"), new AllocId(1))
         .whenCompleteAsync(
@@ -323,7 +325,7 @@ public final class Broadcaster implements AutoCloseable {
     }
   }
 
-  @Nullable CompletableFuture<BroadcastResult> original(
+  @Nullable CompletableFuture<BroadcastResult> findOriginal(
       MessageType type, Map<String, String> properties, Deadline deadline) {
     CompletableFuture<BroadcastResult> original = idempotency.find(type, properties);
     if (original == null) {
@@ -385,7 +387,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   private void register(BroadcastTask task, CompletableFuture<BroadcastResult> result) {
-    byte[] stored = TaskCodec.encode(task, BroadcastTask.State.PENDING);
+    byte[] stored = BroadcastTaskCodec.encode(task, BroadcastTask.State.PENDING);
     if (stored.length > FencedStore.MAX_VALUE_BYTES) {
       throw DbException.described(
           ErrorCode.PARAMETER_TOO_LARGE,
@@ -410,9 +412,9 @@ public final class Broadcaster implements AutoCloseable {
     } else if (task.body() instanceof Message.CreateCollection create) {
       changing.put(task.id(), create.collection().id());
     }
-    task.sinceNanos = deps.threads().clock().nanoTime();
+    task.startNanos = deps.threads().clock().nanoTime();
     idempotency.add(task);
-    deps.insight().metrics().began(task, deps.threads().clock());
+    deps.telemetry().metrics().trackTask(task, deps.threads().clock());
   }
 
   /// Retried until its outcome is known: were the locks freed while the task may be stored, a
@@ -422,7 +424,7 @@ public final class Broadcaster implements AutoCloseable {
       return;
     }
     deps.store()
-        .put(TaskCodec.key(task.id()), bytes)
+        .put(BroadcastTaskCodec.key(task.id()), bytes)
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure == null) {
@@ -471,7 +473,7 @@ public final class Broadcaster implements AutoCloseable {
 
   private void onAcked(BroadcastTask task) {
     if (!task.isPromotion()) {
-      callbacks.acked(task);
+      callbacks.onAcked(task);
     } else if (task.isAcked()) {
       promotion.begin(task, tasks.values());
     }
@@ -481,16 +483,16 @@ public final class Broadcaster implements AutoCloseable {
     tasks.remove(task.id());
     changing.remove(task.id());
     String key = idempotency.finish(task);
-    task.done.complete(new BroadcastResult(task.id(), task.places(), null));
+    task.done.complete(new BroadcastResult(task.id(), task.positions(), null));
     if (task.guard != null) {
       task.guard.release();
     }
-    tombstones.add(task.id(), task.kind(), key);
+    tombstones.add(task.id(), task.tombstoneKind(), key);
     forget(task.id(), task.header().targets());
   }
 
   private void forget(BroadcastId id, List<VChannel> targets) {
-    deps.outside()
+    deps.services()
         .wal()
         .forgetBroadcast(CallContext.background("forget-" + id), new ForgetBroadcast(id, targets))
         .whenComplete((_, failure) -> {
@@ -525,12 +527,13 @@ public final class Broadcaster implements AutoCloseable {
     }
     return ack(
         () -> taskOf(header.id(), message),
-        new Acked.Copy(message.vchannel(), position, message.timeTick()));
+        new AckedBroadcast.Copy(message.vchannel(), position, message.timeTick()));
   }
 
   /// The form of earlier import messages, which are acknowledged by id.
   public CompletableFuture<Done> legacyAck(CallContext context, BroadcastId id, VChannel vchannel) {
-    return ack(() -> tasks.get(id), new Acked.Copy(vchannel, MessageId.NONE, HybridTs.ZERO));
+    return ack(
+        () -> tasks.get(id), new AckedBroadcast.Copy(vchannel, MessageId.NONE, HybridTs.ZERO));
   }
 
   private @Nullable BroadcastTask taskOf(BroadcastId id, WalMessage copy) {
@@ -543,7 +546,8 @@ public final class Broadcaster implements AutoCloseable {
     return replicated;
   }
 
-  private CompletableFuture<Done> ack(Supplier<@Nullable BroadcastTask> find, Acked.Copy seen) {
+  private CompletableFuture<Done> ack(
+      Supplier<@Nullable BroadcastTask> find, AckedBroadcast.Copy seen) {
     CompletableFuture<Done> answer = new CompletableFuture<>();
     onLoop(
         answer,
@@ -570,7 +574,7 @@ public final class Broadcaster implements AutoCloseable {
   private void acknowledge(
       BroadcastTask task,
       BroadcastTask.Copy copy,
-      Acked.Copy seen,
+      AckedBroadcast.Copy seen,
       CompletableFuture<Done> answer) {
     if (copy.acked) {
       confirm(answer);
@@ -581,9 +585,9 @@ public final class Broadcaster implements AutoCloseable {
       copy.tick = seen.tick();
       copy.appended = true;
     }
-    copy.seen = true;
+    copy.ackReceived = true;
     deps.store()
-        .put(TaskCodec.key(task.id()), TaskCodec.encode(task, task.state()))
+        .put(BroadcastTaskCodec.key(task.id()), BroadcastTaskCodec.encode(task, task.state()))
         .whenCompleteAsync(
             (_, failure) -> {
               if (failure != null) {
@@ -619,18 +623,19 @@ public final class Broadcaster implements AutoCloseable {
   /// new requests may be served; the recovered broadcasts go on in the background.
   public CompletableFuture<Void> recover() {
     Recovered recovered = new Recovered(new ArrayList<>(), new ArrayDeque<>());
-    return takeUp(KeyRange.prefix(TaskCodec.PREFIX), recovered)
+    return takeUp(KeyRange.prefix(BroadcastTaskCodec.PREFIX), recovered)
         .thenRunAsync(tombstones::start, loop);
   }
 
   /// Completes when the broadcasts of this cluster that [#recover] has found are applied; error 2
   /// when the broadcaster stops before.
-  public CompletableFuture<Void> recoveredApplied() {
+  public CompletableFuture<Void> whenRecoveredTasksApplied() {
     return recoveredApplied.copy();
   }
 
   /// Unfinished broadcasts, and the youngest tombstones.
-  private record Recovered(List<BroadcastTask> pending, ArrayDeque<TaskCodec.Tombstone> youngest) {}
+  private record Recovered(
+      List<BroadcastTask> pending, ArrayDeque<BroadcastTaskCodec.Tombstone> youngest) {}
 
   /// Page after page, for there may be more tombstones than fit into memory as stored.
   private CompletableFuture<Void> takeUp(KeyRange range, Recovered recovered) {
@@ -638,7 +643,7 @@ public final class Broadcaster implements AutoCloseable {
         .range(range, RECOVERY_PAGE)
         .thenComposeAsync(
             page -> {
-              page.entries().forEach(entry -> takeUp(TaskCodec.decode(entry), recovered));
+              page.entries().forEach(entry -> takeUp(BroadcastTaskCodec.decode(entry), recovered));
               if (page.more()) {
                 return takeUp(range.after(page.entries().getLast().key()), recovered);
               }
@@ -648,16 +653,16 @@ public final class Broadcaster implements AutoCloseable {
             loop);
   }
 
-  private void takeUp(TaskCodec.Stored stored, Recovered recovered) {
+  private void takeUp(BroadcastTaskCodec.Stored stored, Recovered recovered) {
     switch (stored) {
-      case TaskCodec.Unfinished(BroadcastTask task) -> {
+      case BroadcastTaskCodec.Unfinished(BroadcastTask task) -> {
         if (!task.isReplicated()) {
           retakeKeys(task);
         }
         hold(task);
         recovered.pending().add(task);
       }
-      case TaskCodec.Tombstone tombstone -> {
+      case BroadcastTaskCodec.Tombstone tombstone -> {
         String key = tombstone.key();
         if (key != null) {
           idempotency.addTombstone(key, tombstone.id());
@@ -678,8 +683,9 @@ public final class Broadcaster implements AutoCloseable {
           .addKeyValue("tombstones", tombstones.size())
           .log("broadcasts recovered");
     }
-    for (TaskCodec.Tombstone tombstone : recovered.youngest()) {
-      forget(tombstone.id(), tombstone.copies().stream().map(Acked.Copy::vchannel).toList());
+    for (BroadcastTaskCodec.Tombstone tombstone : recovered.youngest()) {
+      forget(
+          tombstone.id(), tombstone.copies().stream().map(AckedBroadcast.Copy::vchannel).toList());
     }
     isRecovered = true;
     // Those that are in the callback queue enter it in their order.
@@ -706,7 +712,7 @@ public final class Broadcaster implements AutoCloseable {
 
   private void resume(BroadcastTask task) {
     if (task.isReplicated()) {
-      callbacks.acked(task);
+      callbacks.onAcked(task);
     } else if (task.isAppended()) {
       onAppended(task);
     } else {
@@ -721,7 +727,7 @@ public final class Broadcaster implements AutoCloseable {
   }
 
   /// What is going on, for operators (rule B-42): one view a task, by id.
-  public CompletableFuture<List<TaskView>> tasks() {
+  public CompletableFuture<List<BroadcastTaskView>> tasks() {
     return ask(this::views);
   }
 
@@ -731,30 +737,30 @@ public final class Broadcaster implements AutoCloseable {
     return answer;
   }
 
-  private List<TaskView> views() {
+  private List<BroadcastTaskView> views() {
     long now = deps.threads().clock().nanoTime();
-    return tasks.values().stream().map(task -> TaskView.of(task, now)).toList();
+    return tasks.values().stream().map(task -> BroadcastTaskView.of(task, now)).toList();
   }
 
   /// Requests that wait for their keys, the longest wait first.
-  public CompletableFuture<List<WaitView>> waiting() {
+  public CompletableFuture<List<LockWaitView>> lockWaits() {
     return ask(this::waits);
   }
 
-  private List<WaitView> waits() {
+  private List<LockWaitView> waits() {
     long now = deps.threads().clock().nanoTime();
-    List<WaitView> views = new ArrayList<>(waiting.size());
+    List<LockWaitView> views = new ArrayList<>(waiting.size());
     for (Waiter waiter : waiting) {
       ResourceLockTable.Request request = waiter.request;
       if (request != null) {
-        views.add(WaitView.of(request, now - waiter.sinceNanos));
+        views.add(LockWaitView.of(request, now - waiter.sinceNanos));
       }
     }
     return views;
   }
 
   /// Resource keys that somebody holds, by name.
-  public CompletableFuture<List<LockView>> keys() {
+  public CompletableFuture<List<LockView>> heldLocks() {
     return ask(locks::views);
   }
 

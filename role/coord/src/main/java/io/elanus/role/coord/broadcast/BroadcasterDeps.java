@@ -18,16 +18,16 @@ public record BroadcasterDeps(
     Threads threads,
     Rng rng,
     FencedStore store,
-    Outside outside,
+    Services services,
     Supplier<ClusterRole> role,
-    Insight insight) {
+    Telemetry telemetry) {
 
   /// The rest of the cluster.
-  public record Outside(
+  public record Services(
       StreamingService wal, TsoService tso, Supplier<CompletableFuture<Void>> ready) {}
 
   /// What makes it visible: traces that a message's trace context goes on with, and meters.
-  public record Insight(Tracer tracer, BroadcasterMetrics metrics) {}
+  public record Telemetry(Tracer tracer, BroadcasterMetrics metrics) {}
 
   /// Which side of a replication the cluster is on; one without replication is primary.
   public enum ClusterRole {

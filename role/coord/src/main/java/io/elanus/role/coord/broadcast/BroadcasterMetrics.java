@@ -19,11 +19,11 @@ public final class BroadcasterMetrics {
   private final Counter appendRetries;
   private final Counter callbackRetries;
   private final Timer execution;
-  private final Timer locking;
+  private final Timer lockWait;
 
   public BroadcasterMetrics(MeterRegistry registry) {
-    state(registry, "pending", pending);
-    state(registry, "tombstone", tombstones);
+    registerStateGauge(registry, "pending", pending);
+    registerStateGauge(registry, "tombstone", tombstones);
     this.appendRetries =
         Counter.builder(NAME + "_append_retry")
             .description("Broadcasts whose appends were tried again")
@@ -36,13 +36,14 @@ public final class BroadcasterMetrics {
         Timer.builder(NAME + "_execution_duration")
             .description("From the grant of a broadcast's keys to the end of its callback")
             .register(registry);
-    this.locking =
+    this.lockWait =
         Timer.builder(NAME + "_acquire_lock_duration")
             .description("Waits for resource keys")
             .register(registry);
   }
 
-  private static void state(MeterRegistry registry, String state, AtomicInteger count) {
+  private static void registerStateGauge(
+      MeterRegistry registry, String state, AtomicInteger count) {
     Gauge.builder(NAME, count, AtomicInteger::get)
         .description("Broadcasts by state")
         .tag("state", state)
@@ -50,18 +51,18 @@ public final class BroadcasterMetrics {
   }
 
   /// A broadcast has begun, or was taken up; it counts until it is done.
-  void began(BroadcastTask task, Clock clock) {
+  void trackTask(BroadcastTask task, Clock clock) {
     pending.incrementAndGet();
-    long since = clock.nanoTime();
+    long startNanos = clock.nanoTime();
     task.done.whenComplete((_, failure) -> {
       pending.decrementAndGet();
       if (failure == null) {
-        execution.record(Duration.ofNanos(clock.nanoTime() - since));
+        execution.record(Duration.ofNanos(clock.nanoTime() - startNanos));
       }
     });
   }
 
-  void tombstones(int count) {
+  void setTombstoneCount(int count) {
     tombstones.set(count);
   }
 
@@ -73,7 +74,7 @@ public final class BroadcasterMetrics {
     callbackRetries.increment();
   }
 
-  void locked(long waitedNanos) {
-    locking.record(Duration.ofNanos(waitedNanos));
+  void recordLockWait(long waitedNanos) {
+    lockWait.record(Duration.ofNanos(waitedNanos));
   }
 }

@@ -38,25 +38,25 @@ final class CallbackScheduler {
   private final FencedStore store;
   private final Loop loop;
   private final AckCallbacks callbacks;
-  private final Consumer<BroadcastTask> finished;
-  private final Runnable deposed;
+  private final Consumer<BroadcastTask> onFinished;
+  private final Runnable onDeposed;
   private final TreeMap<HybridTs, BroadcastTask> queue = new TreeMap<>();
   private final ResourceLockTable running = new ResourceLockTable();
   private boolean stopped;
 
-  /// `finished` hears of every task that became a tombstone and whose change is visible.
+  /// `onFinished` hears of every task that became a tombstone and whose change is visible.
   CallbackScheduler(
       BroadcasterDeps deps,
       Loop loop,
       AckCallbacks callbacks,
-      Consumer<BroadcastTask> finished,
-      Runnable deposed) {
+      Consumer<BroadcastTask> onFinished,
+      Runnable onDeposed) {
     this.deps = deps;
     this.store = deps.store();
     this.loop = loop;
     this.callbacks = callbacks;
-    this.finished = finished;
-    this.deposed = deposed;
+    this.onFinished = onFinished;
+    this.onDeposed = onDeposed;
   }
 
   void stop() {
@@ -65,7 +65,7 @@ final class CallbackScheduler {
   }
 
   /// To be called whenever a copy of the task was acknowledged.
-  void acked(BroadcastTask task) {
+  void onAcked(BroadcastTask task) {
     BroadcastTask.Copy control = task.controlCopy();
     if (control.acked && control.appended && !task.queuedForCallback) {
       task.queuedForCallback = true;
@@ -92,19 +92,20 @@ final class CallbackScheduler {
     while (tasks.hasNext()) {
       BroadcastTask task = tasks.next();
       List<ResourceKey> keys = task.header().keys();
-      boolean free = skipped.stream().noneMatch(earlier -> ResourceKeys.conflict(earlier, keys));
+      boolean unblocked =
+          skipped.stream().noneMatch(earlier -> ResourceKeys.conflict(earlier, keys));
       ResourceLockTable.Request held =
-          free && task.isAcked() ? running.tryAcquire(keys, task.id().toString()) : null;
+          unblocked && task.isAcked() ? running.tryAcquire(keys, task.id().toString()) : null;
       if (held == null) {
         skipped.add(keys);
         continue;
       }
       tasks.remove();
       task.callbackKeys = held;
-      task.callback =
+      task.callbackSpan =
           task.message()
               .header()
-              .maker(deps.insight().tracer())
+              .maker(deps.telemetry().tracer())
               .child("wal.bc_callback")
               .with("broadcast.id", task.id().value());
       started.add(task);
@@ -119,9 +120,9 @@ final class CallbackScheduler {
     AckCallback.Effect effect;
     CompletableFuture<Void> committed;
     try {
-      effect = task.ignored ? AckCallback.Effect.none() : callbacks.apply(task.acked());
-      TaskCodec.putTombstone(effect, task);
-      committed = store.commit(effect.ahead(), effect.changes(), loop);
+      effect = task.ignored ? AckCallback.Effect.none() : callbacks.apply(task.toAcked());
+      BroadcastTaskCodec.putTombstone(effect, task);
+      committed = store.commit(effect.bulkChanges(), effect.changes(), loop);
     } catch (RuntimeException e) {
       retryLater(task, e, () -> run(task));
       return;
@@ -129,7 +130,7 @@ final class CallbackScheduler {
     committed.whenCompleteAsync(
         (_, failure) -> {
           if (failure == null) {
-            task.moveTo(BroadcastTask.State.TOMBSTONE);
+            task.transitionTo(BroadcastTask.State.TOMBSTONE);
             publish(task, effect.afterDurable());
           } else {
             retryLater(task, Futures.unwrap(failure), () -> run(task));
@@ -167,24 +168,24 @@ final class CallbackScheduler {
     if (stopped) {
       return;
     }
-    task.callback.with("retries", task.callbackAttempts).end();
+    task.callbackSpan.with("retries", task.callbackAttempts).end();
     ResourceLockTable.Request held = task.callbackKeys;
-    finished.accept(task);
+    onFinished.accept(task);
     if (held != null) {
       held.release();
     }
     startReady();
   }
 
-  private void retryLater(BroadcastTask task, @Nullable Throwable cause, Runnable again) {
+  private void retryLater(BroadcastTask task, @Nullable Throwable cause, Runnable retry) {
     if (store.isDeposed()) {
-      deposed.run();
+      onDeposed.run();
       return;
     }
     task.lastError = cause;
-    Duration pause = BACKOFF.jitteredDelay(task.callbackAttempts, deps.rng());
+    Duration delay = BACKOFF.jitteredDelay(task.callbackAttempts, deps.rng());
     task.callbackAttempts++;
-    deps.insight().metrics().callbackRetried();
+    deps.telemetry().metrics().callbackRetried();
     if (task.callbackAttempts < 3 || task.callbackAttempts % 10 == 0) {
       log.atWarn()
           .addKeyValue("broadcast", task.id())
@@ -193,6 +194,6 @@ final class CallbackScheduler {
           .setCause(cause)
           .log("ack callback failed, retrying");
     }
-    deps.threads().timers().after(pause, Waits.unlessClosed(loop), again);
+    deps.threads().timers().after(delay, Waits.unlessClosed(loop), retry);
   }
 }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 final class IdempotencyIndex {
   private final FencedStore store;
   private final Map<String, BroadcastTask> running = new HashMap<>();
-  private final Map<String, BroadcastId> done = new HashMap<>();
+  private final Map<String, BroadcastId> tombstones = new HashMap<>();
 
   IdempotencyIndex(FencedStore store) {
     this.store = store;
@@ -46,8 +46,8 @@ final class IdempotencyIndex {
   /// Returns the user in a result of `keyOf`, empty for none. User names contain no slash.
   static String userOf(String key) {
     int end = key.indexOf('/');
-    int at = key.lastIndexOf('@', end);
-    return at < 0 ? "" : key.substring(at + 1, end);
+    int separator = key.lastIndexOf('@', end);
+    return separator < 0 ? "" : key.substring(separator + 1, end);
   }
 
   static @Nullable String keyOf(WalMessage message) {
@@ -62,7 +62,7 @@ final class IdempotencyIndex {
     if (key == null) {
       return null;
     }
-    if (!running.containsKey(key) && !done.containsKey(key)) {
+    if (!running.containsKey(key) && !tombstones.containsKey(key)) {
       // Keys stored without an owner, by an older version or with authorization disabled, still
       // protect their retries. Authenticated users cannot create such keys.
       key = type.number() + key.substring(key.indexOf('/'));
@@ -70,33 +70,36 @@ final class IdempotencyIndex {
     BroadcastTask task = running.get(key);
     if (task != null) {
       return isSameRequest(task.message(), properties)
-          ? task.done.thenApply(_ -> answer(task.id(), task.places(), task.message()))
-          : CompletableFuture.failedFuture(otherRequest(properties));
+          ? task.done.thenApply(_ -> duplicateResult(task.id(), task.positions(), task.message()))
+          : CompletableFuture.failedFuture(keyReused(properties));
     }
-    BroadcastId id = done.get(key);
+    BroadcastId id = tombstones.get(key);
     return id == null
         ? null
         : store
-            .get(TaskCodec.key(id))
+            .get(BroadcastTaskCodec.key(id))
             .thenCombine(
-                store.get(TaskCodec.messageKey(id)),
-                (entry, message) -> stored(id, entry, message, properties));
+                store.get(BroadcastTaskCodec.messageKey(id)),
+                (entry, message) -> resultOfTombstone(id, entry, message, properties));
   }
 
-  private static BroadcastResult stored(
+  private static BroadcastResult resultOfTombstone(
       BroadcastId id,
       Optional<KeyValue> entry,
-      Optional<KeyValue> kept,
+      Optional<KeyValue> storedMessage,
       Map<String, String> properties) {
     if (entry.isPresent()
-        && TaskCodec.decode(entry.get()) instanceof TaskCodec.Tombstone original) {
+        && BroadcastTaskCodec.decode(entry.get())
+            instanceof BroadcastTaskCodec.Tombstone original) {
       WalMessage message =
-          kept.map(found -> TaskCodec.messageOf(id, found.value())).orElse(original.message());
+          storedMessage
+              .map(found -> BroadcastTaskCodec.messageOf(id, found.value()))
+              .orElse(original.message());
       if (message != null) {
         if (!isSameRequest(message, properties)) {
-          throw otherRequest(properties);
+          throw keyReused(properties);
         }
-        return answer(id, original.copies(), message);
+        return duplicateResult(id, original.copies(), message);
       }
     }
     throw DbException.described(
@@ -110,19 +113,19 @@ final class IdempotencyIndex {
         properties.get(MessageHeader.REQUEST_DIGEST));
   }
 
-  private static DbException otherRequest(Map<String, String> properties) {
+  private static DbException keyReused(Map<String, String> properties) {
     return DbException.invalid(
         "idempotency key was used for another request before; use a new key for this one: "
             + properties.get(MessageHeader.IDEMPOTENCY_KEY));
   }
 
-  private static BroadcastResult answer(
-      BroadcastId id, List<Acked.Copy> copies, WalMessage original) {
+  private static BroadcastResult duplicateResult(
+      BroadcastId id, List<AckedBroadcast.Copy> copies, WalMessage original) {
     return new BroadcastResult(id, copies, original.body());
   }
 
   void add(BroadcastTask task) {
-    String key = task.key();
+    String key = task.idempotencyKey();
     if (key != null) {
       running.put(key, task);
     }
@@ -130,7 +133,7 @@ final class IdempotencyIndex {
 
   /// The task failed before it was stored.
   void remove(BroadcastTask task) {
-    String key = task.key();
+    String key = task.idempotencyKey();
     if (key != null) {
       running.remove(key, task);
     }
@@ -139,20 +142,20 @@ final class IdempotencyIndex {
   /// The task is a tombstone from now on; answers its key, null without one.
   @Nullable String finish(BroadcastTask task) {
     remove(task);
-    String key = task.key();
+    String key = task.idempotencyKey();
     if (key != null) {
-      done.put(key, task.id());
+      tombstones.put(key, task.id());
     }
     return key;
   }
 
   /// A tombstone that was found in the store.
   void addTombstone(String key, BroadcastId id) {
-    done.put(key, id);
+    tombstones.put(key, id);
   }
 
   /// Forgets the entry of this tombstone, not that of a later one under the same key.
   void removeTombstone(String key, BroadcastId id) {
-    done.remove(key, id);
+    tombstones.remove(key, id);
   }
 }

@@ -19,10 +19,10 @@ public final class IdempotencyKey {
   private static final int DATABASE = 2;
   private static final int COLLECTION = 3;
 
-  private final String text;
+  private final String encoded;
 
-  private IdempotencyKey(String text) {
-    this.text = text;
+  private IdempotencyKey(String encoded) {
+    this.encoded = encoded;
   }
 
   private static IdempotencyKey scoped(int domain, long scopeId, String clientKey) {
@@ -45,16 +45,16 @@ public final class IdempotencyKey {
   }
 
   public boolean isNone() {
-    return text.isEmpty();
+    return encoded.isEmpty();
   }
 
   /// The stored form; empty for [#NONE].
-  public String text() {
-    return text;
+  public String encoded() {
+    return encoded;
   }
 
   @Override
   public String toString() {
-    return text;
+    return encoded;
   }
 }

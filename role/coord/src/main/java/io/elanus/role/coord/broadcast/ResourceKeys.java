@@ -13,7 +13,7 @@ final class ResourceKeys {
 
   /// Sorted by domain and key, each once (exclusive wins), with a shared cluster key unless there
   /// is a key of the cluster domain (rule B-10).
-  static List<ResourceKey> normalized(Collection<ResourceKey> keys) {
+  static List<ResourceKey> normalize(Collection<ResourceKey> keys) {
     List<ResourceKey> sorted = new ArrayList<>(keys);
     if (keys.stream().noneMatch(key -> key.domain() == ResourceKey.Domain.CLUSTER)) {
       sorted.add(ResourceKey.sharedCluster());

@@ -33,14 +33,14 @@ final class ResourceLockTable {
   final class Request {
     private final List<ResourceKey> keys;
     private final String owner;
-    private final Runnable granted;
+    private final Runnable onGranted;
     private int held;
-    private boolean ended;
+    private boolean released;
 
-    private Request(List<ResourceKey> keys, String owner, Runnable granted) {
+    private Request(List<ResourceKey> keys, String owner, Runnable onGranted) {
       this.keys = keys;
       this.owner = owner;
-      this.granted = granted;
+      this.onGranted = onGranted;
     }
 
     List<ResourceKey> keys() {
@@ -56,42 +56,42 @@ final class ResourceLockTable {
     }
 
     /// The key that it waits for; there must be one.
-    ResourceKey next() {
+    ResourceKey nextKey() {
       return keys.get(held);
     }
 
     boolean holdsAll() {
-      return !ended && held == keys.size();
+      return !released && held == keys.size();
     }
 
     /// Frees what is held, leaves the queue; does nothing the second time.
     void release() {
-      if (ended) {
+      if (released) {
         return;
       }
-      ended = true;
+      released = true;
       if (held < keys.size()) {
         leaveQueue(this);
       }
       while (held > 0) {
         held--;
-        free(keys.get(held), this);
+        unlock(keys.get(held), this);
       }
-      settle();
+      grantWaiters();
     }
   }
 
   private final Map<Name, Entry> entries = new HashMap<>();
   private final ArrayDeque<Name> freed = new ArrayDeque<>();
-  private boolean settling;
+  private boolean granting;
 
   private static Name name(ResourceKey key) {
     return new Name(key.domain(), key.key());
   }
 
-  /// Takes normalized `keys` in turn; `granted` runs once all are held, perhaps within the call.
-  Request acquire(List<ResourceKey> keys, String owner, Runnable granted) {
-    Request request = new Request(keys, owner, granted);
+  /// Takes normalized `keys` in turn; `onGranted` runs once all are held, perhaps within the call.
+  Request acquire(List<ResourceKey> keys, String owner, Runnable onGranted) {
+    Request request = new Request(keys, owner, onGranted);
     advance(request);
     return request;
   }
@@ -120,7 +120,7 @@ final class ResourceLockTable {
       }
       hold(entry, key, request);
     }
-    request.granted.run();
+    request.onGranted.run();
   }
 
   private static void hold(Entry entry, ResourceKey key, Request request) {
@@ -137,7 +137,7 @@ final class ResourceLockTable {
     freed.add(name);
   }
 
-  private void free(ResourceKey key, Request request) {
+  private void unlock(ResourceKey key, Request request) {
     Name name = name(key);
     Entry entry = entries.get(name);
     Invariant.check(entry != null, "%s is not held", name);
@@ -151,21 +151,21 @@ final class ResourceLockTable {
 
   /// Serves the waiters of freed keys. A granted waiter may release others before it returns; those
   /// names queue up here instead of deepening the stack.
-  private void settle() {
-    if (settling) {
+  private void grantWaiters() {
+    if (granting) {
       return;
     }
-    settling = true;
+    granting = true;
     try {
       for (Name name = freed.poll(); name != null; name = freed.poll()) {
-        serve(name);
+        grantWaitersOf(name);
       }
     } finally {
-      settling = false;
+      granting = false;
     }
   }
 
-  private void serve(Name name) {
+  private void grantWaitersOf(Name name) {
     Entry entry = entries.get(name);
     if (entry == null) {
       return;

@@ -31,7 +31,7 @@ final class TombstoneKeeper {
   private static final Logger log = LoggerFactory.getLogger(TombstoneKeeper.class);
 
   /// Entries removed with one transaction, roughly; etcd takes 128 operations.
-  private static final int BATCH = 100;
+  private static final int BATCH_SIZE = 100;
 
   /// Why a tombstone is kept. Stored numbers never change their meaning.
   enum Kind {
@@ -53,7 +53,7 @@ final class TombstoneKeeper {
   }
 
   /// `key` is that of the idempotency index, null for none.
-  private record Tombstone(BroadcastId id, long sinceNanos, @Nullable String key) {}
+  private record Tombstone(BroadcastId id, long addedNanos, @Nullable String key) {}
 
   private final BroadcasterDeps deps;
   private final CoordConfig.Broadcasts config;
@@ -62,18 +62,18 @@ final class TombstoneKeeper {
   private final Map<String, ArrayDeque<Tombstone>> keyedByUser = new TreeMap<>();
   private final ArrayDeque<Tombstone> replicated = new ArrayDeque<>();
   private final Set<BroadcastId> replicatedIds = new HashSet<>();
-  private final ArrayDeque<Tombstone> leaving = new ArrayDeque<>();
+  private final ArrayDeque<Tombstone> pendingDeletes = new ArrayDeque<>();
   private Timers.@Nullable Cancellable timer;
-  private final BiConsumer<String, BroadcastId> leaves;
-  private boolean removing;
+  private final BiConsumer<String, BroadcastId> onEvicted;
+  private boolean deleteInFlight;
 
-  /// `leaves` hears of each keyed one as soon as it no longer answers retries.
+  /// `onEvicted` hears of each keyed one as soon as it no longer answers retries.
   TombstoneKeeper(
       BroadcasterDeps deps,
       CoordConfig.Broadcasts config,
       Loop loop,
-      BiConsumer<String, BroadcastId> leaves) {
-    this.leaves = leaves;
+      BiConsumer<String, BroadcastId> onEvicted) {
+    this.onEvicted = onEvicted;
     this.deps = deps;
     this.config = config;
     this.loop = loop;
@@ -83,7 +83,7 @@ final class TombstoneKeeper {
     timer =
         deps.threads()
             .timers()
-            .every(config.tombstoneCheckInterval(), Waits.unlessClosed(loop), this::removeAged);
+            .every(config.tombstoneCheckInterval(), Waits.unlessClosed(loop), this::evictExpired);
   }
 
   void stop() {
@@ -94,14 +94,14 @@ final class TombstoneKeeper {
     plain.clear();
     keyedByUser.clear();
     replicated.clear();
-    leaving.clear();
+    pendingDeletes.clear();
   }
 
   int size() {
-    return counted() + replicated.size();
+    return localCount() + replicated.size();
   }
 
-  private int counted() {
+  private int localCount() {
     return plain.size() + keyedByUser.values().stream().mapToInt(ArrayDeque::size).sum();
   }
 
@@ -111,7 +111,7 @@ final class TombstoneKeeper {
   }
 
   void add(BroadcastId id, Kind kind, @Nullable String key) {
-    ArrayDeque<Tombstone> kept =
+    ArrayDeque<Tombstone> queue =
         switch (kind) {
           case PLAIN -> plain;
           case KEYED ->
@@ -122,72 +122,72 @@ final class TombstoneKeeper {
             yield replicated;
           }
         };
-    kept.add(new Tombstone(id, deps.threads().clock().nanoTime(), key));
-    if (counted() > config.tombstoneMaxCount()) {
-      removeExcess();
+    queue.add(new Tombstone(id, deps.threads().clock().nanoTime(), key));
+    if (localCount() > config.tombstoneMaxCount()) {
+      evictExcess();
     }
-    removeAged();
+    evictExpired();
   }
 
   /// Plain ones leave a batch at a time, so that a steady flow costs few transactions.
-  private void removeExcess() {
-    int batch = Math.min(BATCH, Math.max(1, config.tombstoneMaxCount() / 16));
+  private void evictExcess() {
+    int batch = Math.min(BATCH_SIZE, Math.max(1, config.tombstoneMaxCount() / 16));
     for (int i = 0; i < batch && !plain.isEmpty(); i++) {
-      leaving.add(plain.poll());
+      pendingDeletes.add(plain.poll());
     }
-    while (counted() > config.tombstoneMaxCount() && !plain.isEmpty()) {
-      leave(plain.remove());
+    while (localCount() > config.tombstoneMaxCount() && !plain.isEmpty()) {
+      evict(plain.remove());
     }
     for (ArrayDeque<Tombstone> keyed : keyedByUser.values()) {
       while (keyed.size() > config.tombstoneMaxCount()) {
-        leave(keyed.remove());
+        evict(keyed.remove());
       }
     }
-    removeLeaving();
+    deleteEvicted();
   }
 
-  private void leave(Tombstone tombstone) {
-    leaving.add(tombstone);
+  private void evict(Tombstone tombstone) {
+    pendingDeletes.add(tombstone);
     replicatedIds.remove(tombstone.id());
     String key = tombstone.key();
     if (key != null) {
-      leaves.accept(key, tombstone.id());
+      onEvicted.accept(key, tombstone.id());
     }
   }
 
-  private void removeAged() {
+  private void evictExpired() {
     long now = deps.threads().clock().nanoTime();
-    removeAged(plain, now);
-    keyedByUser.values().forEach(keyed -> removeAged(keyed, now));
+    evictExpired(plain, now);
+    keyedByUser.values().forEach(keyed -> evictExpired(keyed, now));
     keyedByUser.values().removeIf(ArrayDeque::isEmpty);
-    removeAged(replicated, now);
-    removeLeaving();
+    evictExpired(replicated, now);
+    deleteEvicted();
   }
 
-  private void removeAged(ArrayDeque<Tombstone> tombstones, long now) {
+  private void evictExpired(ArrayDeque<Tombstone> tombstones, long now) {
     long lifetime = config.tombstoneMaxLifetime().toNanos();
     for (Tombstone oldest = tombstones.peek();
-        oldest != null && now - oldest.sinceNanos() >= lifetime;
+        oldest != null && now - oldest.addedNanos() >= lifetime;
         oldest = tombstones.peek()) {
-      leave(oldest);
+      evict(oldest);
       tombstones.poll();
     }
   }
 
-  private void removeLeaving() {
-    deps.insight().metrics().tombstones(size());
-    if (removing || leaving.isEmpty()) {
+  private void deleteEvicted() {
+    deps.telemetry().metrics().setTombstoneCount(size());
+    if (deleteInFlight || pendingDeletes.isEmpty()) {
       return;
     }
-    removing = true;
-    List<Tombstone> batch = new ArrayList<>(BATCH);
+    deleteInFlight = true;
+    List<Tombstone> batch = new ArrayList<>(BATCH_SIZE);
     Txn.Builder txn = Txn.builder();
-    for (int entries = 0; entries < BATCH && !leaving.isEmpty(); entries++) {
-      Tombstone tombstone = leaving.poll();
+    for (int entries = 0; entries < BATCH_SIZE && !pendingDeletes.isEmpty(); entries++) {
+      Tombstone tombstone = pendingDeletes.poll();
       batch.add(tombstone);
-      txn.delete(TaskCodec.key(tombstone.id()));
+      txn.delete(BroadcastTaskCodec.key(tombstone.id()));
       if (tombstone.key() != null) {
-        txn.delete(TaskCodec.messageKey(tombstone.id()));
+        txn.delete(BroadcastTaskCodec.messageKey(tombstone.id()));
         entries++;
       }
     }
@@ -195,12 +195,12 @@ final class TombstoneKeeper {
         .commit(txn)
         .whenCompleteAsync(
             (_, failure) -> {
-              removing = false;
+              deleteInFlight = false;
               if (failure == null) {
-                removeLeaving();
+                deleteEvicted();
               } else {
                 // Kept for the next check; removing one late harms nobody.
-                leaving.addAll(batch);
+                pendingDeletes.addAll(batch);
                 log.atWarn().setCause(failure).log("tombstones not removed");
               }
             },

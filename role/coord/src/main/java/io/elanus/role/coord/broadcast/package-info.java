@@ -3,8 +3,8 @@
 /// docs/internals/broadcast.md.
 ///
 /// Reading order: [Broadcaster], [BroadcastHandle], [ResourceLockTable], [BroadcastTask],
-/// [AppendScheduler], [CallbackScheduler], [TombstoneKeeper], [IdempotencyIndex], [TaskCodec].
-/// Everything is owned by one loop.
+/// [AppendScheduler], [CallbackScheduler], [TombstoneKeeper], [IdempotencyIndex],
+/// [BroadcastTaskCodec]. Everything is owned by one loop.
 ///
 /// Invariants: a persisted task completes; its callback runs after all copies are acknowledged, in
 /// control-channel order among tasks with conflicting keys; its keys are free only when it is done.

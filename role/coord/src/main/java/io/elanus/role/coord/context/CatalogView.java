@@ -39,5 +39,5 @@ public interface CatalogView {
   /// Where each VChannel of the collection begins: position and tick of its CreateCollection
   /// message, in shard order. A consumer without a later checkpoint starts there. Empty when it is
   /// gone.
-  List<ChannelCheckpoint> starts(CollectionId id);
+  List<ChannelCheckpoint> startPositions(CollectionId id);
 }

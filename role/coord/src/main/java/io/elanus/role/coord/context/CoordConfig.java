@@ -14,7 +14,7 @@ public record CoordConfig(
     Broadcasts broadcasts,
     Users users,
     Roles roles,
-    PrivilegeGroups groups) {
+    PrivilegeGroupConfig groups) {
   public static final CoordConfig DEFAULT = bind(Settings.EMPTY);
 
   /// From `settings` and the keys' defaults; error 1100 for a value that doesn't fit.
@@ -25,7 +25,7 @@ public record CoordConfig(
         ConfigBinder.bind(Broadcasts.class, settings),
         ConfigBinder.bind(Users.class, settings),
         ConfigBinder.bind(Roles.class, settings),
-        ConfigBinder.bind(PrivilegeGroups.class, settings));
+        ConfigBinder.bind(PrivilegeGroupConfig.class, settings));
   }
 
   /// Physical channels: `<clusterPrefix>-<dmlPrefix>_<i>`.
@@ -104,7 +104,7 @@ public record CoordConfig(
               value = "builtinRoles.enable",
               defaultValue = "false",
               doc = "Whether the roles of builtinRoles.roles are there.")
-          boolean areBuiltIn,
+          boolean builtInEnabled,
       @Key(
               value = "builtinRoles.roles",
               defaultValue = "{}",
@@ -112,7 +112,7 @@ public record CoordConfig(
                   "Roles that only this setting changes, as JSON: {\"name\": {\"privileges\":"
                       + " [{\"object_type\": \"Global\", \"object_name\": \"*\", \"privilege\":"
                       + " \"CreateCollection\", \"db_name\": \"*\"}]}}.")
-          String builtIn) {}
+          String builtInJson) {}
 
   /// The Broadcaster.
   public record Broadcasts(

@@ -19,7 +19,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 ///
 /// Immutable.
 public record CoordinatorDeps(
-    Seams runtime,
+    Environment runtime,
     Stores stores,
     Nodes nodes,
     StreamingService wal,
@@ -28,14 +28,15 @@ public record CoordinatorDeps(
 
   /// Of the only coordinator that there can be.
   public CoordinatorDeps(
-      Seams runtime, Stores stores, Nodes nodes, StreamingService wal, CoordConfig config) {
+      Environment runtime, Stores stores, Nodes nodes, StreamingService wal, CoordConfig config) {
     this(runtime, stores, nodes, wal, Leadership.SOLE, config);
   }
 
   /// Seams of the process.
-  public record Seams(Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {
+  public record Environment(
+      Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {
     /// Without traces.
-    public Seams(Threads threads, Clock clock, Rng rng, MeterRegistry metrics) {
+    public Environment(Threads threads, Clock clock, Rng rng, MeterRegistry metrics) {
       this(threads, clock, rng, metrics, Tracer.NONE);
     }
   }

@@ -43,7 +43,7 @@ public final class FencedStore {
   }
 
   /// Becomes the active coordinator under the next term; answers it. Every earlier one is deposed.
-  public CompletableFuture<Long> takeTerm() {
+  public CompletableFuture<Long> acquireTerm() {
     return store
         .get(TERM_KEY)
         .thenCompose(current -> {
@@ -111,13 +111,13 @@ public final class FencedStore {
         });
   }
 
-  /// Applies `ahead` and `last`: as one transaction when that can hold both, otherwise `ahead` in
+  /// Applies `bulk` and `last`: as one transaction when that can hold both, otherwise `bulk` in
   /// several, its puts before its deletes, and then `last`. After a failure a part may be applied;
   /// both may be committed again. Goes on from one to the next on `executor`.
-  public CompletableFuture<Void> commit(Txn.Builder ahead, Txn.Builder last, Executor executor) {
-    List<Txn> parts = TxnParts.of(ahead.build(), last.build());
-    CompletableFuture<Void> committed = commit(parts.getFirst());
-    for (Txn next : parts.subList(1, parts.size())) {
+  public CompletableFuture<Void> commit(Txn.Builder bulk, Txn.Builder last, Executor executor) {
+    List<Txn> txns = TxnSplitter.split(bulk.build(), last.build());
+    CompletableFuture<Void> committed = commit(txns.getFirst());
+    for (Txn next : txns.subList(1, txns.size())) {
       committed = committed.thenComposeAsync(_ -> commit(next), executor);
     }
     return committed;

@@ -10,10 +10,10 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
-import io.elanus.role.coord.broadcast.Acked;
-import io.elanus.role.coord.context.CoordinatorPart;
-import io.elanus.role.coord.context.PartContext;
-import io.elanus.role.coord.context.Restores;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.context.CoordinatorContext;
+import io.elanus.role.coord.context.RestoreJobs;
+import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.ImportHolds;
@@ -50,12 +50,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Import jobs of the active coordinator. A job is made by the ack callback of its Import message
-/// and goes on until it has ended, over any number of restarts. [#open] it before the
-/// [io.elanus.role.coord.segments.DataCoord] that it is built with starts: garbage collection has
-/// to know what jobs need.
+/// and goes on until it has ended, over any number of restarts. [#open] it before the [DataCoord]
+/// that it is built with starts: garbage collection has to know what jobs need.
 ///
 /// Thread-safe: jobs are owned by the data loop.
-public final class ImportCoord implements CoordinatorPart, Restores {
+public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private static final Logger LOG = LoggerFactory.getLogger(ImportCoord.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
@@ -75,7 +74,7 @@ public final class ImportCoord implements CoordinatorPart, Restores {
   private boolean started;
 
   public ImportCoord(
-      PartContext context, DataCoord segments, QueryCoord loads, ImportConfig config) {
+      CoordinatorContext context, DataCoord segments, QueryCoord loads, ImportConfig config) {
     this.world =
         new ImportWorld(
             segments.work(),
@@ -196,7 +195,7 @@ public final class ImportCoord implements CoordinatorPart, Restores {
 
   /// On the broadcaster's loop: stores the job, then gives it its timestamp before anybody hears of
   /// it.
-  Effect acked(Message.Import message, Acked acked) {
+  Effect acked(Message.Import message, AckedBroadcast acked) {
     ImportJob job = ImportJob.pending(order(message), null);
     Txn.Builder txn = Txn.builder();
     put(job, txn);

@@ -12,9 +12,9 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.role.coord.context.CatalogView;
-import io.elanus.role.coord.context.CoordinatorPart;
+import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.Leadership;
-import io.elanus.role.coord.context.PartContext;
+import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.role.coord.segments.DataCoord;
 import io.elanus.role.coord.segments.LoopWork;
 import io.elanus.role.coord.segments.Outcome;
@@ -45,11 +45,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Loads of the active coordinator. What is to be loaded stands in the catalog; this part brings
-/// the nodes there and keeps them there. Start it after the
-/// [io.elanus.role.coord.segments.DataCoord] that it is built with.
+/// the nodes there and keeps them there. Start it after the [DataCoord] that it is built with.
 ///
 /// Thread-safe: every request runs on the data loop.
-public final class QueryCoord implements QueryCoordService, CoordinatorPart {
+public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// How many checks of the nodes there are for one of what they hold.
   private static final int CHECKS_PER_INVENTORY = 10;
 
@@ -70,7 +69,7 @@ public final class QueryCoord implements QueryCoordService, CoordinatorPart {
   /// `replicaNodes` where segments may be, `altered` whether a change of a collection is broadcast
   /// and not in the catalog yet.
   public QueryCoord(
-      PartContext context,
+      CoordinatorContext context,
       DataCoord segments,
       ChannelOwners owners,
       ReplicaNodes replicaNodes,

@@ -10,8 +10,8 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.context.CatalogView;
-import io.elanus.role.coord.context.CoordinatorPart;
-import io.elanus.role.coord.context.PartContext;
+import io.elanus.role.coord.context.CoordinatorContext;
+import io.elanus.role.coord.context.SubCoordinator;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// restart.
 ///
 /// Thread-safe: every request runs on the data loop.
-public final class DataCoord implements DataCoordService, CoordinatorPart {
+public final class DataCoord implements DataCoordService, SubCoordinator {
   private static final int MAILBOX = 100_000;
 
   private final LoopWork work;
@@ -58,12 +58,12 @@ public final class DataCoord implements DataCoordService, CoordinatorPart {
   private boolean started;
 
   /// Makes its own loop on the threads of `context`.
-  public DataCoord(PartContext context, SegmentsConfig config) {
+  public DataCoord(CoordinatorContext context, SegmentsConfig config) {
     this(context, config, LoopWork.of(threads(context), "coord/data", MAILBOX));
   }
 
   /// On a loop given from outside.
-  public DataCoord(PartContext context, SegmentsConfig config, LoopWork work) {
+  public DataCoord(CoordinatorContext context, SegmentsConfig config, LoopWork work) {
     this.work = work;
     this.config = config;
     this.catalog = context.catalog();
@@ -88,7 +88,7 @@ public final class DataCoord implements DataCoordService, CoordinatorPart {
     this.jobs = new CompactionJobs(context.store(), work, segments, compaction, ids);
   }
 
-  private static Threads threads(PartContext context) {
+  private static Threads threads(CoordinatorContext context) {
     return context.deps().runtime().threads();
   }
 
@@ -783,7 +783,7 @@ public final class DataCoord implements DataCoordService, CoordinatorPart {
     CollectionSegments state = segments.of(id);
     @Nullable ChannelCheckpoint checkpoint = state.checkpoint(vchannel);
     if (checkpoint == null) {
-      checkpoint = Channels.startOf(collection, catalog.starts(id), vchannel);
+      checkpoint = Channels.startOf(collection, catalog.startPositions(id), vchannel);
     }
     return new ChannelRecovery(
         collection,

@@ -35,7 +35,7 @@ final class PersistedBound {
   private final FencedStore store;
   private final Threads threads;
   private final Loop loop;
-  private final LongUnaryOperator ahead;
+  private final LongUnaryOperator boundFor;
   private final Object lock = new Object();
   private volatile long bound;
 
@@ -48,14 +48,15 @@ final class PersistedBound {
   @GuardedBy("lock")
   private int failures;
 
-  /// `ahead` maps a number that is needed to the bound to persist, which has to be at least that.
+  /// `boundFor` maps a number that is needed to the bound to persist, which has to be at least
+  /// that.
   PersistedBound(
-      String key, FencedStore store, Threads threads, Loop loop, LongUnaryOperator ahead) {
+      String key, FencedStore store, Threads threads, Loop loop, LongUnaryOperator boundFor) {
     this.key = key;
     this.store = store;
     this.threads = threads;
     this.loop = loop;
-    this.ahead = ahead;
+    this.boundFor = boundFor;
   }
 
   /// What an earlier coordinator persisted; 0 when nothing.
@@ -98,16 +99,16 @@ final class PersistedBound {
         writing = false;
         return;
       }
-      target = Math.max(waiting.lastKey(), ahead.applyAsLong(waiting.lastKey()));
+      target = Math.max(waiting.lastKey(), boundFor.applyAsLong(waiting.lastKey()));
     }
     store
         .put(key, Long.toString(target).getBytes(StandardCharsets.UTF_8))
-        .whenComplete((_, failure) -> written(target, failure));
+        .whenComplete((_, failure) -> onWritten(target, failure));
   }
 
-  private void written(long target, @Nullable Throwable failure) {
+  private void onWritten(long target, @Nullable Throwable failure) {
     if (failure != null) {
-      failed(Futures.unwrap(failure));
+      onWriteFailed(Futures.unwrap(failure));
       return;
     }
     Map<Long, CompletableFuture<Void>> reached;
@@ -127,21 +128,21 @@ final class PersistedBound {
     }
   }
 
-  private void failed(Throwable cause) {
-    Map<Long, CompletableFuture<Void>> lost = new TreeMap<>();
+  private void onWriteFailed(Throwable cause) {
+    Map<Long, CompletableFuture<Void>> abandoned = new TreeMap<>();
     int attempt;
     synchronized (lock) {
       attempt = failures++;
       if (store.isDeposed()) {
-        lost.putAll(waiting);
+        abandoned.putAll(waiting);
         waiting.clear();
         writing = false;
       }
     }
     DbException deposed =
         DbException.described(ErrorCode.SERVICE_NOT_READY, "coordinator deposed").causedBy(cause);
-    lost.values().forEach(future -> future.completeExceptionally(deposed));
-    if (lost.isEmpty()) {
+    abandoned.values().forEach(future -> future.completeExceptionally(deposed));
+    if (abandoned.isEmpty()) {
       log.atWarn().addKeyValue("key", key).setCause(cause).log("bound not persisted, retrying");
       threads.timers().after(BACKOFF.delay(attempt), Waits.unlessClosed(loop), this::write);
     }

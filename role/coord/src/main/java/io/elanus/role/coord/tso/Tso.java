@@ -38,7 +38,7 @@ public final class Tso implements TsoService, AutoCloseable {
   private static final String TIMESTAMP_KEY = "tso/timestamp";
   private static final String ID_KEY = "tso/id";
   private static final long WINDOW = 3_000L << HybridTs.LOGICAL_BITS;
-  private static final Duration REFRESH = Duration.ofSeconds(1);
+  private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
   private static final long ID_RANGE = 1 << 20;
   private static final int MAX_COUNT = 1 << HybridTs.LOGICAL_BITS;
 
@@ -52,12 +52,12 @@ public final class Tso implements TsoService, AutoCloseable {
   private final PersistedBound idRange;
   private final AtomicLong last = new AtomicLong();
   private final AtomicLong nextId = new AtomicLong();
-  private final AtomicBoolean windowMoving = new AtomicBoolean();
-  private final AtomicBoolean idsMoving = new AtomicBoolean();
+  private final AtomicBoolean extendingWindow = new AtomicBoolean();
+  private final AtomicBoolean extendingIds = new AtomicBoolean();
   private final LongAdder calls = new LongAdder();
   private final LongAdder granted = new LongAdder();
   private volatile boolean open;
-  private volatile Timers.@Nullable Cancellable refresh;
+  private volatile Timers.@Nullable Cancellable refreshTimer;
 
   public Tso(
       Threads threads,
@@ -106,26 +106,29 @@ public final class Tso implements TsoService, AutoCloseable {
     return CompletableFuture.allOf(timestamps, ids)
         .thenRun(() -> {
           open = true;
-          refresh = threads.timers().every(REFRESH, Waits.unlessClosed(loop), this::keepAhead);
+          refreshTimer =
+              threads
+                  .timers()
+                  .every(REFRESH_INTERVAL, Waits.unlessClosed(loop), this::extendWindowIfLow);
         });
   }
 
   /// Moves the bound while nobody asks, so that the first caller after a pause doesn't wait.
-  private void keepAhead() {
+  private void extendWindowIfLow() {
     if (now() + WINDOW / 2 > window.bound()) {
-      moveWindow();
+      extendWindow();
     }
   }
 
-  private void moveWindow() {
-    if (windowMoving.compareAndSet(false, true)) {
-      window.extend(window.bound() + 1).whenComplete((_, _) -> windowMoving.set(false));
+  private void extendWindow() {
+    if (extendingWindow.compareAndSet(false, true)) {
+      window.extend(window.bound() + 1).whenComplete((_, _) -> extendingWindow.set(false));
     }
   }
 
-  private void moveIds() {
-    if (idsMoving.compareAndSet(false, true)) {
-      idRange.extend(idRange.bound() + 1).whenComplete((_, _) -> idsMoving.set(false));
+  private void extendIdRange() {
+    if (extendingIds.compareAndSet(false, true)) {
+      idRange.extend(idRange.bound() + 1).whenComplete((_, _) -> extendingIds.set(false));
     }
   }
 
@@ -139,7 +142,7 @@ public final class Tso implements TsoService, AutoCloseable {
     }
     ChannelTerm owner = request.tickFor();
     while (open) {
-      long first = grant(count);
+      long first = tryGrant(count);
       if (first < 0) {
         return waitForWindow(context, request, -first);
       }
@@ -149,17 +152,17 @@ public final class Tso implements TsoService, AutoCloseable {
         return CompletableFuture.failedFuture(deposedOwner(owner));
       }
       if (!leadership.isHeld()) {
-        return CompletableFuture.failedFuture(notOpen());
+        return CompletableFuture.failedFuture(notServing());
       }
       calls.increment();
       granted.add(count);
       return CompletableFuture.completedFuture(new TimestampRange(new HybridTs(first), count));
     }
-    return CompletableFuture.failedFuture(notOpen());
+    return CompletableFuture.failedFuture(notServing());
   }
 
   /// The first of `count` timestamps, or the needed bound, negated, when they don't fit.
-  private long grant(int count) {
+  private long tryGrant(int count) {
     while (true) {
       long previous = last.get();
       long first = Math.max(previous + 1, now());
@@ -170,7 +173,7 @@ public final class Tso implements TsoService, AutoCloseable {
       }
       if (last.compareAndSet(previous, end - 1)) {
         if (bound - end < WINDOW / 3) {
-          moveWindow();
+          extendWindow();
         }
         return first;
       }
@@ -190,7 +193,7 @@ public final class Tso implements TsoService, AutoCloseable {
   }
 
   /// Nothing was granted: the caller may ask the coordinator that leads next.
-  private DbException notOpen() {
+  private DbException notServing() {
     return DbException.described(
         ErrorCode.SERVICE_NOT_READY,
         store.isDeposed() || !leadership.isHeld()
@@ -205,9 +208,9 @@ public final class Tso implements TsoService, AutoCloseable {
       return CompletableFuture.failedFuture(DbException.invalid("id count", "at least 1", count));
     }
     if (!open) {
-      return CompletableFuture.failedFuture(notOpen());
+      return CompletableFuture.failedFuture(notServing());
     }
-    long first = takeIds(count);
+    long first = tryTakeIds(count);
     if (first >= 0) {
       return CompletableFuture.completedFuture(new IdRange(first, count));
     }
@@ -218,12 +221,12 @@ public final class Tso implements TsoService, AutoCloseable {
 
   /// Makes the next ids larger than those that other clusters have handed out by now, for none
   /// hands them out faster than hybrid timestamps pass. Needed when their data is taken over.
-  public CompletableFuture<Void> skipIds() {
+  public CompletableFuture<Void> advanceIdsToNow() {
     long from = now();
     return idRange.extend(from + 1).thenRun(() -> nextId.accumulateAndGet(from, Math::max));
   }
 
-  private long takeIds(int count) {
+  private long tryTakeIds(int count) {
     while (true) {
       long first = nextId.get();
       long end = first + count;
@@ -233,7 +236,7 @@ public final class Tso implements TsoService, AutoCloseable {
       }
       if (nextId.compareAndSet(first, end)) {
         if (bound - end < ID_RANGE / 2) {
-          moveIds();
+          extendIdRange();
         }
         return first;
       }
@@ -243,7 +246,7 @@ public final class Tso implements TsoService, AutoCloseable {
   @Override
   public void close() {
     open = false;
-    Timers.Cancellable timer = refresh;
+    Timers.Cancellable timer = refreshTimer;
     if (timer != null) {
       timer.cancel();
     }

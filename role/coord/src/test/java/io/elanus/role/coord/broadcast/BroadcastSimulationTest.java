@@ -1,8 +1,8 @@
 package io.elanus.role.coord.broadcast;
 
-import static io.elanus.role.coord.broadcast.BroadcastWorld.CONTROL;
-import static io.elanus.role.coord.broadcast.BroadcastWorld.message;
-import static io.elanus.role.coord.broadcast.BroadcastWorld.nameOf;
+import static io.elanus.role.coord.broadcast.BroadcastFixture.CONTROL;
+import static io.elanus.role.coord.broadcast.BroadcastFixture.message;
+import static io.elanus.role.coord.broadcast.BroadcastFixture.nameOf;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -30,53 +30,53 @@ class BroadcastSimulationTest {
   @Test
   void everySeedKeepsTheInvariants() {
     for (int seed = 0; seed < SEEDS; seed++) {
-      new Run(seed).play();
+      new Run(seed).run();
     }
   }
 
   private static final class Run {
     private final int seed;
     private final Rng rng;
-    private final BroadcastWorld world = new BroadcastWorld();
+    private final BroadcastFixture fixture = new BroadcastFixture();
     private final Map<String, String> collectionOf = new TreeMap<>();
     private final Map<String, CompletableFuture<BroadcastResult>> sent = new TreeMap<>();
     private final List<String> applied = new ArrayList<>();
-    private BroadcastWorld.Life life;
+    private BroadcastFixture.Instance instance;
     private int lastName = 100;
 
     Run(int seed) {
       this.seed = seed;
       this.rng = new Rng(seed);
-      this.life = newLife();
+      this.instance = startInstance();
     }
 
-    private BroadcastWorld.Life newLife() {
-      BroadcastWorld.Life next =
-          world.new Life(new TestThreads(new Rng(rng.nextLong()))).recovered();
+    private BroadcastFixture.Instance startInstance() {
+      BroadcastFixture.Instance next =
+          fixture.new Instance(new TestThreads(new Rng(rng.nextLong()))).recover();
       return next;
     }
 
-    void play() {
+    void run() {
       Rng faults = rng.split("faults");
-      world.wal.failBefore(_ -> faults.nextInt(5) == 0);
-      world.wal.failAfter(_ -> faults.nextInt(5) == 0);
+      fixture.wal.failBefore(_ -> faults.nextInt(5) == 0);
+      fixture.wal.failAfter(_ -> faults.nextInt(5) == 0);
       for (int i = 0; i < 120; i++) {
         act();
       }
-      world.wal.failBefore(_ -> false);
-      world.wal.failAfter(_ -> false);
-      world.meta.failNext(0, DbException.of(ErrorCode.IO_FAILED));
-      life.threads.advance(Duration.ofMinutes(1));
-      applied.addAll(life.applied);
+      fixture.wal.failBefore(_ -> false);
+      fixture.wal.failAfter(_ -> false);
+      fixture.meta.failNext(0, DbException.of(ErrorCode.IO_FAILED));
+      instance.threads.advance(Duration.ofMinutes(1));
+      applied.addAll(instance.applied);
       check();
     }
 
     private void act() {
       switch (rng.nextInt(12)) {
         case 0, 1, 2 -> send();
-        case 3 -> world.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
-        case 4 -> world.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
-        case 5 -> life.threads.advance(Duration.ofMillis(rng.nextInt(200)));
+        case 3 -> fixture.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
+        case 4 -> fixture.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
+        case 5 -> instance.threads.advance(Duration.ofMillis(rng.nextInt(200)));
         case 6 -> {
           if (rng.nextInt(4) == 0) {
             crash();
@@ -84,7 +84,7 @@ class BroadcastSimulationTest {
         }
         default -> {
           for (int i = rng.nextInt(30); i > 0; i--) {
-            life.threads.step();
+            instance.threads.step();
           }
         }
       }
@@ -94,24 +94,24 @@ class BroadcastSimulationTest {
       String name = Integer.toString(++lastName);
       String collection = "c" + rng.nextInt(COLLECTIONS);
       collectionOf.put(name, collection);
-      sent.put(name, life.send(collection, message(name, false)));
+      sent.put(name, instance.send(collection, message(name, false)));
     }
 
     private void crash() {
-      world.meta.failNext(0, DbException.of(ErrorCode.IO_FAILED));
-      applied.addAll(life.applied);
-      life = newLife();
+      fixture.meta.failNext(0, DbException.of(ErrorCode.IO_FAILED));
+      applied.addAll(instance.applied);
+      instance = startInstance();
     }
 
     private void check() {
       Map<String, Integer> copies = new TreeMap<>();
-      for (WalMessage copy : world.wal.log()) {
+      for (WalMessage copy : fixture.wal.log()) {
         copies.merge(nameOf(copy.body()), 1, Integer::sum);
       }
       assertThat(copies.values()).as("copies, seed %d", seed).allMatch(count -> count == 3);
       List<String> effects =
           copies.keySet().stream().map(name -> "effect/" + name).sorted().toList();
-      assertThat(world.keys("effect/")).as("effects, seed %d", seed).isEqualTo(effects);
+      assertThat(fixture.keys("effect/")).as("effects, seed %d", seed).isEqualTo(effects);
       sent.forEach((name, future) -> {
         if (future.isDone() && !future.isCompletedExceptionally()) {
           assertThat(copies).as("answered, seed %d", seed).containsKey(name);
@@ -121,16 +121,16 @@ class BroadcastSimulationTest {
       });
       checkOrder();
       for (int i = 0; i < COLLECTIONS; i++) {
-        life.threads.await(life.lock("c" + i)).close();
+        instance.threads.await(instance.lock("c" + i)).close();
       }
-      assertThat(life.store.lost()).isNotDone();
+      assertThat(instance.store.lost()).isNotDone();
     }
 
     private void checkOrder() {
       List<String> onControl =
-          world.wal.on(CONTROL).stream().map(copy -> nameOf(copy.body())).toList();
+          fixture.wal.messagesOn(CONTROL).stream().map(copy -> nameOf(copy.body())).toList();
       for (String collection : new TreeSet<>(collectionOf.values())) {
-        List<String> wanted =
+        List<String> expected =
             onControl.stream().filter(name -> collection.equals(collectionOf.get(name))).toList();
         // A callback may run in two lives: once more after a crash that came before its answer.
         List<String> seen = new ArrayList<>();
@@ -139,7 +139,7 @@ class BroadcastSimulationTest {
             seen.add(name);
           }
         }
-        List<String> inOrder = wanted.stream().filter(seen::contains).toList();
+        List<String> inOrder = expected.stream().filter(seen::contains).toList();
         assertThat(seen).as("order on %s, seed %d", collection, seed).isEqualTo(inOrder);
       }
     }

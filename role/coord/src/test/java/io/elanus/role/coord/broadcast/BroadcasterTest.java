@@ -1,8 +1,8 @@
 package io.elanus.role.coord.broadcast;
 
-import static io.elanus.role.coord.broadcast.BroadcastWorld.CONTEXT;
-import static io.elanus.role.coord.broadcast.BroadcastWorld.CONTROL;
-import static io.elanus.role.coord.broadcast.BroadcastWorld.message;
+import static io.elanus.role.coord.broadcast.BroadcastFixture.CONTEXT;
+import static io.elanus.role.coord.broadcast.BroadcastFixture.CONTROL;
+import static io.elanus.role.coord.broadcast.BroadcastFixture.message;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,10 +37,10 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
 class BroadcasterTest {
-  private final BroadcastWorld world = new BroadcastWorld();
+  private final BroadcastFixture fixture = new BroadcastFixture();
 
-  private BroadcastWorld.Life life() {
-    return world.new Life().recovered();
+  private BroadcastFixture.Instance start() {
+    return fixture.new Instance().recover();
   }
 
   private static void assertCode(CompletableFuture<?> future, ErrorCode code) {
@@ -52,12 +52,12 @@ class BroadcasterTest {
 
   @Test
   void everyTargetGetsOneCopyWithTheHeaderThenTheCallbackRuns() {
-    BroadcastWorld.Life life = life();
+    BroadcastFixture.Instance instance = start();
 
-    BroadcastResult result = life.threads.await(life.send("a", "7"));
+    BroadcastResult result = instance.threads.await(instance.send("a", "7"));
 
-    assertThat(world.wal.log()).hasSize(3);
-    for (WalMessage copy : world.wal.log()) {
+    assertThat(fixture.wal.log()).hasSize(3);
+    for (WalMessage copy : fixture.wal.log()) {
       BroadcastHeader header = requireNonNull(copy.header().broadcast());
       assertThat(header.id()).isEqualTo(result.id());
       assertThat(header.keys())
@@ -67,36 +67,36 @@ class BroadcasterTest {
               ResourceKey.sharedCluster());
     }
     assertThat(result.copies()).hasSize(3);
-    assertThat(result.largestTick()).isEqualTo(world.wal.log().getLast().timeTick());
-    assertThat(life.applied).containsExactly("7");
-    assertThat(world.keys("effect/")).containsExactly("effect/7");
-    assertThat(world.tasks()).singleElement().isInstanceOf(TaskCodec.Tombstone.class);
-    assertThat(world.wal.forgotten()).containsExactly(result.id());
+    assertThat(result.largestTick()).isEqualTo(fixture.wal.log().getLast().timeTick());
+    assertThat(instance.applied).containsExactly("7");
+    assertThat(fixture.keys("effect/")).containsExactly("effect/7");
+    assertThat(fixture.tasks()).singleElement().isInstanceOf(BroadcastTaskCodec.Tombstone.class);
+    assertThat(fixture.wal.forgotten()).containsExactly(result.id());
   }
 
   @Test
   void appendsAndCallbackGoOnInTheTraceOfTheirRequestAlsoAfterARestart() {
-    BroadcastWorld.Life first = life();
-    world.wal.failBefore(_ -> true);
-    Span request = world.traces.begin("client", null);
+    BroadcastFixture.Instance first = start();
+    fixture.wal.failBefore(_ -> true);
+    Span request = fixture.traces.begin("client", null);
     first.send(request, "a", "7");
     first.threads.advance(Duration.ofSeconds(1));
     request.end();
-    Recorded broadcast = world.traces.named("wal.broadcast").getFirst();
+    Recorded broadcast = fixture.traces.named("wal.broadcast").getFirst();
     assertThat(broadcast.path()).isEqualTo("client/wal.broadcast");
 
-    world.wal.failBefore(_ -> false);
-    BroadcastWorld.Life second = life();
+    fixture.wal.failBefore(_ -> false);
+    BroadcastFixture.Instance second = start();
     second.threads.advance(Duration.ofSeconds(1));
 
     assertThat(second.applied).containsExactly("7");
-    assertThat(world.wal.log())
+    assertThat(fixture.wal.log())
         .hasSize(3)
         .allSatisfy(copy ->
             assertThat(copy.header().properties())
                 .containsEntry(MessageHeader.TRACE_PARENT, broadcast.traceparent()));
-    assertThat(world.wal.callers()).last().isEqualTo(broadcast);
-    assertThat(world.traces.named("wal.bc_callback"))
+    assertThat(fixture.wal.appendSpans()).last().isEqualTo(broadcast);
+    assertThat(fixture.traces.named("wal.bc_callback"))
         .singleElement()
         .matches(Recorded::isEnded)
         .satisfies(
@@ -105,112 +105,112 @@ class BroadcasterTest {
 
   @Test
   void numbersShowBroadcastsByStateAndWhatIsTriedAgain() {
-    BroadcastWorld.Life life = life();
-    life.failing = "1";
-    life.send("a", "1");
-    life.threads.await(life.send("b", "3"));
-    life.threads.advance(Duration.ofSeconds(1));
+    BroadcastFixture.Instance instance = start();
+    instance.failingCallback = "1";
+    instance.send("a", "1");
+    instance.threads.await(instance.send("b", "3"));
+    instance.threads.advance(Duration.ofSeconds(1));
 
     String tasks = "milvus_streamingcoord_broadcaster_task";
-    assertThat(world.metrics.get(tasks).tag("state", "pending").gauge().value()).isEqualTo(1);
-    assertThat(world.metrics.get(tasks).tag("state", "tombstone").gauge().value()).isEqualTo(1);
+    assertThat(fixture.metrics.get(tasks).tag("state", "pending").gauge().value()).isEqualTo(1);
+    assertThat(fixture.metrics.get(tasks).tag("state", "tombstone").gauge().value()).isEqualTo(1);
     String retries = "milvus_streamingcoord_broadcaster_task_ack_callback_retry";
-    assertThat(world.metrics.get(retries).counter().count()).isGreaterThan(3);
+    assertThat(fixture.metrics.get(retries).counter().count()).isGreaterThan(3);
 
-    life.failing = "";
-    life.threads.advance(Duration.ofSeconds(20));
-    assertThat(world.metrics.get(tasks).tag("state", "pending").gauge().value()).isZero();
-    assertThat(world.metrics.get(tasks).tag("state", "tombstone").gauge().value()).isEqualTo(2);
+    instance.failingCallback = "";
+    instance.threads.advance(Duration.ofSeconds(20));
+    assertThat(fixture.metrics.get(tasks).tag("state", "pending").gauge().value()).isZero();
+    assertThat(fixture.metrics.get(tasks).tag("state", "tombstone").gauge().value()).isEqualTo(2);
   }
 
   @Test
   void messageWithoutControlChannelIsRejectedBeforeAnythingIsStored() {
-    BroadcastWorld.Life life = life();
+    BroadcastFixture.Instance instance = start();
     BroadcastMessage whole = message("7", false);
     BroadcastMessage partial = BroadcastMessage.of(whole.body(), whole.targets().subList(1, 3));
 
-    assertThatThrownBy(() -> life.threads.await(life.send("a", partial)))
+    assertThatThrownBy(() -> instance.threads.await(instance.send("a", partial)))
         .hasMessageContaining("CChannel");
 
-    assertThat(world.tasks()).isEmpty();
-    assertThat(world.wal.log()).isEmpty();
-    life.threads.await(life.send("a", "8"));
+    assertThat(fixture.tasks()).isEmpty();
+    assertThat(fixture.wal.log()).isEmpty();
+    instance.threads.await(instance.send("a", "8"));
   }
 
   @Test
   void messageUnderKeysThatAreNotOfItsTypeIsRejectedBeforeAnythingIsStored() {
-    BroadcastWorld.Life life = life();
+    BroadcastFixture.Instance instance = start();
     BroadcastHandle handle =
-        life.threads.await(
-            life.broadcaster.withResourceKeys(
-                BroadcastWorld.CONTEXT, KeyShape.DATABASE.of("d", "")));
+        instance.threads.await(
+            instance.broadcaster.withResourceKeys(
+                BroadcastFixture.CONTEXT, KeyShape.DATABASE.of("d", "")));
 
-    assertThatThrownBy(() -> life.threads.await(handle.broadcast(message("7", false))))
+    assertThatThrownBy(() -> instance.threads.await(handle.broadcast(message("7", false))))
         .hasMessageContaining("SharedDBName + ExclusiveCollectionName");
 
-    assertThat(world.tasks()).isEmpty();
-    assertThat(world.wal.log()).isEmpty();
-    life.threads.await(life.send("a", "8"));
+    assertThat(fixture.tasks()).isEmpty();
+    assertThat(fixture.wal.log()).isEmpty();
+    instance.threads.await(instance.send("a", "8"));
   }
 
   @Test
   void taskIsStoredBeforeTheFirstAppend() {
-    BroadcastWorld.Life life = life();
-    world.meta.hold();
+    BroadcastFixture.Instance instance = start();
+    fixture.meta.hold();
 
-    CompletableFuture<BroadcastResult> sent = life.send("a", "7");
-    life.threads.pump();
-    assertThat(world.wal.log()).isEmpty();
+    CompletableFuture<BroadcastResult> sent = instance.send("a", "7");
+    instance.threads.pump();
+    assertThat(fixture.wal.log()).isEmpty();
 
-    world.meta.release();
-    life.threads.await(sent);
-    assertThat(world.wal.log()).hasSize(3);
+    fixture.meta.release();
+    instance.threads.await(sent);
+    assertThat(fixture.wal.log()).hasSize(3);
   }
 
   @Test
   void crashAtAnyStepLeavesAllOrNothing() {
     int steps = 0;
     boolean finished = false;
-    int withoutTrace = 0;
+    int crashesBeforePersist = 0;
     while (!finished) {
-      BroadcastWorld fresh = new BroadcastWorld();
-      BroadcastWorld.Life first = fresh.new Life().recovered();
+      BroadcastFixture fresh = new BroadcastFixture();
+      BroadcastFixture.Instance first = fresh.new Instance().recover();
       CompletableFuture<BroadcastResult> sent = first.send("a", "7");
       for (int i = 0; i < steps; i++) {
         finished = !first.threads.step();
       }
-      boolean answered = sent.isDone();
+      boolean responded = sent.isDone();
       boolean stored = !fresh.tasks().isEmpty();
 
-      BroadcastWorld.Life second = fresh.new Life().recovered();
+      BroadcastFixture.Instance second = fresh.new Instance().recover();
       second.threads.pump();
 
-      if (stored || answered) {
+      if (stored || responded) {
         assertThat(fresh.wal.log()).as("copies after a crash at step %d", steps).hasSize(3);
         assertThat(fresh.keys("effect/")).containsExactly("effect/7");
-        assertThat(fresh.tasks()).singleElement().isInstanceOf(TaskCodec.Tombstone.class);
+        assertThat(fresh.tasks()).singleElement().isInstanceOf(BroadcastTaskCodec.Tombstone.class);
       } else {
-        withoutTrace++;
+        crashesBeforePersist++;
         assertThat(fresh.wal.log()).isEmpty();
         assertThat(fresh.keys("effect/")).isEmpty();
       }
       second.threads.await(second.send("a", "8"));
       steps++;
     }
-    assertThat(withoutTrace).isPositive();
-    assertThat(steps).isGreaterThan(withoutTrace + 3);
+    assertThat(crashesBeforePersist).isPositive();
+    assertThat(steps).isGreaterThan(crashesBeforePersist + 3);
   }
 
   @Test
   void zombieThatGoesOnAfterItsSuccessorStartedChangesNothingTwice() {
     for (int steps = 0; steps < 40; steps++) {
-      BroadcastWorld fresh = new BroadcastWorld();
-      BroadcastWorld.Life zombie = fresh.new Life().recovered();
+      BroadcastFixture fresh = new BroadcastFixture();
+      BroadcastFixture.Instance zombie = fresh.new Instance().recover();
       zombie.send("a", "7");
       for (int i = 0; i < steps; i++) {
         zombie.threads.step();
       }
-      BroadcastWorld.Life successor = fresh.new Life().recovered();
+      BroadcastFixture.Instance successor = fresh.new Instance().recover();
       zombie.threads.advance(Duration.ofSeconds(1));
       successor.threads.advance(Duration.ofSeconds(1));
 
@@ -223,186 +223,186 @@ class BroadcasterTest {
 
   @Test
   void failedAndLostAppendsAreRepeatedUntilEveryTargetHasOne() {
-    BroadcastWorld.Life life = life();
+    BroadcastFixture.Instance instance = start();
     VChannel second = message("7", false).targets().get(1);
     VChannel third = message("7", false).targets().get(2);
-    world.wal.failBefore(m -> m.vchannel().equals(second));
-    world.wal.failAfter(m -> m.vchannel().equals(third));
+    fixture.wal.failBefore(m -> m.vchannel().equals(second));
+    fixture.wal.failAfter(m -> m.vchannel().equals(third));
 
-    CompletableFuture<BroadcastResult> sent = life.send("a", "7");
-    life.threads.advance(Duration.ofSeconds(3));
+    CompletableFuture<BroadcastResult> sent = instance.send("a", "7");
+    instance.threads.advance(Duration.ofSeconds(3));
     assertThat(sent).isNotDone();
-    assertThat(life.applied).isEmpty();
+    assertThat(instance.applied).isEmpty();
 
-    world.wal.failBefore(_ -> false);
-    world.wal.failAfter(_ -> false);
-    life.threads.await(sent, Duration.ofSeconds(10));
-    assertThat(world.wal.log()).hasSize(3);
-    assertThat(world.wal.on(third)).hasSize(1);
+    fixture.wal.failBefore(_ -> false);
+    fixture.wal.failAfter(_ -> false);
+    instance.threads.await(sent, Duration.ofSeconds(10));
+    assertThat(fixture.wal.log()).hasSize(3);
+    assertThat(fixture.wal.messagesOn(third)).hasSize(1);
   }
 
   @Test
   void taskWhoseStorageOutcomeIsUnknownIsStoredAgainAndRunsOnce() {
-    BroadcastWorld.Life life = life();
-    world.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
+    BroadcastFixture.Instance instance = start();
+    fixture.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
 
-    life.threads.await(life.send("a", "7"), Duration.ofSeconds(1));
+    instance.threads.await(instance.send("a", "7"), Duration.ofSeconds(1));
 
-    assertThat(world.tasks()).hasSize(1);
-    assertThat(world.wal.log()).hasSize(3);
+    assertThat(fixture.tasks()).hasSize(1);
+    assertThat(fixture.wal.log()).hasSize(3);
   }
 
   @Test
   void storeThatIsFullFailsTheBroadcastAndFreesItsKeys() {
-    BroadcastWorld.Life life = life();
-    world.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
+    BroadcastFixture.Instance instance = start();
+    fixture.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
 
-    CompletableFuture<BroadcastResult> rejected = life.send("a", "7");
-    life.threads.pump();
+    CompletableFuture<BroadcastResult> rejected = instance.send("a", "7");
+    instance.threads.pump();
 
     assertCode(rejected, ErrorCode.TOO_MANY_REQUESTS);
-    life.threads.await(life.send("a", "8"));
-    assertThat(life.applied).containsExactly("8");
+    instance.threads.await(instance.send("a", "8"));
+    assertThat(instance.applied).containsExactly("8");
   }
 
   @Test
   void failingCallbackHoldsUpConflictingBroadcastsOnly() {
-    BroadcastWorld.Life life = life();
-    life.failing = "1";
-    CompletableFuture<BroadcastResult> failing = life.send("a", "1");
-    CompletableFuture<BroadcastResult> behind = life.send("a", "2");
+    BroadcastFixture.Instance instance = start();
+    instance.failingCallback = "1";
+    CompletableFuture<BroadcastResult> failing = instance.send("a", "1");
+    CompletableFuture<BroadcastResult> behind = instance.send("a", "2");
 
-    life.threads.await(life.send("b", "3"));
-    life.threads.advance(Duration.ofSeconds(5));
+    instance.threads.await(instance.send("b", "3"));
+    instance.threads.advance(Duration.ofSeconds(5));
 
     assertThat(failing).isNotDone();
     assertThat(behind).isNotDone();
-    assertThat(life.applied).containsExactly("3");
-    TaskView stuck = life.threads.await(life.broadcaster.tasks()).getFirst();
-    assertThat(stuck.phase()).isEqualTo(TaskView.Phase.CALLBACK);
+    assertThat(instance.applied).containsExactly("3");
+    BroadcastTaskView stuck = instance.threads.await(instance.broadcaster.tasks()).getFirst();
+    assertThat(stuck.phase()).isEqualTo(BroadcastTaskView.Phase.CALLBACK);
     assertThat(stuck.progress().callbackRetries()).isGreaterThan(3);
     assertThat(stuck.progress().lastError()).isEqualTo("told to fail");
     assertThat(stuck.age()).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
-    assertThat(life.threads.await(life.broadcaster.keys()))
+    assertThat(instance.threads.await(instance.broadcaster.heldLocks()))
         .contains(new LockView("COLLECTION_NAME:d/a", true, List.of("test"), List.of("test")));
-    assertThat(life.threads.await(life.broadcaster.waiting()))
+    assertThat(instance.threads.await(instance.broadcaster.lockWaits()))
         .containsExactly(
-            new WaitView(
+            new LockWaitView(
                 "test",
                 List.of(),
                 ResourceKey.exclusiveCollection("d", "a"),
                 Duration.ofSeconds(5)));
 
-    life.failing = "";
-    life.threads.await(behind, Duration.ofSeconds(20));
-    assertThat(life.applied).containsExactly("3", "1", "2");
+    instance.failingCallback = "";
+    instance.threads.await(behind, Duration.ofSeconds(20));
+    assertThat(instance.applied).containsExactly("3", "1", "2");
   }
 
   @Test
   void lostAnswerOfTheCatalogChangeMakesTheCallbackRunAgain() {
-    BroadcastWorld.Life life = life();
-    CompletableFuture<BroadcastResult> sent = life.send("a", "7");
-    while (world.wal.log().size() < 3) {
-      life.threads.step();
+    BroadcastFixture.Instance instance = start();
+    CompletableFuture<BroadcastResult> sent = instance.send("a", "7");
+    while (fixture.wal.log().size() < 3) {
+      instance.threads.step();
     }
-    world.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
+    fixture.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
 
-    life.threads.await(sent, Duration.ofSeconds(1));
+    instance.threads.await(sent, Duration.ofSeconds(1));
 
-    assertThat(life.applied).containsExactly("7");
-    assertThat(world.tasks()).singleElement().isInstanceOf(TaskCodec.Tombstone.class);
+    assertThat(instance.applied).containsExactly("7");
+    assertThat(fixture.tasks()).singleElement().isInstanceOf(BroadcastTaskCodec.Tombstone.class);
   }
 
   @Test
   void handleThatIsClosedFreesItsKeysAndOneThatBroadcastDoesNot() {
-    BroadcastWorld.Life life = life();
-    BroadcastHandle unused = life.threads.await(life.lock("a"));
-    CompletableFuture<BroadcastHandle> next = life.lock("a");
-    life.threads.pump();
+    BroadcastFixture.Instance instance = start();
+    BroadcastHandle unused = instance.threads.await(instance.lock("a"));
+    CompletableFuture<BroadcastHandle> next = instance.lock("a");
+    instance.threads.pump();
     assertThat(next).isNotDone();
 
     unused.close();
-    BroadcastHandle handle = life.threads.await(next);
-    life.failing = "1";
+    BroadcastHandle handle = instance.threads.await(next);
+    instance.failingCallback = "1";
     handle.broadcast(message("1", false));
     handle.close();
-    CompletableFuture<BroadcastHandle> third = life.lock("a");
-    life.threads.advance(Duration.ofMillis(50));
+    CompletableFuture<BroadcastHandle> third = instance.lock("a");
+    instance.threads.advance(Duration.ofMillis(50));
 
     assertThat(third).isNotDone();
     assertThat(handle.broadcast(message("2", false))).isCompletedExceptionally();
-    life.failing = "";
-    life.threads.await(third, Duration.ofSeconds(5));
+    instance.failingCallback = "";
+    instance.threads.await(third, Duration.ofSeconds(5));
   }
 
   @Test
   void waiterLeavesTheQueueAtItsDeadline() {
-    BroadcastWorld.Life life = life();
-    BroadcastHandle holder = life.threads.await(life.lock("a"));
-    CallContext short1 =
-        new CallContext(Deadline.after(life.threads.clock(), Duration.ofMillis(100)), "short");
+    BroadcastFixture.Instance instance = start();
+    BroadcastHandle holder = instance.threads.await(instance.lock("a"));
+    CallContext shortTimeout =
+        new CallContext(Deadline.after(instance.threads.clock(), Duration.ofMillis(100)), "short");
     CompletableFuture<BroadcastHandle> waiting =
-        life.broadcaster.withResourceKeys(short1, KeyShape.COLLECTION.of("d", "a"));
+        instance.broadcaster.withResourceKeys(shortTimeout, KeyShape.COLLECTION.of("d", "a"));
 
-    life.threads.advance(Duration.ofMillis(99));
+    instance.threads.advance(Duration.ofMillis(99));
     assertThat(waiting).isNotDone();
-    life.threads.advance(Duration.ofMillis(2));
+    instance.threads.advance(Duration.ofMillis(2));
 
     assertCode(waiting, ErrorCode.DEADLINE_EXCEEDED);
     holder.close();
-    life.threads.await(life.send("a", "8"));
+    instance.threads.await(instance.send("a", "8"));
   }
 
   @Test
   void frontDoorWaitsForTheChannelsUntilTheDeadline() {
-    BroadcastWorld.Life life = life();
-    life.ready = new CompletableFuture<>();
-    CallContext short1 =
-        new CallContext(Deadline.after(life.threads.clock(), Duration.ofMillis(100)), "short");
-    CompletableFuture<BroadcastHandle> impatient =
-        life.broadcaster.withResourceKeys(short1, KeyShape.COLLECTION.of("d", "a"));
-    CompletableFuture<BroadcastResult> patient = life.send("a", "8");
+    BroadcastFixture.Instance instance = start();
+    instance.ready = new CompletableFuture<>();
+    CallContext shortTimeout =
+        new CallContext(Deadline.after(instance.threads.clock(), Duration.ofMillis(100)), "short");
+    CompletableFuture<BroadcastHandle> withDeadline =
+        instance.broadcaster.withResourceKeys(shortTimeout, KeyShape.COLLECTION.of("d", "a"));
+    CompletableFuture<BroadcastResult> withoutDeadline = instance.send("a", "8");
 
-    life.threads.advance(Duration.ofMillis(200));
-    assertCode(impatient, ErrorCode.DEADLINE_EXCEEDED);
-    assertThat(patient).isNotDone();
+    instance.threads.advance(Duration.ofMillis(200));
+    assertCode(withDeadline, ErrorCode.DEADLINE_EXCEEDED);
+    assertThat(withoutDeadline).isNotDone();
 
-    life.ready.complete(null);
-    life.threads.await(patient);
+    instance.ready.complete(null);
+    instance.threads.await(withoutDeadline);
   }
 
   @Test
   void clusterThatIsNotPrimaryRefusesDdlWithTheLocksFreed() {
-    BroadcastWorld.Life life = life();
-    BroadcastHandle holder = life.threads.await(life.lock("a"));
-    CompletableFuture<BroadcastHandle> waiting = life.lock("a");
-    life.threads.pump();
-    life.role = ClusterRole.SECONDARY;
+    BroadcastFixture.Instance instance = start();
+    BroadcastHandle holder = instance.threads.await(instance.lock("a"));
+    CompletableFuture<BroadcastHandle> waiting = instance.lock("a");
+    instance.threads.pump();
+    instance.role = ClusterRole.SECONDARY;
 
     holder.close();
-    life.threads.pump();
+    instance.threads.pump();
 
     assertThatThrownBy(waiting::join)
         .hasMessageContaining("cluster is not primary, cannot do any DDL/DCL");
     BroadcastHandle promoted =
-        life.threads.await(life.broadcaster.withSecondaryClusterResourceKey(CONTEXT));
+        instance.threads.await(instance.broadcaster.withSecondaryClusterResourceKey(CONTEXT));
     promoted.close();
-    life.role = ClusterRole.PRIMARY;
-    life.threads.await(life.send("a", "8"));
+    instance.role = ClusterRole.PRIMARY;
+    instance.threads.await(instance.send("a", "8"));
   }
 
   @Test
   void ackSyncUpWaitsForEveryConsumerAlsoOverARestart() {
-    BroadcastWorld.Life first = life();
+    BroadcastFixture.Instance first = start();
     CompletableFuture<BroadcastResult> sent = first.send("a", message("7", true));
     first.threads.pump();
-    List<WalMessage> copies = List.copyOf(world.wal.log());
+    List<WalMessage> copies = List.copyOf(fixture.wal.log());
     first.threads.await(first.broadcaster.ack(CONTEXT, copies.get(0), new MessageId(1)));
     first.threads.await(first.broadcaster.ack(CONTEXT, copies.get(1), new MessageId(1)));
     assertThat(sent).isNotDone();
     assertThat(first.applied).isEmpty();
 
-    BroadcastWorld.Life second = life();
+    BroadcastFixture.Instance second = start();
     second.threads.pump();
     assertThat(second.applied).isEmpty();
     second.threads.await(second.broadcaster.ack(CONTEXT, copies.get(1), new MessageId(1)));
@@ -410,19 +410,19 @@ class BroadcasterTest {
     second.threads.pump();
 
     assertThat(second.applied).containsExactly("7");
-    assertThat(world.wal.log()).hasSize(3);
+    assertThat(fixture.wal.log()).hasSize(3);
     second.threads.await(second.broadcaster.ack(CONTEXT, copies.get(2), new MessageId(1)));
   }
 
   /// "Done" for a task that is not known (yet) would lose the acknowledgement.
   @Test
   void anAcknowledgementIsRefusedByWhoCannotKnowTheTask() {
-    BroadcastWorld.Life old = life();
-    BroadcastWorld.Life unrecovered = world.new Life();
-    BroadcastWorld.Life active = life();
+    BroadcastFixture.Instance old = start();
+    BroadcastFixture.Instance unrecovered = fixture.new Instance();
+    BroadcastFixture.Instance active = start();
     active.send("a", message("7", true));
     active.threads.pump();
-    WalMessage copy = world.wal.log().getFirst();
+    WalMessage copy = fixture.wal.log().getFirst();
 
     CompletableFuture<Done> early = unrecovered.broadcaster.ack(CONTEXT, copy, new MessageId(1));
     CompletableFuture<Done> late = old.broadcaster.ack(CONTEXT, copy, new MessageId(1));
@@ -435,15 +435,15 @@ class BroadcasterTest {
 
   @Test
   void deposedBroadcasterStopsAndReportsIt() {
-    BroadcastWorld.Life old = life();
-    life();
+    BroadcastFixture.Instance old = start();
+    start();
 
     CompletableFuture<BroadcastResult> sent = old.send("a", "7");
     old.threads.advance(Duration.ofSeconds(1));
 
     assertCode(sent, ErrorCode.SERVICE_UNAVAILABLE);
     assertCode(old.store.lost(), ErrorCode.SERVICE_UNAVAILABLE);
-    assertThat(world.wal.log()).isEmpty();
+    assertThat(fixture.wal.log()).isEmpty();
     CompletableFuture<BroadcastResult> later = old.send("a", "8");
     old.threads.pump();
     assertCode(later, ErrorCode.SERVICE_UNAVAILABLE);
@@ -451,138 +451,144 @@ class BroadcasterTest {
 
   @Test
   void twoUnfinishedTasksWithOneKeyStopTheRecovery() {
-    BroadcastWorld.Life first = life();
-    world.wal.failBefore(_ -> true);
+    BroadcastFixture.Instance first = start();
+    fixture.wal.failBefore(_ -> true);
     first.send("a", "1");
     first.send("b", "2");
     first.threads.pump();
-    List<KeyValue> stored = world.stored(TaskCodec.PREFIX);
-    world.memory.txn(Txn.put(stored.get(1).key(), stored.get(0).value())).join();
+    List<KeyValue> stored = fixture.stored(BroadcastTaskCodec.PREFIX);
+    fixture.memory.txn(Txn.put(stored.get(1).key(), stored.get(0).value())).join();
 
-    BroadcastWorld.Life second = world.new Life();
+    BroadcastFixture.Instance second = fixture.new Instance();
 
-    assertThatThrownBy(second::recovered).isInstanceOf(InvariantViolation.class);
+    assertThatThrownBy(second::recover).isInstanceOf(InvariantViolation.class);
   }
 
   @Test
   void taskOfANewerVersionStopsTheRecoveryForGood() {
-    assertRefusesNewer("broadcast task", stored -> stored[0] = 6, "format version 6");
+    assertRejectsNewerVersion("broadcast task", stored -> stored[0] = 6, "format version 6");
   }
 
   @Test
   void taskWithAMessageOfANewerVersionStopsTheRecoveryForGood() {
     // Version, state and keyed take a byte each, the message's length two.
-    assertRefusesNewer("broadcast task", stored -> stored[5] = 4, "WAL message", "version 4");
+    assertRejectsNewerVersion(
+        "broadcast task", stored -> stored[5] = 4, "WAL message", "version 4");
   }
 
-  private void assertRefusesNewer(String what, Consumer<byte[]> change, String... texts) {
-    BroadcastWorld.Life first = life();
-    world.wal.failBefore(_ -> true);
+  private void assertRejectsNewerVersion(
+      String subject, Consumer<byte[]> change, String... fragments) {
+    BroadcastFixture.Instance first = start();
+    fixture.wal.failBefore(_ -> true);
     first.send("a", "1");
     first.threads.pump();
-    String key = world.keys(TaskCodec.PREFIX).getFirst();
-    byte[] stored = world.memory.get(key).join().orElseThrow().value().clone();
+    String key = fixture.keys(BroadcastTaskCodec.PREFIX).getFirst();
+    byte[] stored = fixture.memory.get(key).join().orElseThrow().value().clone();
     change.accept(stored);
-    world.memory.txn(Txn.put(key, stored)).join();
+    fixture.memory.txn(Txn.put(key, stored)).join();
 
-    BroadcastWorld.Life second = world.new Life();
+    BroadcastFixture.Instance second = fixture.new Instance();
 
-    String id = Long.toString(Long.parseLong(key.substring(TaskCodec.PREFIX.length())));
-    assertThatThrownBy(second::recovered)
+    String id = Long.toString(Long.parseLong(key.substring(BroadcastTaskCodec.PREFIX.length())));
+    assertThatThrownBy(second::recover)
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
               assertThat(e.code()).isEqualTo(ErrorCode.OPERATION_UNSUPPORTED);
               assertThat(e.isRetriable()).isFalse();
             })
-        .hasMessageContainingAll(what + " " + id, "the newer version")
-        .hasMessageContainingAll(texts);
+        .hasMessageContainingAll(subject + " " + id, "the newer version")
+        .hasMessageContainingAll(fragments);
   }
 
   @Test
   void unfinishedBroadcastsKeepTheirKeysAfterARestart() {
-    BroadcastWorld.Life first = life();
-    world.wal.failBefore(_ -> true);
+    BroadcastFixture.Instance first = start();
+    fixture.wal.failBefore(_ -> true);
     first.send("a", "1");
     first.threads.pump();
 
-    BroadcastWorld.Life second = life();
+    BroadcastFixture.Instance second = start();
     CompletableFuture<BroadcastResult> behind = second.send("a", "2");
-    CompletableFuture<BroadcastHandle> beside = second.lock("b");
+    CompletableFuture<BroadcastHandle> unrelated = second.lock("b");
     second.threads.advance(Duration.ofSeconds(1));
     assertThat(behind).isNotDone();
-    assertThat(beside).isCompleted();
+    assertThat(unrelated).isCompleted();
 
-    world.wal.failBefore(_ -> false);
+    fixture.wal.failBefore(_ -> false);
     second.threads.await(behind, Duration.ofSeconds(20));
     assertThat(second.applied).containsExactly("1", "2");
   }
 
   @Test
   void tombstonesLeaveByNumberTheUnkeyedOnesFirst() {
-    world.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 10, Duration.ofHours(1));
-    BroadcastWorld.Life life = life();
+    fixture.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 10, Duration.ofHours(1));
+    BroadcastFixture.Instance instance = start();
     BroadcastMessage plain = message("1", false);
     BroadcastMessage keyed =
         new BroadcastMessage(
             plain.body(), plain.targets(), false, Map.of(MessageHeader.IDEMPOTENCY_KEY, "1:0:k"));
-    life.threads.await(life.send("a", keyed));
+    instance.threads.await(instance.send("a", keyed));
 
     for (int i = 0; i < 30; i++) {
-      life.threads.await(life.send("a", "2"));
+      instance.threads.await(instance.send("a", "2"));
     }
-    life.threads.pump();
+    instance.threads.pump();
 
-    assertThat(world.tasks()).hasSizeLessThanOrEqualTo(10).hasSizeGreaterThan(5);
-    assertThat(world.tasks().getFirst())
+    assertThat(fixture.tasks()).hasSizeLessThanOrEqualTo(10).hasSizeGreaterThan(5);
+    assertThat(fixture.tasks().getFirst())
         .isInstanceOfSatisfying(
-            TaskCodec.Tombstone.class, oldest -> assertThat(oldest.key()).endsWith("/1:0:k"));
+            BroadcastTaskCodec.Tombstone.class,
+            oldest -> assertThat(oldest.key()).endsWith("/1:0:k"));
   }
 
   @Test
   void tombstonesLeaveByAgeWhichStartsAnewWithARestart() {
-    world.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
-    BroadcastWorld.Life first = life();
+    fixture.config =
+        new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
+    BroadcastFixture.Instance first = start();
     first.threads.await(first.send("a", "1"));
     first.threads.advance(Duration.ofMinutes(50));
 
-    BroadcastWorld.Life second = life();
+    BroadcastFixture.Instance second = start();
     second.threads.advance(Duration.ofMinutes(55));
-    assertThat(world.tasks()).hasSize(1);
+    assertThat(fixture.tasks()).hasSize(1);
 
     second.threads.advance(Duration.ofMinutes(11));
-    assertThat(world.tasks()).isEmpty();
+    assertThat(fixture.tasks()).isEmpty();
   }
 
   @Test
   void controlChannelOrderIsTheOrderOfConflictingCallbacks() {
-    BroadcastWorld.Life life = life();
+    BroadcastFixture.Instance instance = start();
     for (int i = 1; i <= 20; i++) {
-      life.send(i % 2 == 0 ? "a" : "b", Integer.toString(i));
+      instance.send(i % 2 == 0 ? "a" : "b", Integer.toString(i));
     }
-    life.threads.pump();
+    instance.threads.pump();
 
     List<String> onControl =
-        world.wal.on(CONTROL).stream().map(m -> BroadcastWorld.nameOf(m.body())).toList();
+        fixture.wal.messagesOn(CONTROL).stream()
+            .map(m -> BroadcastFixture.nameOf(m.body()))
+            .toList();
     assertThat(onControl).hasSize(20);
     for (int parity = 0; parity < 2; parity++) {
-      int wanted = parity;
-      assertThat(life.applied.stream().filter(n -> Integer.parseInt(n) % 2 == wanted))
+      int expected = parity;
+      assertThat(instance.applied.stream().filter(n -> Integer.parseInt(n) % 2 == expected))
           .containsExactlyElementsOf(
-              onControl.stream().filter(n -> Integer.parseInt(n) % 2 == wanted).toList());
+              onControl.stream().filter(n -> Integer.parseInt(n) % 2 == expected).toList());
     }
   }
 
   @Test
   void closingAnswersThoseWhoWaitAndThoseWhoRun() {
-    BroadcastWorld.Life life = life();
-    life.failing = "7";
-    CompletableFuture<BroadcastResult> running = life.send("a", "7");
-    CompletableFuture<BroadcastResult> queued = life.send("a", "8");
-    life.threads.pump();
+    BroadcastFixture.Instance instance = start();
+    instance.failingCallback = "7";
+    CompletableFuture<BroadcastResult> running = instance.send("a", "7");
+    CompletableFuture<BroadcastResult> queued = instance.send("a", "8");
+    instance.threads.pump();
 
-    life.broadcaster.close();
-    life.broadcaster.close();
+    instance.broadcaster.close();
+    instance.broadcaster.close();
 
     assertCode(running, ErrorCode.SERVICE_UNAVAILABLE);
     assertCode(queued, ErrorCode.SERVICE_UNAVAILABLE);
@@ -590,24 +596,24 @@ class BroadcasterTest {
 
   @Test
   void closingAnswersThoseWhoHaveJustBegun() {
-    BroadcastWorld.Life life = life();
-    BroadcastHandle handle = life.threads.await(life.lock("a"));
+    BroadcastFixture.Instance instance = start();
+    BroadcastHandle handle = instance.threads.await(instance.lock("a"));
     CompletableFuture<BroadcastResult> begun = handle.broadcast(message("7", false));
 
-    life.broadcaster.close();
+    instance.broadcaster.close();
 
     assertCode(begun, ErrorCode.SERVICE_UNAVAILABLE);
   }
 
   @Test
   void closingAnswersThoseWhoWaitForRecoveredBroadcasts() {
-    BroadcastWorld.Life first = life();
-    first.failing = "7";
+    BroadcastFixture.Instance first = start();
+    first.failingCallback = "7";
     first.send("a", "7");
     first.threads.pump();
-    BroadcastWorld.Life second = world.new Life();
-    second.failing = "7";
-    CompletableFuture<Void> applied = second.recovered().broadcaster.recoveredApplied();
+    BroadcastFixture.Instance second = fixture.new Instance();
+    second.failingCallback = "7";
+    CompletableFuture<Void> applied = second.recover().broadcaster.whenRecoveredTasksApplied();
     assertThat(applied).isNotDone();
 
     second.broadcaster.close();
@@ -618,77 +624,78 @@ class BroadcasterTest {
   // Idempotency keys.
 
   private static BroadcastMessage keyed(String name, String clientKey) {
-    return message(name, false).under(IdempotencyKey.inCluster(clientKey));
+    return message(name, false).withIdempotencyKey(IdempotencyKey.inCluster(clientKey));
   }
 
   @Test
   void retryUnderAKnownKeyAnswersTheOriginalWithoutASecondBroadcast() {
-    BroadcastWorld.Life life = life();
-    BroadcastResult original = life.threads.await(life.send("a", keyed("7", "k")));
+    BroadcastFixture.Instance instance = start();
+    BroadcastResult original = instance.threads.await(instance.send("a", keyed("7", "k")));
 
-    BroadcastResult retry = life.threads.await(life.send("renamed", keyed("8", "k")));
+    BroadcastResult retry = instance.threads.await(instance.send("renamed", keyed("8", "k")));
 
     assertThat(retry.id()).isEqualTo(original.id());
     assertThat(retry.copies()).isEqualTo(original.copies());
     assertThat(retry.duplicated()).isEqualTo(message("7", false).body());
-    assertThat(life.applied).containsExactly("7");
-    life.threads.await(life.send("renamed", keyed("9", "other")));
-    assertThat(life.applied).containsExactly("7", "9");
+    assertThat(instance.applied).containsExactly("7");
+    instance.threads.await(instance.send("renamed", keyed("9", "other")));
+    assertThat(instance.applied).containsExactly("7", "9");
   }
 
   @Test
   void concurrentRequestsOfOneKeyRunOnceWhateverTheyLock() {
-    BroadcastWorld.Life life = life();
+    BroadcastFixture.Instance instance = start();
 
     List<CompletableFuture<BroadcastResult>> sent = new ArrayList<>();
     for (int i = 0; i < 8; i++) {
-      sent.add(life.send("c" + i, keyed(Integer.toString(i + 1), "k")));
+      sent.add(instance.send("c" + i, keyed(Integer.toString(i + 1), "k")));
     }
-    life.threads.pump();
+    instance.threads.pump();
 
-    assertThat(life.applied).hasSize(1);
+    assertThat(instance.applied).hasSize(1);
     assertThat(sent.stream().map(future -> future.join().id()).distinct()).hasSize(1);
     assertThat(sent.stream().filter(future -> future.join().duplicated() != null)).hasSize(7);
   }
 
   @Test
   void retryWaitsForTheOriginalUntilItsOwnDeadline() {
-    BroadcastWorld.Life life = life();
-    life.failing = "7";
-    CompletableFuture<BroadcastResult> original = life.send("a", keyed("7", "k"));
-    life.threads.pump();
+    BroadcastFixture.Instance instance = start();
+    instance.failingCallback = "7";
+    CompletableFuture<BroadcastResult> original = instance.send("a", keyed("7", "k"));
+    instance.threads.pump();
     CallContext soon =
-        new CallContext(Deadline.after(life.threads.clock(), Duration.ofMillis(100)), "soon");
-    CompletableFuture<BroadcastResult> impatient =
-        life.broadcaster
+        new CallContext(Deadline.after(instance.threads.clock(), Duration.ofMillis(100)), "soon");
+    CompletableFuture<BroadcastResult> withDeadline =
+        instance
+            .broadcaster
             .withResourceKeys(soon, KeyShape.COLLECTION.of("d", "b"))
             .thenCompose(handle -> handle.broadcast(keyed("8", "k")));
-    CompletableFuture<BroadcastResult> patient = life.send("b", keyed("8", "k"));
+    CompletableFuture<BroadcastResult> withoutDeadline = instance.send("b", keyed("8", "k"));
 
-    life.threads.advance(Duration.ofMillis(200));
-    assertCode(impatient, ErrorCode.DEADLINE_EXCEEDED);
-    assertThat(patient).isNotDone();
-    life.threads.await(life.lock("b"));
+    instance.threads.advance(Duration.ofMillis(200));
+    assertCode(withDeadline, ErrorCode.DEADLINE_EXCEEDED);
+    assertThat(withoutDeadline).isNotDone();
+    instance.threads.await(instance.lock("b"));
 
-    life.failing = "";
-    assertThat(life.threads.await(patient, Duration.ofSeconds(20)).id())
+    instance.failingCallback = "";
+    assertThat(instance.threads.await(withoutDeadline, Duration.ofSeconds(20)).id())
         .isEqualTo(original.join().id());
   }
 
   @Test
   void keysAreKnownAfterARestartInEveryState() {
-    BroadcastWorld.Life first = life();
+    BroadcastFixture.Instance first = start();
     BroadcastResult finished = first.threads.await(first.send("a", keyed("7", "done")));
-    world.wal.failBefore(_ -> true);
+    fixture.wal.failBefore(_ -> true);
     first.send("b", keyed("8", "open"));
     first.threads.pump();
 
-    BroadcastWorld.Life second = life();
+    BroadcastFixture.Instance second = start();
     BroadcastResult retry = second.threads.await(second.send("a", keyed("9", "done")));
     assertThat(retry.id()).isEqualTo(finished.id());
     assertThat(retry.copies()).isEqualTo(finished.copies());
 
-    world.wal.failBefore(_ -> false);
+    fixture.wal.failBefore(_ -> false);
     BroadcastResult resumed =
         second.threads.await(second.send("c", keyed("9", "open")), Duration.ofSeconds(20));
     assertThat(resumed.duplicated()).isEqualTo(message("8", false).body());
@@ -697,7 +704,7 @@ class BroadcasterTest {
 
   @Test
   void everyKeyIsKnownAfterARestartWithMoreTombstonesThanARecoveryReadsAtOnce() {
-    BroadcastWorld.Life first = life();
+    BroadcastFixture.Instance first = start();
     int count = 4100;
     List<CompletableFuture<BroadcastResult>> sent = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
@@ -705,7 +712,7 @@ class BroadcasterTest {
     }
     first.threads.pump();
 
-    BroadcastWorld.Life second = life();
+    BroadcastFixture.Instance second = start();
 
     for (int i : new int[] {1, count / 2, count}) {
       BroadcastResult retry = second.threads.await(second.send("a", keyed("9", "k" + i)));
@@ -717,15 +724,15 @@ class BroadcasterTest {
 
   @Test
   void unfinishedAndFinishedBroadcastsOfTheFirstFormatAreTakenUp() {
-    BroadcastWorld.Life first = life();
+    BroadcastFixture.Instance first = start();
     BroadcastResult finished = first.threads.await(first.send("a", keyed("7", "done")));
-    world.wal.failBefore(_ -> true);
+    fixture.wal.failBefore(_ -> true);
     first.send("b", keyed("8", "open"));
     first.threads.pump();
-    world.rewriteInVersion1();
+    fixture.rewriteInVersion1();
 
-    world.wal.failBefore(_ -> false);
-    BroadcastWorld.Life second = life();
+    fixture.wal.failBefore(_ -> false);
+    BroadcastFixture.Instance second = start();
     second.threads.advance(Duration.ofSeconds(1));
 
     assertThat(second.applied).containsExactly("8");
@@ -737,39 +744,41 @@ class BroadcasterTest {
 
   @Test
   void messageOfATombstoneLiesWhereOnlyRetriesReadAndGoesWithIt() {
-    world.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
-    BroadcastWorld.Life life = life();
-    life.threads.await(life.send("a", "7"));
-    assertThat(world.keys("broadcast/message/")).isEmpty();
+    fixture.config =
+        new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
+    BroadcastFixture.Instance instance = start();
+    instance.threads.await(instance.send("a", "7"));
+    assertThat(fixture.keys("broadcast/message/")).isEmpty();
 
-    life.threads.await(life.send("a", keyed("7", "k")));
-    assertThat(world.keys("broadcast/message/")).hasSize(1);
-    int unkeyed = world.stored(TaskCodec.PREFIX).getFirst().value().length;
-    int keyed = world.stored(TaskCodec.PREFIX).getLast().value().length;
+    instance.threads.await(instance.send("a", keyed("7", "k")));
+    assertThat(fixture.keys("broadcast/message/")).hasSize(1);
+    int unkeyed = fixture.stored(BroadcastTaskCodec.PREFIX).getFirst().value().length;
+    int keyed = fixture.stored(BroadcastTaskCodec.PREFIX).getLast().value().length;
     assertThat(keyed - unkeyed).isEqualTo("34/1:0:k".length());
 
-    life.threads.advance(Duration.ofMinutes(70));
-    assertThat(world.keys("broadcast/")).isEmpty();
+    instance.threads.advance(Duration.ofMinutes(70));
+    assertThat(fixture.keys("broadcast/")).isEmpty();
   }
 
   @Test
   void keyIsFreeOnceItsTombstoneIsGone() {
-    world.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
-    BroadcastWorld.Life life = life();
-    BroadcastResult first = life.threads.await(life.send("a", keyed("7", "k")));
+    fixture.config =
+        new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
+    BroadcastFixture.Instance instance = start();
+    BroadcastResult first = instance.threads.await(instance.send("a", keyed("7", "k")));
 
-    life.threads.advance(Duration.ofMinutes(70));
-    BroadcastResult second = life.threads.await(life.send("a", keyed("8", "k")));
+    instance.threads.advance(Duration.ofMinutes(70));
+    BroadcastResult second = instance.threads.await(instance.send("a", keyed("8", "k")));
 
     assertThat(second.id()).isNotEqualTo(first.id());
-    assertThat(life.applied).containsExactly("7", "8");
+    assertThat(instance.applied).containsExactly("7", "8");
   }
 
   @Test
   void keysOfDifferentScopesNeverMeet() {
     assertThat(IdempotencyKey.inCluster("").isNone()).isTrue();
-    assertThat(IdempotencyKey.inCluster("2:5:x").text()).isEqualTo("1:0:2:5:x");
-    assertThat(IdempotencyKey.inDatabase(new DatabaseId(5), "x").text()).isEqualTo("2:5:x");
-    assertThat(IdempotencyKey.inCollection(new CollectionId(5), "x").text()).isEqualTo("3:5:x");
+    assertThat(IdempotencyKey.inCluster("2:5:x").encoded()).isEqualTo("1:0:2:5:x");
+    assertThat(IdempotencyKey.inDatabase(new DatabaseId(5), "x").encoded()).isEqualTo("2:5:x");
+    assertThat(IdempotencyKey.inCollection(new CollectionId(5), "x").encoded()).isEqualTo("3:5:x");
   }
 }

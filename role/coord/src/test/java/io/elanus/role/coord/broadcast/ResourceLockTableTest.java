@@ -19,7 +19,7 @@ class ResourceLockTableTest {
   private final List<String> granted = new ArrayList<>();
 
   private ResourceLockTable.Request acquire(String owner, ResourceKey... keys) {
-    return table.acquire(ResourceKeys.normalized(List.of(keys)), owner, () -> granted.add(owner));
+    return table.acquire(ResourceKeys.normalize(List.of(keys)), owner, () -> granted.add(owner));
   }
 
   @Test
@@ -27,14 +27,14 @@ class ResourceLockTableTest {
     ResourceKey collection = ResourceKey.exclusiveCollection("d", "c");
 
     List<ResourceKey> keys =
-        ResourceKeys.normalized(List.of(SHARED, collection, EXCLUSIVE, collection));
+        ResourceKeys.normalize(List.of(SHARED, collection, EXCLUSIVE, collection));
 
     assertThat(keys).containsExactly(collection, EXCLUSIVE, ResourceKey.sharedCluster());
   }
 
   @Test
   void callersClusterKeyReplacesTheSharedOne() {
-    assertThat(ResourceKeys.normalized(List.of(ResourceKey.exclusiveCluster())))
+    assertThat(ResourceKeys.normalize(List.of(ResourceKey.exclusiveCluster())))
         .containsExactly(ResourceKey.exclusiveCluster());
   }
 
@@ -142,7 +142,7 @@ class ResourceLockTableTest {
             new ResourceKey(ResourceKey.Domain.DB_NAME, "k" + rng.nextInt(3), rng.nextInt(2) == 0));
       }
       requests.put(
-          id, table.acquire(ResourceKeys.normalized(keys), "r" + id, () -> holding.add(id)));
+          id, table.acquire(ResourceKeys.normalize(keys), "r" + id, () -> holding.add(id)));
       if (rng.nextInt(3) == 0 && !holding.isEmpty()) {
         release(requests, holding, rng);
         served++;

@@ -1,11 +1,11 @@
 package io.elanus.role.coord.imports;
 
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.P2;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.V1;
-import static io.elanus.role.coord.world.DataWorld.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,10 +16,10 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
-import io.elanus.role.coord.broadcast.Acked;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.role.coord.world.DataWorld;
-import io.elanus.role.coord.world.FakeDataNode.Build;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDataNode.Build;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
@@ -41,16 +41,17 @@ import org.junit.jupiter.api.Test;
 class ImportCoordTest {
   private static final long JOB = 77;
 
-  private DataWorld world = new DataWorld(2);
+  private DataCoordFixture world = new DataCoordFixture(2);
 
   private Effect acked(PartitionId partition, Map<String, String> options, String... files) {
     Message.Import message = new Message.Import(JOB, ID, partition, units(files), options);
-    Acked acked =
-        new Acked(
+    AckedBroadcast acked =
+        new AckedBroadcast(
             new BroadcastId(5),
             message,
             List.of(
-                new Acked.Copy(V0.pchannel().controlChannel(), new MessageId(1), new HybridTs(5))));
+                new AckedBroadcast.Copy(
+                    V0.pchannel().controlChannel(), new MessageId(1), new HybridTs(5))));
     return world.imports.acked(message, acked);
   }
 
@@ -109,7 +110,7 @@ class ImportCoordTest {
   @Test
   void aRestartAfterAnyStepGoesOnAndBringsEachRowOnce() {
     for (int steps = 0; steps <= 4; steps++) {
-      world = new DataWorld(2);
+      world = new DataCoordFixture(2);
       world.dataNode.auto = false;
       start("import/a.json", "import/b.json");
       for (int i = 0; i < steps; i++) {
@@ -188,7 +189,7 @@ class ImportCoordTest {
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
 
-    world = new DataWorld(2);
+    world = new DataCoordFixture(2);
     startManual();
     store(false);
     world.restart();
@@ -298,7 +299,8 @@ class ImportCoordTest {
 
   private int deltas() {
     return world
-        .await(world.segments.channelRecovery(DataWorld.CONTEXT, new FindChannelRecovery(V0)))
+        .await(
+            world.segments.channelRecovery(DataCoordFixture.CONTEXT, new FindChannelRecovery(V0)))
         .deltas()
         .size();
   }

@@ -1,11 +1,11 @@
 package io.elanus.role.coord.imports;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.P2;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.world.DataWorld;
+import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.ImportPhase;
@@ -40,7 +40,7 @@ class RestoreTest {
   private static final VChannel W0 = new VChannel("by-dev-rootcoord-dml_2_2v0");
   private static final VChannel W1 = new VChannel("by-dev-rootcoord-dml_3_2v1");
 
-  private final DataWorld world = new DataWorld(2);
+  private final DataCoordFixture world = new DataCoordFixture(2);
 
   private void snapshot(SegmentMeta... segments) {
     world.catalog.snapshots.add(

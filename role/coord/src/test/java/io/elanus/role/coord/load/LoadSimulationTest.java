@@ -1,14 +1,14 @@
 package io.elanus.role.coord.load;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.P2;
-import static io.elanus.role.coord.world.DataWorld.QUERY;
-import static io.elanus.role.coord.world.DataWorld.STREAMING;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.V1;
-import static io.elanus.role.coord.world.DataWorld.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
+import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -19,9 +19,9 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.world.DataWorld;
-import io.elanus.role.coord.world.FakeDataNode;
-import io.elanus.role.coord.world.FakeQueryNode;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDataNode;
+import io.elanus.role.coord.fixture.FakeQueryNode;
 import io.elanus.testkit.Seeds;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -86,7 +86,7 @@ class LoadSimulationTest {
 
   private static final class Run {
     private final Rng rng;
-    private final DataWorld world;
+    private final DataCoordFixture world;
     private final SimDelegator delegator = new SimDelegator();
     private final TreeMap<SegmentId, Original> originals = new TreeMap<>();
     private final TreeSet<SegmentId> acked = new TreeSet<>();
@@ -101,7 +101,7 @@ class LoadSimulationTest {
 
     Run(Rng rng) {
       this.rng = rng;
-      this.world = new DataWorld(2, new TestThreads(rng.split("threads")));
+      this.world = new DataCoordFixture(2, new TestThreads(rng.split("threads")));
       world.delegators.up(STREAMING, delegator);
       world.dataNode.auto = false;
       world.queryNode.auto = false;
@@ -180,7 +180,7 @@ class LoadSimulationTest {
               new SegmentId(id),
               new SegmentMeta.Place(ID, partition, vchannel),
               path,
-              DataWorld.stats(id, rows));
+              DataCoordFixture.stats(id, rows));
       originals.put(meta.id(), new Original(meta));
       delegator.grow(meta);
       report(meta);

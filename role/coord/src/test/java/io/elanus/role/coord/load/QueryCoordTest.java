@@ -1,14 +1,14 @@
 package io.elanus.role.coord.load;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.P2;
-import static io.elanus.role.coord.world.DataWorld.QUERY;
-import static io.elanus.role.coord.world.DataWorld.STREAMING;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.V1;
-import static io.elanus.role.coord.world.DataWorld.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
+import static io.elanus.role.coord.fixture.DataCoordFixture.STREAMING;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,9 +19,9 @@ import io.elanus.base.id.IndexId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.world.DataWorld;
-import io.elanus.role.coord.world.FakeDelegator;
-import io.elanus.role.coord.world.FakeQueryNode;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDelegator;
+import io.elanus.role.coord.fixture.FakeQueryNode;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -38,7 +38,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class QueryCoordTest {
-  private final DataWorld world = new DataWorld(2);
+  private final DataCoordFixture world = new DataCoordFixture(2);
 
   private void assertRefused(ErrorCode code, String text) {
     assertThatThrownBy(world::shards)
@@ -186,7 +186,7 @@ class QueryCoordTest {
     world.dataNode.auto = false;
     SegmentMeta.Place place = new SegmentMeta.Place(ID, P1, V0);
     for (long id = 1; id <= 3; id++) {
-      SegmentStats small = DataWorld.stats(id, 2000);
+      SegmentStats small = DataCoordFixture.stats(id, 2000);
       world.flush(
           id,
           place,

@@ -1,13 +1,13 @@
 package io.elanus.role.coord.load;
 
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.QUERY;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.QUERY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.NodeId;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeQueryNode;
 import io.elanus.role.coord.load.ReplicaNodes.Share;
-import io.elanus.role.coord.world.DataWorld;
-import io.elanus.role.coord.world.FakeQueryNode;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryCoordService.Replica;
 import java.time.Duration;
@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class ReplicaLoadTest {
-  private final DataWorld world = new DataWorld(2);
+  private final DataCoordFixture world = new DataCoordFixture(2);
 
   private Map<Long, List<Long>> places() {
     TreeMap<Long, List<Long>> places = new TreeMap<>();

@@ -1,17 +1,17 @@
 package io.elanus.role.coord.segments;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.world.DataWorld;
+import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.meta.SnapshotMeta.Contents;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class CapturesTest {
-  private final DataWorld world = new DataWorld(2);
+  private final DataCoordFixture world = new DataCoordFixture(2);
 
   private CompletableFuture<Contents> capture() {
     CompletableFuture<Contents> taken = world.segments.capture(CONTEXT, world.collection());

@@ -1,9 +1,9 @@
 package io.elanus.role.coord.segments;
 
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.stats;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.stats;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.MessageId;

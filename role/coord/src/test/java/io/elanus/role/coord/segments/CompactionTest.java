@@ -1,11 +1,11 @@
 package io.elanus.role.coord.segments;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.NUMBER;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.P2;
-import static io.elanus.role.coord.world.DataWorld.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,8 +18,8 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.world.DataWorld;
-import io.elanus.role.coord.world.FakeDataNode;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDataNode;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
@@ -29,7 +29,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class CompactionTest {
-  private final DataWorld world = new DataWorld(2);
+  private final DataCoordFixture world = new DataCoordFixture(2);
 
   @Test
   void smallSegmentsAreMergedAndTheirFilesRemoved() {
@@ -353,8 +353,8 @@ class CompactionTest {
     long day = Duration.ofDays(1).toMillis();
     List<Long> ends = List.of((start + day) * 1000, (start + 2 * day) * 1000);
     SegmentMeta.Place place = new SegmentMeta.Place(ID, P1, V0);
-    world.flush(1, place, DataWorld.stats(1, 5000, new SegmentStats.Spread(NUMBER, ends)));
-    world.flush(2, place, DataWorld.stats(2, 5000));
+    world.flush(1, place, DataCoordFixture.stats(1, 5000, new SegmentStats.Spread(NUMBER, ends)));
+    world.flush(2, place, DataCoordFixture.stats(2, 5000));
     world.checkpoint(V0, HybridTs.of(start + 3 * day, 0).value());
     world.dataNode.compactedRows = 4000;
 
@@ -429,7 +429,7 @@ class CompactionTest {
     world.threads.pump();
 
     FakeDataNode.Merge merge = world.dataNode.merges.getFirst();
-    assertThat(merge.request().sortedBy()).isEqualTo(DataWorld.NUMBER);
+    assertThat(merge.request().sortedBy()).isEqualTo(DataCoordFixture.NUMBER);
     assertThat(merge.request().inputs()).hasSize(1);
     world.dataNode.finish(merge);
     world.threads.pump();

@@ -1,13 +1,13 @@
 package io.elanus.role.coord.segments;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.NUMBER;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.P2;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.V1;
-import static io.elanus.role.coord.world.DataWorld.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,7 +18,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
-import io.elanus.role.coord.world.DataWorld;
+import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
@@ -40,7 +40,7 @@ class DataCoordTest {
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
-  private final DataWorld world = new DataWorld(2);
+  private final DataCoordFixture world = new DataCoordFixture(2);
 
   private static void assertCode(Runnable call, ErrorCode code) {
     assertThatThrownBy(call::run)

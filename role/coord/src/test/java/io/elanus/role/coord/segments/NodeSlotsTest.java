@@ -3,7 +3,7 @@ package io.elanus.role.coord.segments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.NodeId;
-import io.elanus.role.coord.world.DataWorld;
+import io.elanus.role.coord.fixture.DataCoordFixture;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +14,7 @@ class NodeSlotsTest {
   /// As those of jobs that failed with all their files still waiting.
   @Test
   void anyNumberOfTasksMayEndAtOnce() {
-    DataWorld world = new DataWorld(1);
+    DataCoordFixture world = new DataCoordFixture(1);
     NodeSlots slots = new NodeSlots(world.segments.work(), world.dataNodes);
     slots.submit(_ -> {}); // Keeps the only node.
     AtomicInteger ended = new AtomicInteger();
@@ -33,7 +33,7 @@ class NodeSlotsTest {
 
   @Test
   void aNodeThatComesWhileTheTaskOfALostOneHangsIsUsed() {
-    DataWorld world = new DataWorld(1);
+    DataCoordFixture world = new DataCoordFixture(1);
     NodeSlots slots = new NodeSlots(world.segments.work(), world.dataNodes);
     List<NodeId> used = new ArrayList<>();
     slots.submit(used::add);

@@ -1,12 +1,12 @@
 package io.elanus.role.coord.segments;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.world.DataWorld;
+import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
 import io.elanus.wire.service.DataCoordService.PinReads;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class ReadPinsTest {
   private static final HybridTs SNAPSHOT = new HybridTs(500);
 
-  private final DataWorld world = new DataWorld(1);
+  private final DataCoordFixture world = new DataCoordFixture(1);
 
   private void page() {
     world.await(world.segments.pinReads(CONTEXT, new PinReads(ID, SNAPSHOT)));

@@ -1,10 +1,10 @@
 package io.elanus.role.coord.segments;
 
-import static io.elanus.role.coord.world.DataWorld.CONTEXT;
-import static io.elanus.role.coord.world.DataWorld.ID;
-import static io.elanus.role.coord.world.DataWorld.P1;
-import static io.elanus.role.coord.world.DataWorld.V0;
-import static io.elanus.role.coord.world.DataWorld.VECTOR;
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.cancel.Cancellation;
@@ -13,7 +13,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.NodeId;
-import io.elanus.role.coord.world.DataWorld;
+import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -28,7 +28,7 @@ class TaskAttemptsTest {
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
-  private final DataWorld world = new DataWorld(1);
+  private final DataCoordFixture world = new DataCoordFixture(1);
 
   private IndexMeta startBuild() {
     world.dataNode.auto = false;
@@ -235,7 +235,7 @@ class TaskAttemptsTest {
             index.userParams(),
             index.buildParams(),
             index.createdTs()));
-    world.flush(4, new SegmentMeta.Place(other, P1, V0), DataWorld.stats(4, 2000));
+    world.flush(4, new SegmentMeta.Place(other, P1, V0), DataCoordFixture.stats(4, 2000));
     world.threads.advance(Duration.ofSeconds(10));
 
     assertThat(world.dataNode.builds)

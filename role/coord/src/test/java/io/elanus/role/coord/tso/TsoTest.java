@@ -40,7 +40,7 @@ class TsoTest {
 
   private Tso open() {
     FencedStore store = new FencedStore(meta);
-    threads.await(store.takeTerm());
+    threads.await(store.acquireTerm());
     Tso tso = new Tso(threads, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
     threads.await(tso.start());
     return tso;
@@ -67,7 +67,7 @@ class TsoTest {
   void aCoordinatorThatMayNotLeadGrantsNothing() {
     AtomicBoolean held = new AtomicBoolean(true);
     FencedStore store = new FencedStore(meta);
-    threads.await(store.takeTerm());
+    threads.await(store.acquireTerm());
     Tso tso = new Tso(threads, store, terms, held::get, new SimpleMeterRegistry());
     threads.await(tso.start());
     HybridTs last = alloc(tso, 1);
@@ -213,7 +213,7 @@ class TsoTest {
     try (SystemThreads system =
         new SystemThreads("test", (_, fault) -> System.err.println(fault))) {
       FencedStore store = new FencedStore(new MemoryMetaStore(system.clock(), system.timers()));
-      store.takeTerm().join();
+      store.acquireTerm().join();
       Tso tso = new Tso(system, store, terms, Leadership.SOLE, new SimpleMeterRegistry());
       tso.start().join();
       List<long[]> ranges = new ArrayList<>();

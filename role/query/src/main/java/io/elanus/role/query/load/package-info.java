@@ -1,4 +1,4 @@
-/// Sealed segments of a QueryNode: start at [io.elanus.role.query.load.QueryNode].
+/// Sealed segments of a QueryNode: start at [QueryNode].
 @NullMarked
 package io.elanus.role.query.load;
 

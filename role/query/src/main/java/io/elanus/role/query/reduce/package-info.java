@@ -1,5 +1,4 @@
-/// Merges of sorted results: hits by score ([io.elanus.role.query.reduce.HitMerge]), rows by
-/// primary key ([io.elanus.role.query.reduce.RowMerge]).
+/// Merges of sorted results: hits by score ([HitMerge]), rows by primary key ([RowMerge]).
 @NullMarked
 package io.elanus.role.query.reduce;
 

@@ -1,0 +1,174 @@
+package io.elanus.role.coord.broadcast;
+
+import io.elanus.base.bytes.ByteReader;
+import io.elanus.base.bytes.ByteWriter;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FormatErrors;
+import io.elanus.base.id.BroadcastId;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.wire.message.MessageCodec;
+import io.elanus.wire.message.WalMessage;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// Stored form of a broadcast task, version 2, under `broadcast/task/<id, 20 digits>`:
+///
+/// | part | bytes |
+/// | --- | --- |
+/// | version | u8 = 2 |
+/// | state | u8: 1 pending, 2 replicated, 3 tombstone |
+/// | kind | u8: why its tombstone is kept, [TombstoneKeeper.Kind] |
+/// | message | blob: the control channel's copy (MessageCodec); of a tombstone its key in the [IdempotencyIndex], empty without one |
+/// | copies | varint count, then each: vchannel text, u8 (1 appended, 2 acked), position i64, tick i64 |
+///
+/// A start reads every tombstone, so they are small: the message of one with a key lies under
+/// `broadcast/message/<id, 20 digits>`, for retries. Version 1 had it in the tombstone.
+///
+/// Thread-safe: stateless.
+final class BroadcastTaskCodec {
+  static final String PREFIX = "broadcast/task/";
+  private static final String MESSAGE_PREFIX = "broadcast/message/";
+  private static final int VERSION = 2;
+  private static final int APPENDED = 1;
+  private static final int ACKED = 2;
+
+  private BroadcastTaskCodec() {}
+
+  /// An entry as read.
+  sealed interface Stored {}
+
+  record Unfinished(BroadcastTask task) implements Stored {}
+
+  /// `key` is that of the [IdempotencyIndex], null without one. `message` is null unless version 1
+  /// stored it here.
+  record Tombstone(
+      BroadcastId id,
+      TombstoneKeeper.Kind kind,
+      @Nullable String key,
+      List<AckedBroadcast.Copy> copies,
+      @Nullable WalMessage message)
+      implements Stored {}
+
+  static String key(BroadcastId id) {
+    return PREFIX + FencedStore.idInKey(id.value());
+  }
+
+  /// Where the message of a tombstone with an idempotency key lies.
+  static String messageKey(BroadcastId id) {
+    return MESSAGE_PREFIX + FencedStore.idInKey(id.value());
+  }
+
+  /// Makes the task a tombstone, with the effect of its callback.
+  static void putTombstone(AckCallback.Effect effect, BroadcastTask task) {
+    effect.changes().put(key(task.id()), encode(task, BroadcastTask.State.TOMBSTONE));
+    if (task.idempotencyKey() != null) {
+      effect.bulkChanges().put(messageKey(task.id()), MessageCodec.encode(task.message()));
+    }
+  }
+
+  /// The bytes of `task` as if it were in `state`.
+  static byte[] encode(BroadcastTask task, BroadcastTask.State state) {
+    ByteWriter out = new ByteWriter(state == BroadcastTask.State.TOMBSTONE ? 256 : 1024);
+    out.u8(VERSION).u8(state.number()).u8(task.tombstoneKind().number());
+    if (state == BroadcastTask.State.TOMBSTONE) {
+      out.text(Objects.requireNonNullElse(task.idempotencyKey(), ""));
+    } else {
+      out.blob(MessageCodec.encode(task.message()));
+    }
+    out.varint(task.copies().size());
+    for (BroadcastTask.Copy copy : task.copies()) {
+      out.text(copy.vchannel.name());
+      out.u8((copy.appended ? APPENDED : 0) | (copy.acked || copy.ackReceived ? ACKED : 0));
+      out.i64(copy.position.value()).i64(copy.tick.value());
+    }
+    return out.toArray();
+  }
+
+  /// Reads what [#encode] wrote; error 1009 when it is something else, 3000 when a newer version
+  /// wrote it. Both name the task.
+  static Stored decode(KeyValue entry) {
+    BroadcastId id = new BroadcastId(Long.parseLong(entry.key().substring(PREFIX.length())));
+    ByteReader in = new ByteReader(entry.value());
+    int version = readVersion(id, in);
+    BroadcastTask.State state = stateOf(id, in.u8());
+    TombstoneKeeper.Kind kind = kindOf(id, in.u8());
+    byte[] content = in.blob();
+    List<BroadcastTask.Copy> copies = readCopies(in);
+    if (state != BroadcastTask.State.TOMBSTONE) {
+      return new Unfinished(new BroadcastTask(state, messageOf(id, content), copies));
+    }
+    List<AckedBroadcast.Copy> positions = BroadcastTask.positions(copies);
+    if (content.length == 0) {
+      return new Tombstone(id, kind, null, positions, null);
+    }
+    if (version == VERSION) {
+      return new Tombstone(id, kind, new String(content, StandardCharsets.UTF_8), positions, null);
+    }
+    WalMessage message = messageOf(id, content);
+    return new Tombstone(id, kind, IdempotencyIndex.keyOf(message), positions, message);
+  }
+
+  private static int readVersion(BroadcastId id, ByteReader in) {
+    int version = in.u8();
+    if (version > VERSION) {
+      throw FormatErrors.newer("broadcast task " + id, version, VERSION);
+    }
+    if (version < 1) {
+      throw DbException.described(
+          ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has version " + version);
+    }
+    return version;
+  }
+
+  private static List<BroadcastTask.Copy> readCopies(ByteReader in) {
+    int count = Math.toIntExact(in.varint());
+    List<BroadcastTask.Copy> copies = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      BroadcastTask.Copy copy = new BroadcastTask.Copy(new VChannel(in.text()));
+      int bits = in.u8();
+      copy.appended = (bits & APPENDED) != 0;
+      copy.acked = (bits & ACKED) != 0;
+      copy.position = new MessageId(in.i64());
+      copy.tick = new HybridTs(in.i64());
+      copies.add(copy);
+    }
+    return copies;
+  }
+
+  /// The message of a task, stored with it or under [#messageKey].
+  static WalMessage messageOf(BroadcastId id, byte[] bytes) {
+    try {
+      return MessageCodec.decode(bytes);
+    } catch (DbException e) {
+      throw e.inContext("broadcast task " + id);
+    }
+  }
+
+  private static BroadcastTask.State stateOf(BroadcastId id, int number) {
+    for (BroadcastTask.State state : BroadcastTask.State.values()) {
+      if (state.number() == number) {
+        return state;
+      }
+    }
+    throw DbException.described(
+        ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has state " + number);
+  }
+
+  private static TombstoneKeeper.Kind kindOf(BroadcastId id, int number) {
+    for (TombstoneKeeper.Kind kind : TombstoneKeeper.Kind.values()) {
+      if (kind.number() == number) {
+        return kind;
+      }
+    }
+    throw DbException.described(
+        ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " is of kind " + number);
+  }
+}

@@ -1,0 +1,506 @@
+package io.elanus.role.coord.catalog;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.AliasMeta;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.FileResourceMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/// The catalog in memory, and how it is stored (see [CatalogKeys]). Written by ack callbacks after
+/// their transaction is durable.
+///
+/// Thread-safe: readers use concurrent maps of immutable values; writers are on the broadcaster's
+/// loop. A name is entered before an old one is removed, so a renamed collection is always found.
+public final class Catalog implements CatalogView {
+  /// A name within a database.
+  private record Name(DatabaseId database, String name) implements Comparable<Name> {
+    @Override
+    public int compareTo(Name other) {
+      int byDatabase = database.compareTo(other.database);
+      return byDatabase != 0 ? byDatabase : name.compareTo(other.name);
+    }
+  }
+
+  /// Stored form of [#startPositions].
+  record StartPositions(CollectionId collectionId, List<ChannelCheckpoint> channels) {
+    StartPositions {
+      channels = List.copyOf(channels);
+    }
+  }
+
+  private final ConcurrentSkipListMap<String, DatabaseMeta> databases =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, CollectionMeta> collections =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Name, CollectionId> names = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<Name, AliasMeta> aliases = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, List<String>> aliasesOf =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, List<IndexMeta>> indexes =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, List<SnapshotMeta>> snapshots =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<String, FileResourceMeta> fileResources =
+      new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, LoadMeta> loads = new ConcurrentSkipListMap<>();
+  private final ConcurrentSkipListMap<CollectionId, StartPositions> startPositions =
+      new ConcurrentSkipListMap<>();
+  // Sizes of concurrent maps take a walk over them, so those that limits ask for are kept.
+  private final ConcurrentSkipListMap<DatabaseId, Integer> collectionCounts =
+      new ConcurrentSkipListMap<>();
+  private final RbacCatalog rbac = new RbacCatalog();
+  private final CatalogSize size = new CatalogSize();
+  private volatile ReplicateConfig replication = ReplicateConfig.NONE;
+
+  /// Replaced as a whole: what one group loses the other has at the same moment.
+  private volatile SortedMap<String, ResourceGroupMeta> resourceGroups =
+      new TreeMap<>(Map.of(ResourceGroupMeta.DEFAULT.name(), ResourceGroupMeta.DEFAULT));
+
+  private volatile int collectionCount;
+  private volatile long capacity;
+
+  /// Reads everything; makes the default database and what `defaults` wants when they are missing.
+  public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults) {
+    return store
+        .prefix(CatalogKeys.ROOT)
+        .thenCompose(stored -> {
+          stored.entries().forEach(entry -> loadEntry(entry.key(), entry.value()));
+          Message.AlterAccess missing = rbac.finishLoading(defaults);
+          boolean isNew = !databases.containsKey(DatabaseMeta.DEFAULT_NAME);
+          if (!isNew && missing.equals(Message.AlterAccess.NONE)) {
+            return CompletableFuture.completedFuture(null);
+          }
+          DatabaseMeta defaultDatabase =
+              new DatabaseMeta(
+                  DatabaseMeta.DEFAULT_ID, DatabaseMeta.DEFAULT_NAME, Map.of(), HybridTs.ZERO);
+          Txn.Builder txn = Txn.builder();
+          if (isNew) {
+            txn.put(CatalogKeys.database(defaultDatabase.id()), WireJson.write(defaultDatabase));
+          }
+          rbac.write(missing, txn);
+          return store
+              .commit(txn)
+              .thenRun(() -> {
+                if (isNew) {
+                  putDatabase(defaultDatabase);
+                }
+                rbac.apply(missing);
+              });
+        })
+        .thenRun(() -> rbac.apply(defaults.builtInRolesChange()));
+  }
+
+  private void loadEntry(String key, byte[] value) {
+    if (key.startsWith(CatalogKeys.DATABASES)) {
+      putDatabase(WireJson.read(value, DatabaseMeta.class));
+    } else if (key.startsWith(CatalogKeys.COLLECTIONS)) {
+      putCollection(WireJson.read(value, CollectionMeta.class));
+    } else if (key.startsWith(CatalogKeys.START_POSITIONS)) {
+      putStartPositions(WireJson.read(value, StartPositions.class));
+    } else if (key.startsWith(CatalogKeys.ALIASES)) {
+      putAlias(WireJson.read(value, AliasMeta.class));
+    } else if (key.startsWith(CatalogKeys.INDEXES)) {
+      putIndex(WireJson.read(value, IndexMeta.class));
+    } else if (key.startsWith(CatalogKeys.SNAPSHOTS)) {
+      putSnapshot(WireJson.read(value, SnapshotMeta.class));
+    } else if (key.startsWith(CatalogKeys.LOADS)) {
+      putLoad(WireJson.read(value, LoadMeta.class));
+    } else if (key.equals(CatalogKeys.REPLICATION)) {
+      putReplication(WireJson.read(value, ReplicateConfig.class));
+    } else if (key.startsWith(CatalogKeys.RESOURCE_GROUPS)) {
+      putResourceGroups(List.of(WireJson.read(value, ResourceGroupMeta.class)));
+    } else if (key.startsWith(CatalogKeys.FILE_RESOURCES)) {
+      putFileResource(WireJson.read(value, FileResourceMeta.class));
+    } else {
+      rbac.loadEntry(key, value);
+    }
+  }
+
+  // Reads.
+
+  public CatalogSize size() {
+    return size;
+  }
+
+  public @Nullable DatabaseMeta database(String name) {
+    return databases.get(name);
+  }
+
+  /// The database of this name; error 800.
+  public DatabaseMeta requireDatabase(String name) {
+    DatabaseMeta database = databases.get(name);
+    if (database == null) {
+      throw CatalogErrors.databaseNotFound(name);
+    }
+    return database;
+  }
+
+  /// By name.
+  public List<DatabaseMeta> databases() {
+    return List.copyOf(databases.values());
+  }
+
+  @Override
+  public @Nullable CollectionMeta collection(CollectionId id) {
+    return collections.get(id);
+  }
+
+  /// By its own name, not by an alias.
+  public @Nullable CollectionMeta collectionByName(DatabaseMeta database, String name) {
+    CollectionId id = names.get(new Name(database.id(), name));
+    return id == null ? null : collections.get(id);
+  }
+
+  /// By name or alias.
+  public @Nullable CollectionMeta resolve(DatabaseMeta database, String nameOrAlias) {
+    CollectionMeta direct = collectionByName(database, nameOrAlias);
+    if (direct != null) {
+      return direct;
+    }
+    AliasMeta alias = aliases.get(new Name(database.id(), nameOrAlias));
+    return alias == null ? null : collections.get(alias.collectionId());
+  }
+
+  /// By name or alias; errors 800 and 100.
+  public CollectionMeta requireCollection(String databaseName, String nameOrAlias) {
+    CollectionMeta meta = resolve(requireDatabase(databaseName), nameOrAlias);
+    if (meta == null) {
+      throw CatalogErrors.collectionNotFound(databaseName, nameOrAlias);
+    }
+    return meta;
+  }
+
+  /// The name behind `nameOrAlias`, or itself when nothing is found; for resource keys.
+  public String resolveName(String databaseName, String nameOrAlias) {
+    DatabaseMeta database = databases.get(databaseName);
+    CollectionMeta meta = database == null ? null : resolve(database, nameOrAlias);
+    return meta == null ? nameOrAlias : meta.name();
+  }
+
+  @Override
+  public List<CollectionMeta> collections() {
+    return List.copyOf(collections.values());
+  }
+
+  /// Ordered by name.
+  public List<CollectionMeta> collectionsOf(DatabaseMeta database) {
+    List<CollectionMeta> found = new ArrayList<>();
+    for (CollectionId id : inDatabase(names, database).values()) {
+      CollectionMeta meta = collections.get(id);
+      if (meta != null) {
+        found.add(meta);
+      }
+    }
+    return found;
+  }
+
+  private static <V> Map<Name, V> inDatabase(
+      ConcurrentSkipListMap<Name, V> map, DatabaseMeta database) {
+    Name from = new Name(database.id(), "");
+    Name to = new Name(new DatabaseId(database.id().value() + 1), "");
+    return map.subMap(from, true, to, false);
+  }
+
+  public int collectionCountOf(DatabaseMeta database) {
+    return collectionCounts.getOrDefault(database.id(), 0);
+  }
+
+  public boolean isEmpty(DatabaseMeta database) {
+    return inDatabase(names, database).isEmpty();
+  }
+
+  public int collectionCount() {
+    return collectionCount;
+  }
+
+  /// Sum over all collections of shards times partitions.
+  public long capacity() {
+    return capacity;
+  }
+
+  public @Nullable AliasMeta alias(DatabaseMeta database, String alias) {
+    return aliasOf(database.id(), alias);
+  }
+
+  @Nullable AliasMeta aliasOf(DatabaseId database, String alias) {
+    return aliases.get(new Name(database, alias));
+  }
+
+  /// Of a database, ordered by name.
+  public List<AliasMeta> aliases(DatabaseMeta database) {
+    return List.copyOf(inDatabase(aliases, database).values());
+  }
+
+  /// Of a collection, ordered.
+  public List<String> aliasesOf(CollectionId id) {
+    return aliasesOf.getOrDefault(id, List.of());
+  }
+
+  @Override
+  public List<IndexMeta> indexes(CollectionId id) {
+    return indexes.getOrDefault(id, List.of());
+  }
+
+  @Override
+  public List<SnapshotMeta> snapshots(CollectionId id) {
+    return snapshots.getOrDefault(id, List.of());
+  }
+
+  public @Nullable SnapshotMeta snapshot(CollectionId collection, String name) {
+    for (SnapshotMeta snapshot : snapshots(collection)) {
+      if (snapshot.name().equals(name)) {
+        return snapshot;
+      }
+    }
+    return null;
+  }
+
+  /// The one with the pin `pinId`.
+  public @Nullable SnapshotMeta pinnedSnapshot(long pinId) {
+    for (List<SnapshotMeta> ofCollection : snapshots.values()) {
+      for (SnapshotMeta snapshot : ofCollection) {
+        if (snapshot.pins().stream().anyMatch(pin -> pin.id() == pinId)) {
+          return snapshot;
+        }
+      }
+    }
+    return null;
+  }
+
+  @Override
+  public List<FileResourceMeta> fileResources() {
+    return List.copyOf(fileResources.values());
+  }
+
+  public @Nullable FileResourceMeta fileResource(String name) {
+    return fileResources.get(name);
+  }
+
+  @Override
+  public @Nullable LoadMeta load(CollectionId id) {
+    return loads.get(id);
+  }
+
+  @Override
+  public List<LoadMeta> loads() {
+    return List.copyOf(loads.values());
+  }
+
+  @Override
+  public List<ChannelCheckpoint> startPositions(CollectionId id) {
+    StartPositions found = startPositions.get(id);
+    return found == null ? List.of() : found.channels();
+  }
+
+  public RbacCatalog rbac() {
+    return rbac;
+  }
+
+  public ReplicateConfig replication() {
+    return replication;
+  }
+
+  /// Error 3000 with `rejection` when clusters replicate: objects in the store are each one's own.
+  public void requireNoReplication(String rejection) {
+    if (replication.clusters().size() > 1) {
+      throw DbException.of(ErrorCode.OPERATION_UNSUPPORTED, rejection);
+    }
+  }
+
+  public @Nullable ResourceGroupMeta resourceGroup(String name) {
+    return resourceGroups.get(name);
+  }
+
+  /// Ordered by name.
+  public List<ResourceGroupMeta> resourceGroups() {
+    return List.copyOf(resourceGroups.values());
+  }
+
+  // Writes, on the broadcaster's loop only.
+
+  public void putResourceGroups(List<ResourceGroupMeta> changed) {
+    SortedMap<String, ResourceGroupMeta> next = new TreeMap<>(resourceGroups);
+    changed.forEach(group -> next.put(group.name(), group));
+    resourceGroups = next;
+  }
+
+  void removeResourceGroup(String name) {
+    SortedMap<String, ResourceGroupMeta> next = new TreeMap<>(resourceGroups);
+    next.remove(name);
+    resourceGroups = next;
+  }
+
+  void putReplication(ReplicateConfig config) {
+    replication = config;
+  }
+
+  void putDatabase(DatabaseMeta meta) {
+    size.add(meta);
+    size.remove(databases.put(meta.name(), meta));
+  }
+
+  void removeDatabase(String name) {
+    size.remove(databases.remove(name));
+  }
+
+  private static long capacityOf(CollectionMeta meta) {
+    return (long) meta.shards() * meta.partitions().size();
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // One writer: the broadcaster's loop.
+  void putCollection(CollectionMeta meta) {
+    CollectionMeta before = collections.put(meta.id(), meta);
+    if (before != null) {
+      subtractFromTotals(before);
+    }
+    collectionCount++;
+    size.add(meta);
+    capacity += capacityOf(meta);
+    collectionCounts.merge(meta.owner().databaseId(), 1, Integer::sum);
+    Name name = nameOf(meta);
+    names.put(name, meta.id());
+    if (before != null && !nameOf(before).equals(name)) {
+      names.remove(nameOf(before), meta.id());
+    }
+  }
+
+  @SuppressWarnings("NonAtomicVolatileUpdate") // One writer: the broadcaster's loop.
+  private void subtractFromTotals(CollectionMeta meta) {
+    collectionCount--;
+    size.remove(meta);
+    capacity -= capacityOf(meta);
+    collectionCounts.merge(meta.owner().databaseId(), -1, Integer::sum);
+  }
+
+  private static Name nameOf(CollectionMeta meta) {
+    return new Name(meta.owner().databaseId(), meta.name());
+  }
+
+  void removeCollection(CollectionId id) {
+    CollectionMeta before = collections.remove(id);
+    if (before != null) {
+      subtractFromTotals(before);
+      names.remove(nameOf(before), id);
+    }
+    indexes(id).forEach(size::remove);
+    snapshots(id).forEach(size::remove);
+    indexes.remove(id);
+    snapshots.remove(id);
+    loads.remove(id);
+    startPositions.remove(id);
+  }
+
+  void putStartPositions(StartPositions meta) {
+    startPositions.put(meta.collectionId(), meta);
+  }
+
+  /// Answers what the alias was before.
+  @Nullable AliasMeta putAlias(AliasMeta meta) {
+    AliasMeta before = aliases.put(new Name(meta.databaseId(), meta.alias()), meta);
+    if (before != null) {
+      unlinkAlias(before);
+    }
+    List<String> updated = new ArrayList<>(aliasesOf(meta.collectionId()));
+    updated.add(meta.alias());
+    updated.sort(null);
+    aliasesOf.put(meta.collectionId(), List.copyOf(updated));
+    return before;
+  }
+
+  void removeAlias(DatabaseId database, String alias) {
+    AliasMeta before = aliases.remove(new Name(database, alias));
+    if (before != null) {
+      unlinkAlias(before);
+    }
+  }
+
+  private void unlinkAlias(AliasMeta meta) {
+    List<String> remaining = new ArrayList<>(aliasesOf(meta.collectionId()));
+    remaining.remove(meta.alias());
+    if (remaining.isEmpty()) {
+      aliasesOf.remove(meta.collectionId());
+    } else {
+      aliasesOf.put(meta.collectionId(), List.copyOf(remaining));
+    }
+  }
+
+  void putIndex(IndexMeta meta) {
+    List<IndexMeta> updated = new ArrayList<>(indexes(meta.collectionId()));
+    size.removeIf(updated, index -> index.id().equals(meta.id()));
+    updated.add(meta);
+    size.add(meta);
+    updated.sort(Comparator.comparing(IndexMeta::id));
+    indexes.put(meta.collectionId(), List.copyOf(updated));
+  }
+
+  void removeIndex(CollectionId collection, IndexId id) {
+    List<IndexMeta> remaining = new ArrayList<>(indexes(collection));
+    size.removeIf(remaining, index -> index.id().equals(id));
+    if (remaining.isEmpty()) {
+      indexes.remove(collection);
+    } else {
+      indexes.put(collection, List.copyOf(remaining));
+    }
+  }
+
+  void putSnapshot(SnapshotMeta meta) {
+    CollectionId collection = meta.collection().id();
+    List<SnapshotMeta> updated = new ArrayList<>(snapshots(collection));
+    size.removeIf(updated, snapshot -> snapshot.id() == meta.id());
+    updated.add(meta);
+    size.add(meta);
+    updated.sort(Comparator.comparingLong(SnapshotMeta::id));
+    snapshots.put(collection, List.copyOf(updated));
+  }
+
+  void removeSnapshot(CollectionId collection, long id) {
+    List<SnapshotMeta> remaining = new ArrayList<>(snapshots(collection));
+    size.removeIf(remaining, snapshot -> snapshot.id() == id);
+    if (remaining.isEmpty()) {
+      snapshots.remove(collection);
+    } else {
+      snapshots.put(collection, List.copyOf(remaining));
+    }
+  }
+
+  void putFileResource(FileResourceMeta meta) {
+    fileResources.put(meta.name(), meta);
+  }
+
+  void removeFileResource(String name) {
+    fileResources.remove(name);
+  }
+
+  void putLoad(LoadMeta meta) {
+    loads.put(meta.collectionId(), meta);
+  }
+
+  void removeLoad(CollectionId id) {
+    loads.remove(id);
+  }
+}

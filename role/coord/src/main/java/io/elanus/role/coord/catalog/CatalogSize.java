@@ -1,0 +1,88 @@
+package io.elanus.role.coord.catalog;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.rows.JsonWeight;
+import io.elanus.wire.service.DdlRequest;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Estimates the heap of the catalog's databases, collections, indexes and snapshots. A catalog
+/// that outgrew the heap would also fail every restart.
+///
+/// Thread-safe.
+public final class CatalogSize {
+  /// Other roles keep copies, and a start reads the stored form as well.
+  private static final long COPIES = 4;
+
+  private long bytes;
+
+  public synchronized void add(Object entry) {
+    bytes += weight(entry);
+  }
+
+  public synchronized void remove(@Nullable Object entry) {
+    bytes -= entry == null ? 0 : weight(entry);
+  }
+
+  /// Removes the matching entries from the list and from the estimate.
+  <T> void removeIf(List<T> entries, Predicate<T> matches) {
+    entries.stream().filter(matches).forEach(this::remove);
+    entries.removeIf(matches);
+  }
+
+  /// Recovery reads a copy of the schema for each shard.
+  private static long weight(Object entry) {
+    return switch (entry) {
+      case CollectionMeta meta when meta.shards() > 1 ->
+          storedWeight(meta) + (meta.shards() - 1) * storedWeight(meta.schema());
+      case DdlRequest.CreateCollection create ->
+          Math.max(1, create.shards()) * storedWeight(create.schema())
+              + storedWeight(create.options());
+      case DdlRequest _ -> 0;
+      default -> storedWeight(entry);
+    };
+  }
+
+  private static long storedWeight(Object entry) {
+    byte[] stored = WireJson.write(entry);
+    return Math.max(COPIES * stored.length, JsonWeight.of(stored, 0, stored.length));
+  }
+
+  /// Throws error 3 if `request` would grow the catalog beyond `limitBytes`.
+  public synchronized void admit(DdlRequest request, long limitBytes) {
+    if (grows(request) && bytes + weight(request) > limitBytes) {
+      throw DbException.described(
+          ErrorCode.MEMORY_LIMIT_EXCEEDED,
+          "the catalog would exceed its limit of %d MB; drop collections or raise %s"
+              .formatted(limitBytes >> 20, MemoryBudget.SETTING));
+    }
+  }
+
+  private static boolean grows(DdlRequest request) {
+    return switch (request) {
+      case DdlRequest.CreateDatabase _,
+          DdlRequest.CreateCollection _,
+          DdlRequest.CreatePartition _,
+          DdlRequest.CreateIndex _,
+          DdlRequest.CreateSnapshot _,
+          DdlRequest.RestoreSnapshot _,
+          DdlRequest.RestoreExternalSnapshot _,
+          DdlRequest.AddField _,
+          DdlRequest.AddStruct _,
+          DdlRequest.AddFunction _,
+          DdlRequest.AddFunctionField _,
+          DdlRequest.AlterFunction _ ->
+          true;
+      case DdlRequest.AlterDatabase alter -> !alter.set().isEmpty();
+      case DdlRequest.AlterCollection alter -> !alter.set().isEmpty();
+      case DdlRequest.AlterField alter -> !alter.set().isEmpty();
+      case DdlRequest.AlterIndex alter -> !alter.set().isEmpty();
+      default -> false;
+    };
+  }
+}

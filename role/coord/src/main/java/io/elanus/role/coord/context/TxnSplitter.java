@@ -1,0 +1,52 @@
+package io.elanus.role.coord.context;
+
+import io.elanus.engine.storage.meta.Delete;
+import io.elanus.engine.storage.meta.Put;
+import io.elanus.engine.storage.meta.Txn;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Cuts a change into transactions that every metadata store takes: etcd's default is 128
+/// operations and 1.5 MB.
+///
+/// Confined to the caller.
+final class TxnSplitter {
+  private static final int MAX_OPERATIONS = 100;
+
+  private final List<Txn> txns = new ArrayList<>();
+  private final List<Put> puts = new ArrayList<>();
+  private final List<Delete> deletes = new ArrayList<>();
+  private long bytes;
+
+  private TxnSplitter() {}
+
+  /// The puts of `bulk`, its deletes, and `last` as a whole, in this order.
+  static List<Txn> split(Txn bulk, Txn last) {
+    TxnSplitter splitter = new TxnSplitter();
+    bulk.puts().forEach(put -> splitter.add(List.of(put), List.of()));
+    bulk.deletes().forEach(delete -> splitter.add(List.of(), List.of(delete)));
+    splitter.add(last.puts(), last.deletes());
+    splitter.finishTxn();
+    return splitter.txns;
+  }
+
+  private void add(List<Put> morePuts, List<Delete> moreDeletes) {
+    int operations = puts.size() + deletes.size();
+    long addedBytes = morePuts.stream().mapToLong(put -> put.value().length).sum();
+    if (operations > 0
+        && (operations + morePuts.size() + moreDeletes.size() > MAX_OPERATIONS
+            || bytes + addedBytes > FencedStore.MAX_VALUE_BYTES)) {
+      finishTxn();
+    }
+    puts.addAll(morePuts);
+    deletes.addAll(moreDeletes);
+    bytes += addedBytes;
+  }
+
+  private void finishTxn() {
+    txns.add(new Txn(List.of(), puts, deletes));
+    puts.clear();
+    deletes.clear();
+    bytes = 0;
+  }
+}

@@ -1,0 +1,96 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.AliasMeta;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.AlterAlias;
+import io.elanus.wire.service.DdlRequest.CreateAlias;
+import io.elanus.wire.service.DdlRequest.DropAlias;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Create, alter and drop aliases. All hold their database exclusively, so a name can't become a
+/// collection and an alias at the same time.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class AliasDdl {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+
+  AliasDdl(Catalog catalog, DdlRunner runner) {
+    this.catalog = catalog;
+    this.runner = runner;
+  }
+
+  private static List<ResourceKey> keys(String database) {
+    return KeyShape.DATABASE.of(database, "");
+  }
+
+  CompletableFuture<DdlReply> create(CallContext context, CreateAlias request) {
+    return runner.run(context, request, () -> keys(request.database()), () -> checkCreate(request));
+  }
+
+  private DdlPlan checkCreate(CreateAlias request) {
+    DatabaseMeta database = catalog.requireDatabase(request.database());
+    checkNoCollectionNamed(database, request.alias());
+    CollectionMeta target = catalog.requireCollection(request.database(), request.collection());
+    AliasMeta existing = catalog.alias(database, request.alias());
+    if (existing == null) {
+      return planAlias(database, request.alias(), target);
+    }
+    if (existing.collectionId().equals(target.id())) {
+      return DdlPlan.NO_OP;
+    }
+    CollectionMeta other = catalog.collection(existing.collectionId());
+    throw CatalogErrors.aliasAlreadyExists(
+        database.name(), request.alias(), other == null ? "" : other.name());
+  }
+
+  private void checkNoCollectionNamed(DatabaseMeta database, String alias) {
+    if (catalog.collectionByName(database, alias) != null) {
+      throw CatalogErrors.aliasConflict(database.name(), alias);
+    }
+  }
+
+  private DdlPlan planAlias(DatabaseMeta database, String alias, CollectionMeta target) {
+    AliasMeta meta = new AliasMeta(database.id(), alias, target.id(), HybridTs.ZERO);
+    return DdlPlan.change(runner.route(new Message.AlterAlias(meta)));
+  }
+
+  CompletableFuture<DdlReply> alter(CallContext context, AlterAlias request) {
+    return runner.run(context, request, () -> keys(request.database()), () -> checkAlter(request));
+  }
+
+  private DdlPlan checkAlter(AlterAlias request) {
+    DatabaseMeta database = catalog.requireDatabase(request.database());
+    checkNoCollectionNamed(database, request.alias());
+    CollectionMeta target = catalog.requireCollection(request.database(), request.collection());
+    AliasMeta existing = catalog.alias(database, request.alias());
+    if (existing == null) {
+      throw CatalogErrors.aliasNotFound(database.name(), request.alias());
+    }
+    return existing.collectionId().equals(target.id())
+        ? DdlPlan.NO_OP
+        : planAlias(database, request.alias(), target);
+  }
+
+  CompletableFuture<DdlReply> drop(CallContext context, DropAlias request) {
+    return runner.run(context, request, () -> keys(request.database()), () -> checkDrop(request));
+  }
+
+  private DdlPlan checkDrop(DropAlias request) {
+    DatabaseMeta database = catalog.database(request.database());
+    if (database == null || catalog.alias(database, request.alias()) == null) {
+      return DdlPlan.NO_OP;
+    }
+    return DdlPlan.change(runner.route(new Message.DropAlias(database.id(), request.alias())));
+  }
+}

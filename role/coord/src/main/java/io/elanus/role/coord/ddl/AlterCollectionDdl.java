@@ -1,0 +1,302 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.StructSchema;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.ExpiryRules;
+import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.AddField;
+import io.elanus.wire.service.DdlRequest.AddStruct;
+import io.elanus.wire.service.DdlRequest.AlterCollection;
+import io.elanus.wire.service.DdlRequest.AlterField;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Changes of a collection's properties and fields.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class AlterCollectionDdl {
+  private static final int MAX_FIELDS = 64;
+  private static final String FIELD_DESCRIPTION = "field.description";
+
+  /// How some clients write [DdlPropertyRules#MMAP]; it is stored as that.
+  private static final String MMAP_ALIAS = "mmap_enabled";
+
+  private static final Set<String> FIELD_KEYS =
+      Set.of("max_length", "max_capacity", DdlPropertyRules.MMAP, MMAP_ALIAS, "warmup");
+  private static final Set<String> DELETABLE_FIELD_KEYS =
+      Set.of(DdlPropertyRules.MMAP, MMAP_ALIAS, "warmup");
+  private static final Set<String> SYSTEM_FIELDS =
+      Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
+
+  private final Catalog catalog;
+  private final FileResourceDdl files;
+  private final DdlRunner runner;
+
+  AlterCollectionDdl(Catalog catalog, FileResourceDdl files, DdlRunner runner) {
+    this.catalog = catalog;
+    this.files = files;
+    this.runner = runner;
+  }
+
+  private DdlPlan planAlter(CollectionMeta before, CollectionMeta after, boolean schemaChanged) {
+    return DdlPlan.change(
+        runner.route(new Message.AlterCollection(after, before.name(), schemaChanged), before));
+  }
+
+  private static void checkEitherSetOrDelete(Map<String, String> set, List<String> deleteKeys) {
+    if (set.isEmpty() && deleteKeys.isEmpty()) {
+      throw DbException.invalid("no properties or delete keys provided");
+    }
+    if (!set.isEmpty() && !deleteKeys.isEmpty()) {
+      throw DbException.invalid("cannot provide both DeleteKeys and ExtraParams");
+    }
+  }
+
+  CompletableFuture<DdlReply> alterProperties(CallContext context, AlterCollection request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.name()),
+        () -> checkCollection(request));
+  }
+
+  private DdlPlan checkCollection(AlterCollection request) {
+    checkEitherSetOrDelete(request.set(), request.deleteKeys());
+    DdlPropertyRules.checkTimezone(request.set());
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
+    ExpiryRules.check(meta.schema(), meta.options().properties(), request.set());
+    if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {
+      throw DbException.invalid(
+          "cannot delete key "
+              + DdlPropertyRules.DYNAMIC_FIELD
+              + ", dynamic field schema could support set to true/false");
+    }
+    if (request.set().containsKey(DdlPropertyRules.DYNAMIC_FIELD)) {
+      return checkDynamicField(meta, request.set());
+    }
+    if (catalog.load(meta.id()) != null) {
+      DdlPropertyRules.checkAlterableWhileLoaded(meta, request.set(), request.deleteKeys());
+    }
+    DdlPropertyRules.checkAutoId(meta, request.set());
+    return changeProperties(meta, request);
+  }
+
+  private DdlPlan changeProperties(CollectionMeta meta, AlterCollection request) {
+    Map<String, String> properties = new TreeMap<>(meta.options().properties());
+    CollectionSchema schema = meta.schema();
+    ConsistencyLevel consistency = meta.options().consistency();
+    for (Map.Entry<String, String> property : request.set().entrySet()) {
+      String value = property.getValue();
+      switch (property.getKey()) {
+        case DdlPropertyRules.DESCRIPTION -> schema = schema.withDescription(value);
+        case DdlPropertyRules.CONSISTENCY -> {
+          ConsistencyLevel level = DdlPropertyRules.parseConsistencyLevel(value);
+          consistency = level == null ? consistency : level;
+        }
+        default -> properties.put(property.getKey(), value);
+      }
+    }
+    request.deleteKeys().forEach(properties::remove);
+    DdlPropertyRules.checkIndexModes(meta, properties, catalog.indexes(meta.id()));
+    CollectionMeta after =
+        meta.withSchema(schema).withOptions(new CollectionMeta.Options(consistency, properties));
+    return after.equals(meta) ? DdlPlan.NO_OP : planAlter(meta, after, false);
+  }
+
+  private DdlPlan checkDynamicField(CollectionMeta meta, Map<String, String> set) {
+    String value = String.valueOf(set.get(DdlPropertyRules.DYNAMIC_FIELD));
+    if (Booleans.parse(value) == null) {
+      throw DbException.invalid("invalid dynamic schema property value: " + value);
+    }
+    if (set.size() != 1) {
+      throw DbException.invalid(
+          "cannot alter dynamic schema with other properties at the same time");
+    }
+    boolean enable = Booleans.isTrue(value);
+    if (meta.schema().dynamicFieldEnabled() == enable) {
+      return DdlPlan.NO_OP;
+    }
+    if (!enable) {
+      throw DbException.invalid("dynamic schema cannot supported to be disabled");
+    }
+    // Rows written before have no dynamic part, so the field has to take nulls.
+    FieldSchema field = SchemaAssembler.dynamicField(meta.schema().nextFieldId(), true);
+    return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), field)), true);
+  }
+
+  CompletableFuture<DdlReply> alterField(CallContext context, AlterField request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> checkField(request));
+  }
+
+  private DdlPlan checkField(AlterField request) {
+    checkEitherSetOrDelete(request.set(), request.deleteKeys());
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    checkFieldKeys(meta, request);
+    CollectionSchema schema = meta.schema();
+    if (schema.field(request.field()) == null && schema.struct(request.field()) == null) {
+      throw DbException.invalid(
+          "field " + request.field() + " does not exist in collection " + meta.name());
+    }
+    List<FieldSchema> fields = new ArrayList<>(schema.fields());
+    fields.replaceAll(field ->
+        field.name().equals(request.field())
+            ? field
+                .withDescription(request.set().getOrDefault(FIELD_DESCRIPTION, field.description()))
+                .withTypeParams(applyChanges(field.typeParams(), request))
+            : field);
+    List<StructSchema> structs = new ArrayList<>(schema.structs());
+    structs.replaceAll(struct ->
+        struct.name().equals(request.field())
+            ? new StructSchema(
+                struct.id(),
+                struct.name(),
+                request.set().getOrDefault(FIELD_DESCRIPTION, struct.description()),
+                applyChanges(struct.typeParams(), request))
+            : struct);
+    return fields.equals(schema.fields()) && structs.equals(schema.structs())
+        ? DdlPlan.NO_OP
+        : planAlter(
+            meta, meta.withSchema(schema.altered(fields, structs, schema.functions())), true);
+  }
+
+  private static Map<String, String> applyChanges(
+      Map<String, String> typeParams, AlterField request) {
+    Map<String, String> params = normalizeKeys(typeParams);
+    params.putAll(normalizeKeys(request.set()));
+    params.remove(FIELD_DESCRIPTION);
+    for (String key : request.deleteKeys()) {
+      params.remove(key.equals(MMAP_ALIAS) ? DdlPropertyRules.MMAP : key);
+    }
+    return params;
+  }
+
+  private static Map<String, String> normalizeKeys(Map<String, String> params) {
+    Map<String, String> normalized = new TreeMap<>(params);
+    String mmap = normalized.remove(MMAP_ALIAS);
+    if (mmap != null) {
+      normalized.putIfAbsent(DdlPropertyRules.MMAP, mmap);
+    }
+    return normalized;
+  }
+
+  private void checkFieldKeys(CollectionMeta meta, AlterField request) {
+    boolean loaded = catalog.load(meta.id()) != null;
+    for (String key : request.set().keySet()) {
+      if (!key.equals(FIELD_DESCRIPTION) && !FIELD_KEYS.contains(key)) {
+        throw DbException.invalid(key + " does not allow update in collection field param");
+      }
+      if (loaded && key.startsWith("mmap")) {
+        throw CatalogErrors.collectionLoaded(
+            meta.name(), "can not alter collection field properties if collection loaded");
+      }
+      if (loaded && key.equals(DdlPropertyRules.WARMUP)) {
+        throw CatalogErrors.collectionLoaded(
+            meta.name(), "can not alter warmup if collection loaded");
+      }
+    }
+    if (request.set().containsKey(DdlPropertyRules.WARMUP)) {
+      Warmup.of(String.valueOf(request.set().get(DdlPropertyRules.WARMUP)));
+    }
+    for (String key : request.deleteKeys()) {
+      if (!DELETABLE_FIELD_KEYS.contains(key)) {
+        throw DbException.invalid(key + " is not allowed to drop in collection field param");
+      }
+      if (loaded) {
+        throw CatalogErrors.collectionLoaded(
+            meta.name(), "can not drop collection field properties if collection loaded");
+      }
+    }
+  }
+
+  CompletableFuture<DdlReply> addField(CallContext context, AddField request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> checkAddField(request));
+  }
+
+  private DdlPlan checkAddField(AddField request) {
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    checkNewField(request.field(), meta.schema());
+    FieldSchema added = files.bindResources(request.field().withId(meta.schema().nextFieldId()));
+    return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), added)), true);
+  }
+
+  CompletableFuture<DdlReply> addStruct(CallContext context, AddStruct request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> checkAddStruct(request));
+  }
+
+  private DdlPlan checkAddStruct(AddStruct request) {
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    CollectionSchema schema = meta.schema();
+    String name = request.struct().name();
+    if (schema.isTaken(name)) {
+      throw DbException.invalid("duplicated field name " + name);
+    }
+    CollectionSchema after =
+        SchemaAssembler.withStruct(schema, request.struct(), request.members());
+    checkFieldCount(after, 0);
+    return planAlter(meta, meta.withSchema(after), true);
+  }
+
+  private static void checkFieldCount(CollectionSchema schema, int added) {
+    if (schema.fields().stream().filter(f -> !f.isDynamic()).count() + added > MAX_FIELDS) {
+      throw DbException.invalid("The number of fields has reached the maximum value " + MAX_FIELDS);
+    }
+  }
+
+  /// Refuses a field that a collection with rows can't get. Functions fill theirs, others are null.
+  static void checkNewField(FieldSchema field, CollectionSchema schema) {
+    String name = field.name();
+    checkFieldCount(schema, 1);
+    if (SYSTEM_FIELDS.contains(name)) {
+      throw DbException.invalid("not support to add system field, field name = " + name);
+    }
+    if (field.isPrimaryKey()) {
+      throw DbException.invalid("not support to add pk field, field name = " + name);
+    }
+    if (field.isAutoId()) {
+      throw DbException.invalid(
+          "only primary field can speficy AutoID with true, field name = " + name);
+    }
+    if (field.flags().partitionKey()) {
+      throw DbException.invalid("not support to add partition key field, field name  = " + name);
+    }
+    if (!field.isNullable() && !field.flags().functionOutput()) {
+      throw DbException.invalid(
+          "added field must be nullable, please check it, field name = " + name);
+    }
+    if (field.type().isVector()
+        && field.type() != DataType.SPARSE_FLOAT_VECTOR
+        && field.dim() == 0) {
+      throw DbException.invalid("vector field must have dimension specified, field name = " + name);
+    }
+    if (schema.isTaken(name)) {
+      throw DbException.invalid("duplicate field name: " + name);
+    }
+  }
+}

@@ -1,0 +1,289 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.catalog.ChannelPlacer;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.imports.ImportCoord;
+import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
+import io.elanus.role.coord.segments.DataCoord;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.AliasMeta;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// The catalog service: DDL through the broadcaster, look-ups from memory.
+///
+/// Thread-safe: DDL runs on the broadcaster's loop, look-ups read concurrent maps and answer
+/// inline.
+final class CatalogServiceImpl implements CatalogService {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+  private final BooleanSupplier serving;
+  private final DatabaseDdl databases;
+  private final CollectionDdl collections;
+  private final AlterCollectionDdl alterations;
+  private final DropFieldDdl fieldDrops;
+  private final FunctionDdl functions;
+  private final PartitionDdl partitions;
+  private final AliasDdl aliases;
+  private final IndexDdl indexes;
+  private final LoadDdl loads;
+  private final RbacDdl access;
+  private final ResourceGroupViews groups;
+  private final ResourceGroupDdl groupChanges;
+  private final ReplicationDdl replication;
+  private final ImportDdl imports;
+  private final SnapshotDdl snapshots;
+  private final FileResourceDdl files;
+  private final ImportCoord jobs;
+
+  /// What it takes from the coordinator besides the catalog.
+  record Surroundings(
+      RbacDdl access,
+      ReplicationDdl replication,
+      ResourceGroupViews groups,
+      ChannelPlacer placer,
+      DataCoord segments,
+      ImportCoord jobs,
+      SnapshotDdl.Outside outside) {}
+
+  CatalogServiceImpl(
+      Catalog catalog,
+      DdlRunner runner,
+      Surroundings surroundings,
+      CoordConfig config,
+      BooleanSupplier serving) {
+    this.catalog = catalog;
+    this.runner = runner;
+    this.serving = serving;
+    this.groups = surroundings.groups();
+    this.jobs = surroundings.jobs();
+    this.databases = new DatabaseDdl(catalog, runner, config);
+    this.files = new FileResourceDdl(catalog, runner, surroundings.outside());
+    this.collections = new CollectionDdl(catalog, files, runner, surroundings.placer(), config);
+    this.alterations = new AlterCollectionDdl(catalog, files, runner);
+    this.fieldDrops = new DropFieldDdl(catalog, runner);
+    this.functions = new FunctionDdl(catalog, runner);
+    this.partitions = new PartitionDdl(catalog, runner, config);
+    this.aliases = new AliasDdl(catalog, runner);
+    this.indexes = new IndexDdl(catalog, runner);
+    this.loads = new LoadDdl(catalog, groups.groups(), runner);
+    this.groupChanges =
+        new ResourceGroupDdl(catalog, groups.groups(), runner, config.limits().maxResourceGroups());
+    this.access = surroundings.access();
+    this.replication = surroundings.replication();
+    this.imports = new ImportDdl(catalog, runner, jobs);
+    this.snapshots =
+        new SnapshotDdl(
+            catalog, runner, surroundings.segments(), collections, jobs, surroundings.outside());
+  }
+
+  @Override
+  public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+    if (!serving.getAsBoolean()) {
+      return CompletableFuture.failedFuture(notServing());
+    }
+    try {
+      // Imports and snapshots use their collection before they lock it.
+      runner.verifyBindings(context.caller());
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return switch (request) {
+      case DdlRequest.FlushAll r ->
+          runner.run(
+              context,
+              r,
+              () -> KeyShape.CLUSTER.of("", ""),
+              () -> DdlPlan.change(runner.route(new Message.FlushAll())));
+      case DdlRequest.CreateDatabase r -> databases.create(context, r);
+      case DdlRequest.AlterDatabase r -> databases.alter(context, r);
+      case DdlRequest.DropDatabase r -> databases.drop(context, r);
+      case DdlRequest.CreateCollection r -> collections.create(context, r);
+      case DdlRequest.DropCollection r -> collections.drop(context, r);
+      case DdlRequest.TruncateCollection r -> collections.truncate(context, r);
+      case DdlRequest.RenameCollection r -> collections.rename(context, r);
+      case DdlRequest.AlterCollection r -> alterations.alterProperties(context, r);
+      case DdlRequest.AlterField r -> alterations.alterField(context, r);
+      case DdlRequest.AddField r -> alterations.addField(context, r);
+      case DdlRequest.AddStruct r -> alterations.addStruct(context, r);
+      case DdlRequest.FieldDrops r -> fieldDrops.drop(context, r);
+      case DdlRequest.Functions r -> functions.alter(context, r);
+      case DdlRequest.CreatePartition r -> partitions.create(context, r);
+      case DdlRequest.DropPartition r -> partitions.drop(context, r);
+      case DdlRequest.CreateAlias r -> aliases.create(context, r);
+      case DdlRequest.AlterAlias r -> aliases.alter(context, r);
+      case DdlRequest.DropAlias r -> aliases.drop(context, r);
+      case DdlRequest.CreateIndex r -> indexes.create(context, r);
+      case DdlRequest.AlterIndex r -> indexes.alter(context, r);
+      case DdlRequest.DropIndex r -> indexes.drop(context, r);
+      case DdlRequest.Load r -> loads.load(context, r);
+      case DdlRequest.Release r -> loads.release(context, r);
+      case DdlRequest.Access r -> access.alter(context, r);
+      case DdlRequest.ResourceGroups r -> groupChanges.alter(context, r);
+      case DdlRequest.TransferReplica r -> groupChanges.transfer(context, r);
+      case DdlRequest.FileResources r -> files.alter(context, r);
+      case DdlRequest.AlterReplication r -> replication.alter(context, r);
+      case DdlRequest.Import r -> imports.start(context, r);
+      case DdlRequest.EndImport r -> imports.end(context, r);
+      case DdlRequest.Snapshots r -> snapshots.alter(context, r);
+    };
+  }
+
+  private static DbException notServing() {
+    return DbException.described(ErrorCode.SERVICE_NOT_READY, "coordinator is not serving");
+  }
+
+  private <T> CompletableFuture<T> ifServing(Supplier<T> read) {
+    if (!serving.getAsBoolean()) {
+      return CompletableFuture.failedFuture(notServing());
+    }
+    try {
+      return CompletableFuture.completedFuture(read.get());
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private CollectionView view(CollectionMeta meta) {
+    return new CollectionView(meta, catalog.aliasesOf(meta.id()));
+  }
+
+  @Override
+  public CompletableFuture<CollectionView> collection(CallContext context, FindCollection request) {
+    return ifServing(() -> view(find(request)));
+  }
+
+  private CollectionMeta find(FindCollection request) {
+    String name = request.name();
+    if (name != null) {
+      return catalog.requireCollection(request.database(), name);
+    }
+    var id = request.id();
+    CollectionMeta meta = id == null ? null : catalog.collection(id);
+    if (meta == null) {
+      throw DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", String.valueOf(id))
+          .asInput();
+    }
+    return meta;
+  }
+
+  @Override
+  public CompletableFuture<CollectionList> collections(
+      CallContext context, ListCollections request) {
+    return ifServing(() -> {
+      DatabaseMeta database = catalog.requireDatabase(request.database());
+      return new CollectionList(catalog.collectionsOf(database).stream().map(this::view).toList());
+    });
+  }
+
+  @Override
+  public CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request) {
+    return ifServing(() -> new DatabaseList(catalog.databases()));
+  }
+
+  @Override
+  public CompletableFuture<FileResourceList> fileResources(
+      CallContext context, ListFileResources request) {
+    return ifServing(() -> new FileResourceList(catalog.fileResources()));
+  }
+
+  @Override
+  public CompletableFuture<FilePart> readFile(CallContext context, ReadFile request) {
+    return ifServing(() -> files.read(request)).thenCompose(read -> read);
+  }
+
+  @Override
+  public CompletableFuture<ImportList> imports(CallContext context, FindImports request) {
+    return serving.getAsBoolean()
+        ? jobs.list(request)
+        : CompletableFuture.failedFuture(notServing());
+  }
+
+  @Override
+  public CompletableFuture<SnapshotExported> exportSnapshot(
+      CallContext context, ExportSnapshot request) {
+    return ifServing(() -> snapshots.export(request)).thenCompose(exported -> exported);
+  }
+
+  @Override
+  public CompletableFuture<RestoreList> restores(CallContext context, FindImports request) {
+    return serving.getAsBoolean()
+        ? jobs.restores(request)
+        : CompletableFuture.failedFuture(notServing());
+  }
+
+  @Override
+  public CompletableFuture<SnapshotList> snapshots(CallContext context, FindSnapshots request) {
+    return ifServing(() -> snapshots.list(request));
+  }
+
+  @Override
+  public CompletableFuture<AliasView> alias(CallContext context, FindAlias request) {
+    return ifServing(() -> {
+      DatabaseMeta database = catalog.requireDatabase(request.database());
+      AliasView found = aliasView(catalog.alias(database, request.alias()));
+      if (found == null) {
+        throw CatalogErrors.aliasNotFound(database.name(), request.alias());
+      }
+      return found;
+    });
+  }
+
+  private @Nullable AliasView aliasView(@Nullable AliasMeta alias) {
+    CollectionMeta target = alias == null ? null : catalog.collection(alias.collectionId());
+    return alias == null || target == null ? null : new AliasView(alias, target.name());
+  }
+
+  @Override
+  public CompletableFuture<AliasList> aliases(CallContext context, ListAliases request) {
+    return ifServing(() -> {
+      DatabaseMeta database = catalog.requireDatabase(request.database());
+      String collectionName = request.collection();
+      CollectionMeta filter =
+          collectionName == null || collectionName.isEmpty()
+              ? null
+              : catalog.requireCollection(database.name(), collectionName);
+      List<AliasView> found = new ArrayList<>();
+      for (AliasMeta alias : catalog.aliases(database)) {
+        AliasView view = aliasView(alias);
+        if (view != null && (filter == null || filter.id().equals(alias.collectionId()))) {
+          found.add(view);
+        }
+      }
+      return new AliasList(found);
+    });
+  }
+
+  @Override
+  public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
+    return ifServing(catalog.rbac()::current);
+  }
+
+  @Override
+  public CompletableFuture<ResourceGroupList> resourceGroups(
+      CallContext context, FindResourceGroups request) {
+    return ifServing(() -> groups.find(request.name())).thenCompose(found -> found);
+  }
+
+  @Override
+  public CompletableFuture<ReplicateConfig> replication(
+      CallContext context, FindReplication request) {
+    return ifServing(() -> catalog.replication().withoutTokens());
+  }
+}

@@ -1,0 +1,410 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.broadcast.BroadcastMessage;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.catalog.ChannelPlacer;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.Message.CreateCollection.Restore;
+import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.CreateCollection;
+import io.elanus.wire.service.DdlRequest.DropCollection;
+import io.elanus.wire.service.DdlRequest.RenameCollection;
+import io.elanus.wire.service.DdlRequest.TruncateCollection;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Create, drop, truncate and rename collections.
+///
+/// Thread-safe: checks run on the broadcaster's loop, which owns the reservations.
+final class CollectionDdl {
+  private static final String TIMEZONE = "timezone";
+  private static final String MAX_COLLECTIONS = "database.max.collections";
+  private static final int DEFAULT_KEY_PARTITIONS = 16;
+
+  private final Catalog catalog;
+  private final FileResourceDdl files;
+  private final DdlRunner runner;
+  private final ChannelPlacer placer;
+  private final CoordConfig config;
+
+  // What unfinished creations will take.
+  private int reservedCollections;
+  private long reservedCapacity;
+
+  CollectionDdl(
+      Catalog catalog,
+      FileResourceDdl files,
+      DdlRunner runner,
+      ChannelPlacer placer,
+      CoordConfig config) {
+    this.catalog = catalog;
+    this.files = files;
+    this.runner = runner;
+    this.placer = placer;
+    this.config = config;
+  }
+
+  CompletableFuture<DdlReply> create(CallContext context, CreateCollection request) {
+    String database = request.database();
+    String name = request.schema().name();
+    return runner.run(
+        context, request, () -> KeyShape.COLLECTION.of(database, name), () -> checkCreate(request));
+  }
+
+  private DdlPlan checkCreate(CreateCollection request) {
+    DatabaseMeta database = catalog.requireDatabase(request.database());
+    CollectionSchema schema = files.bindResources(SchemaAssembler.assemble(request.schema()));
+    String name = schema.name();
+    boolean hasPartitionKey = SchemaAssembler.hasPartitionKey(schema);
+    int shards = Math.max(1, request.shards());
+    int partitions =
+        hasPartitionKey
+            ? (request.partitions() > 0 ? request.partitions() : DEFAULT_KEY_PARTITIONS)
+            : 1;
+    if (catalog.alias(database, name) != null) {
+      throw CatalogErrors.aliasConflict(database.name(), name);
+    }
+    Draft draft =
+        new Draft(database, schema, shards, partitionNames(hasPartitionKey, partitions), null);
+    CollectionMeta.Options options =
+        new CollectionMeta.Options(
+            request.options().consistency(),
+            withTimezone(request.options().properties(), database));
+    CollectionMeta existing = catalog.collectionByName(database, name);
+    if (existing != null) {
+      if (hasSameDefinition(existing, draft, options)) {
+        return DdlPlan.NO_OP;
+      }
+      throw DbException.invalid(
+          "create duplicate collection with different parameters, collection: " + name);
+    }
+    checkLimits(database, shards, partitions);
+    return reserve(draft, options);
+  }
+
+  /// The plan of a new collection like that of the snapshot; the names' keys are held. One that was
+  /// `exported` is not in the catalog.
+  DdlPlan restore(SnapshotMeta snapshot, boolean exported, String databaseName, String name) {
+    DatabaseMeta database = catalog.requireDatabase(databaseName);
+    if (catalog.alias(database, name) != null) {
+      throw CatalogErrors.aliasConflict(database.name(), name);
+    }
+    if (catalog.collectionByName(database, name) != null) {
+      throw DbException.verbatim(
+          ErrorCode.UNEXPECTED, "create duplicate collection, collection: " + name);
+    }
+    CollectionMeta before = snapshot.collection();
+    checkLimits(database, before.shards(), before.partitions().size());
+    List<String> partitions = before.partitions().stream().map(PartitionMeta::name).toList();
+    return reserve(
+        new Draft(
+            database,
+            files.bindResources(before.schema().withName(name)),
+            before.shards(),
+            partitions,
+            new Source(snapshot, exported)),
+        before.options());
+  }
+
+  private record Source(SnapshotMeta snapshot, boolean exported) {}
+
+  /// What a collection will be, but for its ids. Its rows come from `source`, if there is one.
+  private record Draft(
+      DatabaseMeta database,
+      CollectionSchema schema,
+      int shards,
+      List<String> partitions,
+      @Nullable Source source) {
+
+    /// For the collection, its partitions, and with a snapshot the job and the indexes.
+    int idCount() {
+      return 1 + partitions.size() + (source == null ? 0 : 1 + source.snapshot().indexes().size());
+    }
+  }
+
+  private static List<String> partitionNames(boolean hasPartitionKey, int count) {
+    List<String> names = new ArrayList<>(count);
+    for (int i = 0; i < count; i++) {
+      names.add(
+          hasPartitionKey ? PartitionMeta.DEFAULT_NAME + "_" + i : PartitionMeta.DEFAULT_NAME);
+    }
+    return names;
+  }
+
+  private static Map<String, String> withTimezone(
+      Map<String, String> properties, DatabaseMeta database) {
+    Map<String, String> complete = new TreeMap<>(properties);
+    complete.putIfAbsent(TIMEZONE, database.properties().getOrDefault(TIMEZONE, "UTC"));
+    return complete;
+  }
+
+  private static boolean hasSameDefinition(
+      CollectionMeta existing, Draft draft, CollectionMeta.Options options) {
+    TreeSet<String> partitions = new TreeSet<>();
+    existing.partitions().forEach(partition -> partitions.add(partition.name()));
+    CollectionSchema schema = existing.schema();
+    return existing.shards() == draft.shards()
+        && existing.options().equals(options)
+        && partitions.equals(new TreeSet<>(draft.partitions()))
+        && schema.description().equals(draft.schema().description())
+        && schema.dynamicFieldEnabled() == draft.schema().dynamicFieldEnabled()
+        && schema.fields().equals(draft.schema().fields());
+  }
+
+  private void checkLimits(DatabaseMeta database, int shards, int partitions) {
+    CoordConfig.Limits limits = config.limits();
+    int channels = config.channels().count();
+    if (shards > channels) {
+      throw DbException.invalid(
+          "shard num (" + shards + ") exceeds max configuration (" + channels + ")");
+    }
+    if (partitions > limits.maxPartitions()) {
+      throw DbException.invalid(
+          "partition number ("
+              + partitions
+              + ") exceeds max configuration ("
+              + limits.maxPartitions()
+              + ")");
+    }
+    int perDatabase = maxCollectionsOf(database, limits.maxCollectionsPerDatabase());
+    if (catalog.collectionCountOf(database) + reservedCollections >= perDatabase) {
+      throw tooManyCollections(database, perDatabase);
+    }
+    if (catalog.collectionCount() + reservedCollections >= limits.maxCollections()) {
+      throw tooManyCollections(database, limits.maxCollections());
+    }
+    checkCapacity(catalog, config, reservedCapacity + (long) shards * partitions);
+  }
+
+  private static int maxCollectionsOf(DatabaseMeta database, int defaultLimit) {
+    String value = database.properties().get(MAX_COLLECTIONS);
+    if (value == null) {
+      return defaultLimit;
+    }
+    try {
+      return Integer.parseInt(value);
+    } catch (NumberFormatException e) {
+      throw DbException.described(
+              ErrorCode.SERVICE_INTERNAL,
+              "parse value of property fail, key:" + MAX_COLLECTIONS + ", value:" + value)
+          .causedBy(e);
+    }
+  }
+
+  private static DbException tooManyCollections(DatabaseMeta database, int limit) {
+    return DbException.withFields(
+        ErrorCode.COLLECTION_NUM_LIMIT, "dbName", database.name(), "limit", limit);
+  }
+
+  /// Error 250 when `added` more shard-partitions would be too many.
+  static void checkCapacity(Catalog catalog, CoordConfig config, long added) {
+    long total = catalog.capacity() + added;
+    int limit = config.limits().maxCapacity();
+    if (total > limit) {
+      throw DbException.withFields(
+              ErrorCode.GENERAL_CAPACITY_EXCEEDED,
+              "newGeneralSize",
+              total,
+              "generalCapacity",
+              limit)
+          .inContext(
+              "failed checking constraint: sum_collections(parition*shard) exceeding the max"
+                  + " general capacity:");
+    }
+  }
+
+  private DdlPlan reserve(Draft draft, CollectionMeta.Options options) {
+    List<PChannel> pchannels = placer.reserve(draft.shards());
+    long capacity = (long) draft.shards() * draft.partitions().size();
+    reservedCollections++;
+    reservedCapacity += capacity;
+    Runnable releaseReservation =
+        () -> {
+          placer.release(pchannels);
+          reservedCollections--;
+          reservedCapacity -= capacity;
+        };
+    return new DdlPlan.Change(
+        draft.idCount(), first -> build(draft, options, pchannels, first), releaseReservation);
+  }
+
+  private BroadcastMessage build(
+      Draft draft, CollectionMeta.Options options, List<PChannel> pchannels, long firstId) {
+    CollectionId id = new CollectionId(firstId);
+    List<VChannel> vchannels = new ArrayList<>(pchannels.size());
+    for (int shard = 0; shard < pchannels.size(); shard++) {
+      vchannels.add(VChannel.of(pchannels.get(shard), id, shard));
+    }
+    List<PartitionMeta> partitions = new ArrayList<>(draft.partitions().size());
+    for (String name : draft.partitions()) {
+      PartitionId partition = new PartitionId(firstId + 1 + partitions.size());
+      partitions.add(new PartitionMeta(partition, name, HybridTs.ZERO));
+    }
+    DatabaseMeta database = draft.database();
+    CollectionMeta meta =
+        new CollectionMeta(
+            new CollectionMeta.Owner(database.id(), database.name(), id),
+            draft.schema(),
+            vchannels,
+            partitions,
+            options,
+            HybridTs.ZERO,
+            HybridTs.ZERO);
+    long next = firstId + 1 + partitions.size();
+    Restore restore = draft.source() == null ? null : restore(draft.source(), id, next);
+    return runner.route(new Message.CreateCollection(meta, restore), meta);
+  }
+
+  private static Restore restore(Source source, CollectionId id, long firstId) {
+    SnapshotMeta snapshot = source.snapshot();
+    List<IndexMeta> indexes = new ArrayList<>();
+    for (IndexMeta index : snapshot.indexes()) {
+      indexes.add(
+          new IndexMeta(
+              new IndexId(firstId + 1 + indexes.size()),
+              id,
+              index.fieldId(),
+              index.name(),
+              index.userParams(),
+              index.buildParams(),
+              HybridTs.ZERO));
+    }
+    return new Restore(
+        firstId,
+        snapshot.collection().id(),
+        snapshot.id(),
+        snapshot.name(),
+        indexes,
+        source.exported() ? snapshot : null);
+  }
+
+  CompletableFuture<DdlReply> drop(CallContext context, DropCollection request) {
+    String database = request.database();
+    String name = request.name();
+    return runner.run(
+        context,
+        request,
+        () -> KeyShape.COLLECTION.of(database, name),
+        () -> checkDrop(database, name));
+  }
+
+  private DdlPlan checkDrop(String databaseName, String name) {
+    DatabaseMeta database = catalog.database(databaseName);
+    if (database == null) {
+      return DdlPlan.NO_OP;
+    }
+    if (catalog.alias(database, name) != null) {
+      throw DbException.invalid("cannot drop the collection via alias = " + name);
+    }
+    CollectionMeta meta = catalog.collectionByName(database, name);
+    if (meta == null) {
+      return DdlPlan.NO_OP;
+    }
+    List<String> aliases = catalog.aliasesOf(meta.id());
+    if (!aliases.isEmpty()) {
+      throw DbException.invalid(
+          "unable to drop the collection ["
+              + name
+              + "] because it has associated aliases "
+              + CatalogErrors.formatList(aliases)
+              + ", please remove all aliases before dropping the collection");
+    }
+    return DdlPlan.change(
+        runner.route(new Message.DropCollection(database.id(), meta.id(), name), meta));
+  }
+
+  CompletableFuture<DdlReply> truncate(CallContext context, TruncateCollection request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.name()),
+        () -> {
+          CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
+          return DdlPlan.change(runner.route(new Message.TruncateCollection(meta.id()), meta));
+        });
+  }
+
+  CompletableFuture<DdlReply> rename(CallContext context, RenameCollection request) {
+    String source = request.database();
+    String target = request.newDatabase().isEmpty() ? source : request.newDatabase();
+    return runner.run(
+        context,
+        request,
+        () -> {
+          List<ResourceKey> keys = new ArrayList<>(KeyShape.RENAME.of(source, ""));
+          keys.addAll(KeyShape.RENAME.of(target, ""));
+          return keys;
+        },
+        () -> checkRename(request, target));
+  }
+
+  private DdlPlan checkRename(RenameCollection request, String targetName) {
+    String newName = request.newName();
+    if (newName.isEmpty()) {
+      throw DbException.invalid("new collection name should not be empty");
+    }
+    if (request.database().equals(targetName) && request.name().equals(newName)) {
+      throw DbException.invalid("collection name or database name should be different");
+    }
+    DatabaseMeta target = catalog.requireDatabase(targetName);
+    DatabaseMeta source = catalog.requireDatabase(request.database());
+    if (catalog.alias(source, request.name()) != null) {
+      throw DbException.invalid(
+          "unsupported use an alias to rename collection, alias:" + request.name());
+    }
+    if (catalog.alias(target, newName) != null) {
+      throw CatalogErrors.aliasConflict(targetName, newName).asInput();
+    }
+    if (catalog.collectionByName(target, newName) != null) {
+      throw DbException.invalid(
+          "duplicated new collection name "
+              + targetName
+              + ":"
+              + newName
+              + " with other collection name or alias");
+    }
+    CollectionMeta meta = catalog.collectionByName(source, request.name());
+    if (meta == null) {
+      throw CatalogErrors.collectionNotFound(source.name(), request.name());
+    }
+    boolean changesDatabase = !source.id().equals(target.id());
+    if (changesDatabase && !catalog.aliasesOf(meta.id()).isEmpty()) {
+      throw DbException.invalid(
+          "fail to rename db name, must drop all aliases of this collection before rename");
+    }
+    if (changesDatabase) {
+      int limit = maxCollectionsOf(target, config.limits().maxCollectionsPerDatabase());
+      if (catalog.collectionCountOf(target) >= limit) {
+        throw tooManyCollections(target, limit);
+      }
+    }
+    CollectionMeta.Owner owner = new CollectionMeta.Owner(target.id(), target.name(), meta.id());
+    CollectionMeta after = meta.withSchema(meta.schema().withName(newName)).withOwner(owner);
+    return DdlPlan.change(
+        runner.route(new Message.AlterCollection(after, meta.name(), false), meta));
+  }
+}

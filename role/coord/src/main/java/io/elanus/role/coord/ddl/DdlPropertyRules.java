@@ -1,0 +1,145 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.Warmup;
+import java.time.ZoneId;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Checks of properties (limits-and-defaults.md, section 6).
+///
+/// Thread-safe: stateless.
+final class DdlPropertyRules {
+  static final String DESCRIPTION = "collection.description";
+  static final String CONSISTENCY = "consistency_level";
+  static final String DYNAMIC_FIELD = "dynamicfield.enabled";
+  static final String MMAP = "mmap.enabled";
+  static final String WARMUP = "warmup";
+  private static final String OFFSET_CACHE = "indexoffsetcache.enabled";
+  private static final String LAZY_LOAD = "lazyload.enabled";
+  private static final String TIMEZONE = "timezone";
+  private static final String ISOLATION = "partitionkey.isolation";
+  private static final String QUERY_MODE = "query_mode";
+  private static final String ALLOW_AUTO_ID = "allow_insert_auto_id";
+
+  private DdlPropertyRules() {}
+
+  static void checkTimezone(Map<String, String> properties) {
+    String zone = properties.get(TIMEZONE);
+    if (zone != null && !ZoneId.getAvailableZoneIds().contains(zone)) {
+      throw DbException.invalid("unknown or invalid IANA Time Zone ID: " + zone);
+    }
+  }
+
+  /// Values of an index's properties.
+  static void checkIndexProperties(Map<String, String> set) {
+    for (String key : List.of(MMAP, OFFSET_CACHE)) {
+      String value = set.getOrDefault(key, "true");
+      if (Booleans.parse(value) == null) {
+        throw DbException.invalid(
+            "invalid " + key + " value: " + value + ", expected: true, false");
+      }
+    }
+    Warmup.check(set.getOrDefault(WARMUP, "sync"), "invalid warmup params");
+  }
+
+  /// An index with this property has to be one that knows it.
+  static void checkOffsetCache(Map<String, String> buildParams) {
+    if (Booleans.isTrue(buildParams.get(OFFSET_CACHE))
+        && !"BITMAP".equals(buildParams.get("index_type"))) {
+      throw DbException.invalid(
+          "invalid offset cache index params: only bitmap index support " + OFFSET_CACHE + " now");
+    }
+  }
+
+  static boolean isWarmup(String key) {
+    return key.equals(WARMUP) || key.startsWith(WARMUP + ".");
+  }
+
+  /// Error 104: how data is held in memory can change only while it isn't.
+  static void checkAlterableWhileLoaded(
+      CollectionMeta meta, Map<String, String> set, List<String> deleteKeys) {
+    if (set.containsKey(MMAP) || set.containsKey(LAZY_LOAD)) {
+      throw CatalogErrors.collectionLoaded(
+          meta.name(), "can not alter mmap properties if collection loaded");
+    }
+    if (set.keySet().stream().anyMatch(DdlPropertyRules::isWarmup)) {
+      throw CatalogErrors.collectionLoaded(
+          meta.name(), "can not alter warmup properties if collection loaded");
+    }
+    for (String key : deleteKeys) {
+      if (key.equals(MMAP)) {
+        throw CatalogErrors.collectionLoaded(
+            meta.name(), "can not delete mmap properties if collection loaded");
+      }
+      if (key.equals(LAZY_LOAD) || isWarmup(key)) {
+        throw CatalogErrors.collectionLoaded(
+            meta.name(), "can not delete " + key + " properties if collection loaded");
+      }
+    }
+  }
+
+  /// Error 702: vector indexes are built for the mode.
+  static void checkIndexModes(
+      CollectionMeta meta, Map<String, String> after, List<IndexMeta> indexes) {
+    if (changes(meta, after, ISOLATION)) {
+      if (Booleans.isTrue(after.get(ISOLATION))
+          && !SchemaAssembler.hasPartitionKey(meta.schema())) {
+        throw DbException.invalid(
+            "partition key isolation mode is enabled but no partition key field is set. Please set"
+                + " the partition key first");
+      }
+      checkNoVectorIndex(meta, indexes, "partition key isolation mode");
+    }
+    if (changes(meta, after, QUERY_MODE)) {
+      checkNoVectorIndex(meta, indexes, "query mode");
+    }
+  }
+
+  private static boolean changes(CollectionMeta meta, Map<String, String> after, String key) {
+    String old = meta.options().properties().get(key);
+    String updated = after.get(key);
+    return old == null ? updated != null && !Booleans.isFalse(updated) : !old.equals(updated);
+  }
+
+  private static void checkNoVectorIndex(
+      CollectionMeta meta, List<IndexMeta> indexes, String mode) {
+    for (IndexMeta index : indexes) {
+      var field = meta.schema().field(index.fieldId());
+      if (field != null && field.type().isVector()) {
+        throw DbException.withFields(ErrorCode.INDEX_DUPLICATE, "indexName", index.name())
+            .inContext(
+                "can not alter "
+                    + mode
+                    + " if the collection already has a vector index. Please drop the index"
+                    + " first");
+      }
+    }
+  }
+
+  static void checkAutoId(CollectionMeta meta, Map<String, String> set) {
+    if (Booleans.isTrue(set.get(ALLOW_AUTO_ID)) && !meta.schema().primaryKey().isAutoId()) {
+      throw DbException.invalid(
+          "the value for " + ALLOW_AUTO_ID + " must be false when autoID is false");
+    }
+  }
+
+  /// A level by number or name; null when it is neither.
+  static @Nullable ConsistencyLevel parseConsistencyLevel(String value) {
+    for (ConsistencyLevel level : ConsistencyLevel.values()) {
+      if (value.equals(Integer.toString(level.number()))
+          || level.wireName().toLowerCase(Locale.ROOT).equals(value.toLowerCase(Locale.ROOT))) {
+        return level;
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,240 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Threads;
+import io.elanus.role.coord.broadcast.BroadcastHandle;
+import io.elanus.role.coord.broadcast.BroadcastMessage;
+import io.elanus.role.coord.broadcast.BroadcastResult;
+import io.elanus.role.coord.broadcast.BroadcastRouter;
+import io.elanus.role.coord.broadcast.Broadcaster;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.context.Waits;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.TsoService.AllocId;
+import io.elanus.wire.service.TsoService.AllocTimestamp;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+
+/// The way of every DDL: take its keys, check it against the catalog, broadcast what follows.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class DdlRunner {
+  /// An alias may move between the look-up of the keys and the grant; then the keys are taken anew.
+  private static final int MAX_RELOCKS = 16;
+
+  private final Catalog catalog;
+  private final Broadcaster broadcaster;
+  private final TsoService tso;
+  private final BroadcastRouter addressing;
+  private final Threads threads;
+  private final long maxCatalogBytes;
+
+  DdlRunner(
+      Catalog catalog,
+      Broadcaster broadcaster,
+      TsoService tso,
+      BroadcastRouter addressing,
+      Threads threads,
+      long maxCatalogBytes) {
+    this.maxCatalogBytes = maxCatalogBytes;
+    this.catalog = catalog;
+    this.threads = threads;
+    this.broadcaster = broadcaster;
+    this.tso = tso;
+    this.addressing = addressing;
+  }
+
+  /// Returns the heap that the memory budget allows the catalog.
+  long maxCatalogBytes() {
+    return maxCatalogBytes;
+  }
+
+  /// `keys` is asked again once they are held: different ones mean that a name has moved meanwhile.
+  /// `check` runs with the keys held and throws what the caller is told. At the deadline the caller
+  /// is told so; a broadcast that has begun goes on. A request that was broadcast under the
+  /// client's idempotency key before is answered as it was then, without a check: names may have
+  /// moved since.
+  CompletableFuture<DdlReply> run(
+      CallContext context,
+      DdlRequest request,
+      Supplier<List<ResourceKey>> keys,
+      Supplier<DdlPlan> check) {
+    Ddl ddl = new Ddl(context, request, keys, check);
+    CompletableFuture<DdlReply> reply =
+        run(ddl, 0).exceptionallyCompose(DdlRunner::translateFailure);
+    return Waits.until(
+        context.deadline(), threads, Waits.unlessClosed(broadcaster.executor()), reply);
+  }
+
+  /// The failure without wrappers; a loop that refuses steps is a coordinator that has ended.
+  private static CompletableFuture<DdlReply> translateFailure(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    return CompletableFuture.failedFuture(
+        cause instanceof RejectedExecutionException
+            ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed")
+                .causedBy(cause)
+            : cause);
+  }
+
+  private record Ddl(
+      CallContext context,
+      DdlRequest request,
+      Supplier<List<ResourceKey>> keys,
+      Supplier<DdlPlan> check) {}
+
+  private CompletableFuture<DdlReply> run(Ddl ddl, int relocks) {
+    List<ResourceKey> keys = ddl.keys().get();
+    return lock(ddl, keys)
+        .thenComposeAsync(
+            handle -> {
+              try {
+                if (relocks < MAX_RELOCKS && !ddl.keys().get().equals(keys)) {
+                  handle.close();
+                  return run(ddl, relocks + 1);
+                }
+                return execute(ddl, handle);
+              } catch (RuntimeException e) {
+                handle.close();
+                return CompletableFuture.failedFuture(e);
+              }
+            },
+            broadcaster.executor());
+  }
+
+  /// Only a force promote runs on a secondary cluster, and only there.
+  private CompletableFuture<BroadcastHandle> lock(Ddl ddl, List<ResourceKey> keys) {
+    return ddl.request() instanceof DdlRequest.AlterReplication alter && alter.forcePromote()
+        ? broadcaster.withSecondaryClusterResourceKey(ddl.context())
+        : broadcaster.withResourceKeys(ddl.context(), keys);
+  }
+
+  private CompletableFuture<DdlReply> execute(Ddl ddl, BroadcastHandle handle) {
+    CallContext context = ddl.context();
+    DdlIdempotency once = DdlIdempotency.of(catalog, context, ddl.request());
+    if (once.isKeyed()) {
+      CompletableFuture<BroadcastResult> original =
+          handle.findOriginal(once.type(), once.properties());
+      if (original != null) {
+        return original.thenApply(DdlRunner::replyOf);
+      }
+    }
+    verifyBindings(context.caller());
+    catalog.size().admit(ddl.request(), maxCatalogBytes);
+    return switch (ddl.check().get()) {
+      case DdlPlan.NoOp() -> {
+        handle.close();
+        yield noOpReply(context);
+      }
+      case DdlPlan.Change change -> {
+        CompletableFuture<DdlReply> reply = broadcast(context, handle, change, once);
+        catalog.size().add(ddl.request()); // Concurrent creations count before they are applied.
+        yield reply.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
+      }
+    };
+  }
+
+  /// Throws error 109 if a name no longer resolves to the id that the proxy authorized. While the
+  /// DDL's locks are held, the names that it acts on cannot move.
+  void verifyBindings(Caller caller) {
+    caller
+        .bindings()
+        .forEach((name, id) -> {
+          if (resolve(name) != id) {
+            throw DbException.of(
+                ErrorCode.COLLECTION_SCHEMA_MISMATCH,
+                "a name changed after the request was authorized");
+          }
+        });
+  }
+
+  private long resolve(Caller.Name name) {
+    DatabaseMeta database = catalog.database(name.database());
+    String collection = name.collection();
+    if (database == null) {
+      return Caller.ABSENT;
+    }
+    if (collection == null) {
+      return database.id().value();
+    }
+    CollectionMeta meta = catalog.resolve(database, collection);
+    return meta == null ? Caller.ABSENT : meta.id().value();
+  }
+
+  /// The answer when the catalog is as asked for.
+  CompletableFuture<DdlReply> noOpReply(CallContext context) {
+    return tso.allocTimestamp(context, new AllocTimestamp(1, null))
+        .thenApply(range -> new DdlReply(range.first()));
+  }
+
+  private CompletableFuture<DdlReply> broadcast(
+      CallContext context, BroadcastHandle handle, DdlPlan.Change change, DdlIdempotency once) {
+    CompletableFuture<Long> first =
+        change.idCount() == 0
+            ? CompletableFuture.completedFuture(0L)
+            : tso.allocId(context, new AllocId(change.idCount()))
+                .thenApply(TsoService.IdRange::first);
+    return first
+        .thenComposeAsync(
+            id -> {
+              BroadcastMessage message =
+                  change.message().apply(id).withProperties(once.properties());
+              return handle.broadcast(message).thenApply(result -> replyOf(result, message.body()));
+            },
+            broadcaster.executor())
+        .whenCompleteAsync(
+            (_, _) -> {
+              handle.close(); // Frees the keys when there was no broadcast.
+              change.onFinished().run();
+            },
+            broadcaster.executor());
+  }
+
+  /// Of a request that was broadcast before.
+  private static DdlReply replyOf(BroadcastResult original) {
+    return replyOf(original, Objects.requireNonNull(original.duplicated()));
+  }
+
+  private static DdlReply replyOf(BroadcastResult result, Message sent) {
+    Message first = result.duplicated() == null ? sent : result.duplicated();
+    long jobId =
+        switch (first) {
+          case Message.Import started -> started.jobId();
+          case Message.PinSnapshot pinned when !pinned.pins().isEmpty() ->
+              pinned.pins().getLast().id();
+          case Message.CreateCollection created when created.restore() != null ->
+              created.restore().jobId();
+          default -> 0;
+        };
+    return new DdlReply(
+        result.largestTick(),
+        jobId,
+        result.copies().stream()
+            .map(copy -> new DdlReply.Copy(copy.vchannel(), copy.position(), copy.tick()))
+            .toList(),
+        first instanceof Message.AlterAccess access && access.users().size() == 1
+            ? access.users().getFirst().passwordHash()
+            : null);
+  }
+
+  /// Of a message that goes to no shard.
+  BroadcastMessage route(Message.Broadcast message) {
+    return addressing.route(message, List.of());
+  }
+
+  BroadcastMessage route(Message.Broadcast message, CollectionMeta collection) {
+    return addressing.route(message, collection.vchannels());
+  }
+}

@@ -1,0 +1,139 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.StructSchema;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Takes fields out of collections. Their stored columns stay until a compaction: nothing finds
+/// them, for no field gets the id of another.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class DropFieldDdl {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+
+  DropFieldDdl(Catalog catalog, DdlRunner runner) {
+    this.catalog = catalog;
+    this.runner = runner;
+  }
+
+  CompletableFuture<DdlReply> drop(CallContext context, DdlRequest.FieldDrops request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> check(request));
+  }
+
+  private DdlPlan check(DdlRequest.FieldDrops request) {
+    CollectionMeta before = catalog.requireCollection(request.database(), request.collection());
+    CollectionMeta after =
+        before.withSchema(
+            switch (request) {
+              case DdlRequest.DropField drop -> withoutField(before, drop);
+              case DdlRequest.DropFunctionFields drop ->
+                  withoutFunction(before.schema(), drop.function());
+            });
+    return DdlPlan.change(
+        runner.route(new Message.AlterCollection(after, before.name(), true), before));
+  }
+
+  private static CollectionSchema withoutField(CollectionMeta meta, DdlRequest.DropField drop) {
+    CollectionSchema schema = meta.schema();
+    for (StructSchema struct : schema.structs()) {
+      if (struct.name().equals(drop.name()) || struct.id().equals(drop.id())) {
+        return without(
+            schema,
+            schema.membersOf(struct),
+            "cannot drop struct array field "
+                + struct.name()
+                + ": it would leave no vector field in the collection");
+      }
+    }
+    for (FieldSchema field : schema.fields()) {
+      if (field.name().equals(drop.name()) || field.id().equals(drop.id())) {
+        checkNotStructMember(schema, field);
+        checkNotRequired(meta, field);
+        return without(
+            schema, List.of(field), "cannot drop the last vector field: " + field.name());
+      }
+    }
+    throw DbException.invalid(
+        drop.name() == null
+            ? "field not found with id: " + drop.id()
+            : "field not found: " + drop.name());
+  }
+
+  private static void checkNotStructMember(CollectionSchema schema, FieldSchema field) {
+    StructSchema struct = schema.structOf(field);
+    if (struct != null) {
+      throw DbException.invalid(
+          "cannot drop sub-field of struct array field: "
+              + struct.name()
+              + "."
+              + struct.memberOf(field));
+    }
+  }
+
+  private static void checkNotRequired(CollectionMeta meta, FieldSchema field) {
+    String name = field.name();
+    if (name.equals(meta.expiryField())) {
+      throw DbException.invalid(
+          "cannot drop field "
+              + name
+              + " because it is referenced by collection property ttl_field, drop the property first");
+    }
+    String role = field.isDynamic() ? "system" : LoadDdl.keyRoleOf(field);
+    if (role != null) {
+      throw DbException.invalid("cannot drop " + role + " field: " + name);
+    }
+    for (FunctionSchema function : meta.schema().functions()) {
+      boolean isInput = function.inputs().contains(name);
+      if (isInput || function.outputs().contains(name)) {
+        throw DbException.invalid(
+            "field is referenced by function "
+                + function.name()
+                + (isInput ? " as input" : " as output")
+                + ", drop function first");
+      }
+    }
+  }
+
+  private static CollectionSchema withoutFunction(CollectionSchema schema, String name) {
+    FunctionSchema function = FunctionDdl.findByName(schema.functions(), name);
+    if (function == null) {
+      throw DbException.invalid("function not found: " + name);
+    }
+    return without(
+        schema,
+        schema.fields().stream().filter(f -> function.outputs().contains(f.name())).toList(),
+        "cannot drop function " + name + ": it would leave no vector field in the collection");
+  }
+
+  /// The next version without these fields, their struct and the function that computes them.
+  private static CollectionSchema without(
+      CollectionSchema schema, List<FieldSchema> dropped, String noVectorFieldError) {
+    List<FieldSchema> fields = new ArrayList<>(schema.fields());
+    fields.removeAll(dropped);
+    List<StructSchema> structs = new ArrayList<>(schema.structs());
+    structs.removeIf(struct -> dropped.stream().anyMatch(struct::has));
+    List<FunctionSchema> functions = new ArrayList<>(schema.functions());
+    functions.removeIf(f -> dropped.stream().anyMatch(field -> f.outputs().contains(field.name())));
+    CollectionSchema after = schema.altered(fields, structs, functions);
+    if (after.vectorFields().isEmpty()) {
+      throw DbException.invalid(noVectorFieldError);
+    }
+    return after;
+  }
+}

@@ -1,0 +1,168 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Adds, changes and drops functions that embed texts: stored rows keep the vectors that they have.
+/// Adds other functions with the field that they fill, of stored rows too.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class FunctionDdl {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+
+  FunctionDdl(Catalog catalog, DdlRunner runner) {
+    this.catalog = catalog;
+    this.runner = runner;
+  }
+
+  CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.Functions request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> check(request));
+  }
+
+  private DdlPlan check(DdlRequest.Functions request) {
+    CollectionMeta before = catalog.requireCollection(request.database(), request.collection());
+    List<FunctionSchema> functions = before.schema().functions();
+    return switch (request) {
+      case DdlRequest.AddFunction add -> {
+        requireFields(before.schema(), add.function().outputs());
+        yield planReplace(before, null, assignId(before.schema(), add.function()));
+      }
+      case DdlRequest.AddFunctionField add ->
+          addField(before, add, assignId(before.schema(), add.function()));
+      case DdlRequest.AlterFunction alter -> {
+        String name = alter.function().name();
+        FunctionSchema old = findByName(functions, name);
+        if (old == null) {
+          throw DbException.invalid("function " + name + " not exists");
+        }
+        yield old.equals(alter.function().withId(old.id()))
+            ? DdlPlan.NO_OP
+            : planReplace(before, old, alter.function().withId(old.id()));
+      }
+      case DdlRequest.DropFunction drop -> {
+        FunctionSchema old = findByName(functions, drop.name());
+        yield old == null ? DdlPlan.NO_OP : planReplace(before, old, null);
+      }
+    };
+  }
+
+  /// Fields may have been dropped since the request was checked.
+  private static void requireFields(CollectionSchema schema, List<String> names) {
+    for (String name : names) {
+      if (schema.field(name) == null) {
+        throw DbException.invalid("function field not found: " + name);
+      }
+    }
+  }
+
+  private static FunctionSchema assignId(CollectionSchema schema, FunctionSchema added) {
+    List<FunctionSchema> functions = schema.functions();
+    if (findByName(functions, added.name()) != null) {
+      throw DbException.invalid("function name already exists: " + added.name());
+    }
+    requireFields(schema, added.inputs());
+    long id = CollectionSchema.FIRST_USER_FIELD_ID;
+    for (FunctionSchema function : functions) {
+      id = Math.max(id, function.id() + 1);
+    }
+    return added.withId(id);
+  }
+
+  private DdlPlan addField(
+      CollectionMeta before, DdlRequest.AddFunctionField add, FunctionSchema function) {
+    CollectionSchema schema = before.schema();
+    AlterCollectionDdl.checkNewField(add.field(), schema);
+    DdlPropertyRules.checkIndexProperties(add.index().userParams());
+    String requestedName = add.index().indexName();
+    String name = requestedName.isEmpty() ? add.field().name() : requestedName;
+    if (catalog.indexes(before.id()).stream().anyMatch(index -> index.name().equals(name))) {
+      throw DbException.invalid("index name " + name + " already exists in collection");
+    }
+    FieldSchema field = add.field().withId(schema.nextFieldId());
+    List<FunctionSchema> functions = new ArrayList<>(schema.functions());
+    functions.add(function.since(schema.version() + 1));
+    CollectionMeta after = before.withSchema(SchemaAssembler.withField(schema, field, functions));
+    return DdlPlan.change(
+        1,
+        id ->
+            runner.route(
+                new Message.AlterCollection(
+                    after,
+                    before.name(),
+                    true,
+                    new IndexMeta(
+                        new IndexId(id),
+                        before.id(),
+                        field.id(),
+                        name,
+                        add.index().userParams(),
+                        add.index().buildParams(),
+                        HybridTs.ZERO)),
+                before));
+  }
+
+  static @Nullable FunctionSchema findByName(List<FunctionSchema> functions, String name) {
+    for (FunctionSchema function : functions) {
+      if (function.name().equals(name)) {
+        return function;
+      }
+    }
+    return null;
+  }
+
+  private DdlPlan planReplace(
+      CollectionMeta before, @Nullable FunctionSchema old, @Nullable FunctionSchema added) {
+    List<FunctionSchema> functions = new ArrayList<>(before.schema().functions());
+    if (old != null) {
+      // What is stored of others is made of the rows here, and would be missing.
+      if (old.type() != FunctionType.TEXT_EMBEDDING) {
+        throw DbException.invalid("function " + old.name() + " can't be altered or dropped");
+      }
+      functions.remove(old);
+    }
+    if (added != null) {
+      for (String output : added.outputs()) {
+        if (functions.stream().anyMatch(other -> other.outputs().contains(output))) {
+          throw DbException.invalid(
+              "function's output field " + output + " is already of other functions");
+        }
+      }
+      functions.add(added);
+    }
+    CollectionMeta after = before.withSchema(withFunctions(before.schema(), functions));
+    return DdlPlan.change(
+        runner.route(new Message.AlterCollection(after, before.name(), true), before));
+  }
+
+  private static CollectionSchema withFunctions(
+      CollectionSchema schema, List<FunctionSchema> functions) {
+    List<FieldSchema> fields = new ArrayList<>(schema.fields());
+    fields.replaceAll(field ->
+        field.withFlags(
+            field
+                .flags()
+                .computed(functions.stream().anyMatch(f -> f.outputs().contains(field.name())))));
+    return schema.altered(fields, schema.structs(), functions);
+  }
+}

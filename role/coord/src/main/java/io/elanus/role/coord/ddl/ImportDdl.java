@@ -1,0 +1,138 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.imports.ImportCoord;
+import io.elanus.role.coord.imports.ImportRules;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.EndImport;
+import io.elanus.wire.service.DdlRequest.Import;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+
+/// Starts imports. What counts the original too comes before its look-up: the name must lead to the
+/// collection (rule B-23), and there must be room for one more job (rule B-24).
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class ImportDdl {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+  private final ImportCoord imports;
+
+  ImportDdl(Catalog catalog, DdlRunner runner, ImportCoord imports) {
+    this.catalog = catalog;
+    this.runner = runner;
+    this.imports = imports;
+  }
+
+  CompletableFuture<DdlReply> start(CallContext context, Import request) {
+    try {
+      resolvePartition(
+          catalog.requireCollection(request.database(), request.collection()), request.partition());
+      ImportRules.check(request.files(), request.options(), imports.config().maxFiles());
+      imports.admit();
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    AtomicLong createdJobId = new AtomicLong();
+    return run(context, request, createdJobId)
+        .whenComplete((reply, failure) -> {
+          imports.leave();
+          if (failure == null && reply.jobId() != createdJobId.get()) {
+            imports.answeredAgain(reply.jobId());
+          }
+        });
+  }
+
+  /// What the job's state allows is seen before the broadcast, and after it: it may have failed
+  /// meanwhile.
+  CompletableFuture<DdlReply> end(CallContext context, EndImport request) {
+    return imports
+        .ending(request.jobId(), request.commit())
+        .thenCompose(collectionId ->
+            collectionId.isEmpty()
+                ? runner.noOpReply(context)
+                : end(context, request, collectionId.get())
+                    .thenCompose(reply ->
+                        imports.ending(request.jobId(), request.commit()).thenApply(_ -> reply)));
+  }
+
+  private CompletableFuture<DdlReply> end(
+      CallContext context, EndImport request, CollectionId collection) {
+    try {
+      return runner.run(
+          context,
+          request,
+          () -> {
+            CollectionMeta meta = require(collection);
+            return PartitionDdl.keys(catalog, meta.owner().databaseName(), meta.name());
+          },
+          () ->
+              DdlPlan.change(
+                  runner.route(
+                      new Message.EndImport(request.jobId(), collection, request.commit()))));
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private CollectionMeta require(CollectionId id) {
+    CollectionMeta meta = catalog.collection(id);
+    if (meta == null) {
+      throw DbException.of(ErrorCode.IMPORT_FAILED, "the collection was dropped");
+    }
+    return meta;
+  }
+
+  private CompletableFuture<DdlReply> run(
+      CallContext context, Import request, AtomicLong createdJobId) {
+    try {
+      return runner.run(
+          context,
+          request,
+          () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+          () -> check(request, createdJobId));
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e); // Dropped this moment.
+    }
+  }
+
+  private DdlPlan check(Import request, AtomicLong createdJobId) {
+    catalog.requireNoReplication("import in replicating cluster is not supported yet");
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    PartitionId partition = resolvePartition(meta, request.partition());
+    return DdlPlan.change(
+        1,
+        id -> {
+          createdJobId.set(id);
+          return runner.route(
+              new Message.Import(id, meta.id(), partition, request.files(), request.options()),
+              meta);
+        });
+  }
+
+  private static PartitionId resolvePartition(CollectionMeta meta, String name) {
+    if (SchemaAssembler.hasPartitionKey(meta.schema())) {
+      if (!name.isEmpty()) {
+        throw DbException.of(
+            ErrorCode.IMPORT_FAILED,
+            "not allow to set partition name for collection with partition key");
+      }
+      return Message.Import.HASHED;
+    }
+    String partitionName = name.isEmpty() ? PartitionMeta.DEFAULT_NAME : name;
+    PartitionMeta partition = meta.partition(partitionName);
+    if (partition == null) {
+      throw CatalogErrors.partitionNotFound(partitionName);
+    }
+    return partition.id();
+  }
+}

@@ -1,0 +1,233 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.Load;
+import io.elanus.wire.service.DdlRequest.Release;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// What is to be loaded (rpcs.md, section 4). Loading itself goes on after the DDL has answered.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class LoadDdl {
+  private static final String COLLECTION_REPLICAS = "collection.replica.number";
+  private static final String DATABASE_REPLICAS = "database.replica.number";
+  private static final String COLLECTION_GROUPS = "collection.resource_groups";
+  private static final String DATABASE_GROUPS = "database.resource_groups";
+
+  private final Catalog catalog;
+  private final ResourceGroupManager groups;
+  private final DdlRunner runner;
+
+  LoadDdl(Catalog catalog, ResourceGroupManager groups, DdlRunner runner) {
+    this.catalog = catalog;
+    this.groups = groups;
+    this.runner = runner;
+  }
+
+  CompletableFuture<DdlReply> load(CallContext context, Load request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> checkLoad(request));
+  }
+
+  private DdlPlan checkLoad(Load request) {
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    boolean wholeCollection = request.partitions().isEmpty();
+    if (!wholeCollection) {
+      PartitionDdl.checkNoPartitionKey(meta, "load partitions");
+    }
+    List<PartitionId> requested = partitionsOf(meta, request.partitions());
+    List<FieldId> fields = fieldsOf(meta, request.fields());
+    checkIndexes(meta, fields);
+    LoadMeta current = catalog.load(meta.id());
+    List<String> replicaGroups = groupsOf(request, meta, current);
+    if (!wholeCollection && current != null && replicaGroups.size() != current.replicas()) {
+      throw DbException.invalid("can't change the replica number for loaded partitions");
+    }
+    Set<PartitionId> toLoad = new TreeSet<>(requested);
+    if (!wholeCollection && current != null) {
+      toLoad.addAll(current.partitions());
+    }
+    LoadMeta after =
+        new LoadMeta(
+            meta.id(),
+            wholeCollection || (current != null && current.wholeCollection()),
+            wholeCollection
+                ? meta.partitions().stream().map(PartitionMeta::id).toList()
+                : inOrder(toLoad),
+            fields,
+            replicaGroups.size(),
+            replicaGroups,
+            current == null ? HybridTs.ZERO : current.createdTs());
+    return after.equals(current)
+        ? DdlPlan.NO_OP
+        : DdlPlan.change(runner.route(new Message.AlterLoadConfig(after)));
+  }
+
+  private static List<PartitionId> inOrder(Set<PartitionId> ids) {
+    return List.copyOf(new TreeSet<>(ids));
+  }
+
+  private static List<PartitionId> partitionsOf(CollectionMeta meta, List<String> names) {
+    List<PartitionId> ids = new ArrayList<>(names.size());
+    for (String name : names) {
+      PartitionMeta partition = meta.partition(name);
+      if (partition == null) {
+        throw CatalogErrors.partitionNotFound(name);
+      }
+      ids.add(partition.id());
+    }
+    return ids;
+  }
+
+  /// Empty for all fields; otherwise what a read can't do without must be among them.
+  private static List<FieldId> fieldsOf(CollectionMeta meta, List<String> names) {
+    if (names.isEmpty()) {
+      return List.of();
+    }
+    Set<FieldId> ids = new TreeSet<>();
+    boolean hasVector = false;
+    for (String name : names) {
+      FieldSchema field = meta.schema().field(name);
+      if (field == null) {
+        throw DbException.invalid("field " + name + " not exist");
+      }
+      ids.add(field.id());
+      hasVector |= field.type().isVector();
+    }
+    String errorPrefix =
+        "load field list " + CatalogErrors.formatList(names) + " does not contain ";
+    for (FieldSchema field : meta.schema().fields()) {
+      String role = keyRoleOf(field);
+      if (role != null && !ids.contains(field.id())) {
+        throw DbException.invalid(errorPrefix + role + " field " + field.name());
+      }
+    }
+    if (!hasVector) {
+      throw DbException.invalid(errorPrefix + "vector field");
+    }
+    return List.copyOf(ids);
+  }
+
+  /// What makes the collection need a field; null when nothing does.
+  static @Nullable String keyRoleOf(FieldSchema field) {
+    if (field.isPrimaryKey()) {
+      return "primary key";
+    }
+    if (field.flags().partitionKey()) {
+      return "partition key";
+    }
+    return field.flags().clusteringKey() ? "clustering key" : null;
+  }
+
+  private void checkIndexes(CollectionMeta meta, List<FieldId> fields) {
+    List<IndexMeta> indexes = catalog.indexes(meta.id());
+    if (indexes.isEmpty()) {
+      throw CatalogErrors.noIndexOn(meta.name());
+    }
+    List<String> unindexed = new ArrayList<>();
+    for (FieldSchema field : meta.schema().vectorFields()) {
+      boolean toLoad = fields.isEmpty() || fields.contains(field.id());
+      if (toLoad && indexes.stream().noneMatch(index -> index.fieldId().equals(field.id()))) {
+        unindexed.add(field.name());
+      }
+    }
+    if (!unindexed.isEmpty()) {
+      throw DbException.invalid(
+          "there is no vector index on field: "
+              + CatalogErrors.formatList(unindexed)
+              + ", please create index firstly");
+    }
+  }
+
+  /// The resource group of each replica: as asked for; else as loaded; else by the collection's
+  /// properties, the database's, then one replica in the default group.
+  private List<String> groupsOf(Load request, CollectionMeta meta, @Nullable LoadMeta current) {
+    int replicas = request.replicas();
+    List<String> requested = request.groups();
+    if (replicas <= 0 && requested.isEmpty()) {
+      if (current != null) {
+        return current.groupsOfReplicas();
+      }
+      replicas = defaultReplicas(meta);
+      String value = property(meta, COLLECTION_GROUPS, DATABASE_GROUPS);
+      requested = value == null ? List.of() : List.of(value.strip().split("\\s*,\\s*"));
+    }
+    try {
+      return groups.placeReplicas(Math.max(1, replicas), requested, current == null);
+    } catch (DbException e) {
+      throw request.partitions().isEmpty()
+          ? e.inContext("call query coordinator LoadCollection")
+          : e;
+    }
+  }
+
+  private int defaultReplicas(CollectionMeta meta) {
+    String value = property(meta, COLLECTION_REPLICAS, DATABASE_REPLICAS);
+    try {
+      return value == null ? 1 : Integer.parseInt(value);
+    } catch (NumberFormatException e) {
+      return 1; // Such a property is stored and echoed but says nothing.
+    }
+  }
+
+  /// Of the collection, else of its database.
+  private @Nullable String property(CollectionMeta meta, String collectionKey, String databaseKey) {
+    String value = meta.options().properties().get(collectionKey);
+    DatabaseMeta database = catalog.database(meta.owner().databaseName());
+    return value != null || database == null ? value : database.properties().get(databaseKey);
+  }
+
+  CompletableFuture<DdlReply> release(CallContext context, Release request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> checkRelease(request));
+  }
+
+  private DdlPlan checkRelease(Release request) {
+    CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
+    boolean wholeCollection = request.partitions().isEmpty();
+    if (!wholeCollection) {
+      PartitionDdl.checkNoPartitionKey(meta, "release partitions");
+    }
+    List<PartitionId> requested = partitionsOf(meta, request.partitions());
+    LoadMeta current = catalog.load(meta.id());
+    if (current == null) {
+      return DdlPlan.NO_OP;
+    }
+    Set<PartitionId> remaining = new TreeSet<>(current.partitions());
+    boolean anyReleased = remaining.removeAll(Set.copyOf(requested));
+    if (!wholeCollection && !anyReleased) {
+      return DdlPlan.NO_OP;
+    }
+    if (wholeCollection || remaining.isEmpty()) {
+      return DdlPlan.change(runner.route(new Message.DropLoadConfig(meta.id())));
+    }
+    LoadMeta after = current.withPartitions(false, inOrder(remaining));
+    return DdlPlan.change(runner.route(new Message.AlterLoadConfig(after)));
+  }
+}

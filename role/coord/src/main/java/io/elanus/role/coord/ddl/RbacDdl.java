@@ -1,0 +1,64 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.rbac.PrivilegeGroupRules;
+import io.elanus.role.coord.rbac.RbacRestoreRules;
+import io.elanus.role.coord.rbac.RoleRules;
+import io.elanus.role.coord.rbac.UserRules;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message.AlterAccess;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Changes who may log in and what each may do. All hold the same key, so each sees what the last
+/// one left.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class RbacDdl {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+  private final UserRules users;
+  private final RoleRules roles;
+
+  /// `builtInRoles` are those of the settings.
+  RbacDdl(Catalog catalog, DdlRunner runner, CoordConfig config, Set<String> builtInRoles) {
+    this.catalog = catalog;
+    this.runner = runner;
+    this.users = new UserRules(config.users().maxUsers());
+    this.roles = new RoleRules(config.roles().maxRoles(), builtInRoles);
+  }
+
+  CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.Access request) {
+    return runner.run(
+        context,
+        request,
+        () -> KeyShape.ACCESS.of("", ""),
+        () -> {
+          AlterAccess change = change(catalog.rbac().current(), request);
+          return change == null ? DdlPlan.NO_OP : DdlPlan.change(runner.route(change));
+        });
+  }
+
+  private @Nullable AlterAccess change(AccessMeta current, DdlRequest.Access request) {
+    return switch (request) {
+      case DdlRequest.CreateCredential r -> users.create(current, r);
+      case DdlRequest.UpdateCredential r -> users.update(current, r);
+      case DdlRequest.DeleteCredential r -> users.delete(current, r);
+      case DdlRequest.OperateUserRole r -> users.operateRole(current, r);
+      case DdlRequest.CreateRole r -> roles.create(current, r);
+      case DdlRequest.AlterRole r -> roles.alter(current, r);
+      case DdlRequest.DropRole r -> roles.drop(current, r);
+      case DdlRequest.OperatePrivilege r -> roles.grant(current, r);
+      case DdlRequest.CreatePrivilegeGroup r -> PrivilegeGroupRules.create(current, r);
+      case DdlRequest.DropPrivilegeGroup r -> PrivilegeGroupRules.drop(current, r);
+      case DdlRequest.OperatePrivilegeGroup r -> PrivilegeGroupRules.alter(current, r);
+      case DdlRequest.RestoreRBAC r -> new RbacRestoreRules(users, roles).restore(current, r);
+    };
+  }
+}

@@ -1,0 +1,65 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.AlterReplication;
+import java.util.concurrent.CompletableFuture;
+
+/// Changes which clusters copy whose log; see docs/internals/replication.md.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class ReplicationDdl {
+  private final Catalog catalog;
+  private final DdlRunner runner;
+  private final ReplicationRules rules;
+  private final Tso tso;
+
+  ReplicationDdl(Catalog catalog, DdlRunner runner, ReplicationRules rules, Tso tso) {
+    this.catalog = catalog;
+    this.runner = runner;
+    this.rules = rules;
+    this.tso = tso;
+  }
+
+  /// What is in force already is a success on every cluster, so that a change can be sent to all
+  /// clusters, and be repeated.
+  CompletableFuture<DdlReply> alter(CallContext context, AlterReplication request) {
+    CompletableFuture<DdlReply> reply =
+        request.forcePromote()
+            ? tso.advanceIdsToNow().thenCompose(_ -> run(context, request))
+            : run(context, request);
+    return reply.exceptionallyCompose(failure ->
+        isAlreadyApplied(request)
+            ? runner.noOpReply(context)
+            : CompletableFuture.failedFuture(failure));
+  }
+
+  private CompletableFuture<DdlReply> run(CallContext context, AlterReplication request) {
+    return runner.run(context, request, () -> KeyShape.CLUSTER.of("", ""), () -> check(request));
+  }
+
+  private boolean isAlreadyApplied(AlterReplication request) {
+    ReplicateConfig current = catalog.replication();
+    return request.forcePromote()
+        ? current.links().isEmpty() && current.cluster(rules.localClusterId()) != null
+        : current.equals(request.config());
+  }
+
+  private DdlPlan check(AlterReplication request) {
+    ReplicateConfig before = catalog.replication();
+    if (request.forcePromote()) {
+      ReplicateConfig promoted = rules.promote(before, request.config());
+      return DdlPlan.change(runner.route(new Message.AlterReplicateConfig(promoted, true)));
+    }
+    if (before.equals(request.config())) {
+      return DdlPlan.NO_OP;
+    }
+    rules.check(before, request.config());
+    return DdlPlan.change(runner.route(new Message.AlterReplicateConfig(request.config(), false)));
+  }
+}

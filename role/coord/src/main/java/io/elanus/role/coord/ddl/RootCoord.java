@@ -1,0 +1,188 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.secret.Bcrypt;
+import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.broadcast.BroadcastRouter;
+import io.elanus.role.coord.broadcast.Broadcaster;
+import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogCallbacks;
+import io.elanus.role.coord.catalog.ChannelPlacer;
+import io.elanus.role.coord.catalog.ProxyInvalidator;
+import io.elanus.role.coord.catalog.RbacDefaults;
+import io.elanus.role.coord.context.CatalogListener;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.CoordConfig;
+import io.elanus.role.coord.context.CoordinatorDeps;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.context.RestoreJobs;
+import io.elanus.role.coord.imports.ImportCoord;
+import io.elanus.role.coord.load.QueryCoord;
+import io.elanus.role.coord.load.ReplicaNodes;
+import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
+import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
+import io.elanus.role.coord.segments.DataCoord;
+import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CatalogService;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// The catalog with all that belongs to it, wired: [#register] the callbacks, [#load] the image,
+/// then [#setServing].
+///
+/// Thread-safe once serving.
+public final class RootCoord {
+  private static final Logger log = LoggerFactory.getLogger(RootCoord.class);
+
+  private final CoordinatorDeps deps;
+  private final FencedStore store;
+  private final Catalog catalog = new Catalog();
+  private final ResourceGroupManager groups;
+  private final ChannelPlacer placer;
+  private final RbacDefaults defaults;
+  private final List<PChannel> pchannels;
+  private final List<CatalogListener> listeners = new ArrayList<>();
+  private final CompletableFuture<Void> startedServing = new CompletableFuture<>();
+  private final CompletableFuture<Void> proxyCachesInvalidated = new CompletableFuture<>();
+  private volatile boolean serving;
+
+  /// `pchannels` in index order; the first carries the control channel.
+  public RootCoord(CoordinatorDeps deps, FencedStore store, List<PChannel> pchannels) {
+    this.deps = deps;
+    this.store = store;
+    this.pchannels = List.copyOf(pchannels);
+    this.groups = new ResourceGroupManager(catalog, deps.nodes().queryNodes(), store);
+    this.placer = new ChannelPlacer(pchannels);
+    this.defaults = new RbacDefaults(deps.config(), this::newRootUser);
+  }
+
+  public CatalogView catalog() {
+    return catalog;
+  }
+
+  /// Which nodes serve a load, as resource groups say.
+  public ReplicaNodes replicaNodes() {
+    return groups;
+  }
+
+  /// Before the first broadcast only.
+  public void addListener(CatalogListener listener) {
+    listeners.add(listener);
+  }
+
+  /// Registers the catalog's callbacks; `loop` is the broadcaster's.
+  public void register(AckCallbacks registry, Loop loop, RestoreJobs restores) {
+    ProxyInvalidator proxies =
+        new ProxyInvalidator(deps.nodes().proxies(), deps.runtime().threads(), loop);
+    new CatalogCallbacks(catalog, placer, proxies, listeners, restores).register(registry);
+    startedServing
+        .thenCompose(_ -> proxies.invalidateEverything())
+        .thenRun(() -> proxyCachesInvalidated.complete(null));
+  }
+
+  /// Completes when no proxy uses what it cached before this coordinator served. The last one may
+  /// have ended after a change was durable and before the proxies knew; until they do, no DDL may
+  /// be answered, for the answer can tell of that change (rule R-11).
+  public CompletableFuture<Void> whenProxyCachesInvalidated() {
+    return proxyCachesInvalidated;
+  }
+
+  /// Reads the catalog; before the broadcaster recovers.
+  public CompletableFuture<Void> load() {
+    return catalog
+        .load(store, defaults)
+        .thenRun(() -> catalog.collections().forEach(placer::add))
+        .thenRun(this::warnIfRootPasswordIsIgnored)
+        .thenCompose(_ -> groups.load());
+  }
+
+  /// A first start without authorization creates root too, and the setting applies only then.
+  private void warnIfRootPasswordIsIgnored() {
+    String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
+    UserMeta root = catalog.rbac().current().users().get(UserMeta.ROOT);
+    if (root != null
+        && !deps.config().users().rootPassword().equals(publicDefault)
+        && Bcrypt.matches(publicDefault, root.passwordHash())) {
+      log.warn(
+          "root still has the default password: common.security.defaultRootPassword applies only"
+              + " to the first start; change the password with a client");
+    }
+  }
+
+  /// The default password is public, so a costly hash of it would only slow the first start.
+  private UserMeta newRootUser() {
+    String password = deps.config().users().rootPassword();
+    boolean isDefault =
+        password.equals(ConfigBinder.defaults(CoordConfig.Users.class).rootPassword());
+    return new UserMeta(
+        UserMeta.ROOT, Bcrypt.hash(password, isDefault ? Bcrypt.MIN_COST : Bcrypt.COST), "");
+  }
+
+  /// The service over `broadcaster`; refuses with error 1 until [#setServing], and as soon as a
+  /// successor may have changed the catalog: what it answered then would stay in caches.
+  public CatalogService createService(
+      Broadcaster broadcaster,
+      Tso tso,
+      DataCoord segments,
+      QueryCoord loads,
+      ImportCoord imports,
+      long maxCatalogBytes) {
+    DdlRunner runner =
+        new DdlRunner(
+            catalog,
+            broadcaster,
+            tso,
+            new BroadcastRouter(pchannels),
+            deps.runtime().threads(),
+            maxCatalogBytes);
+    ReplicationDdl replication =
+        new ReplicationDdl(catalog, runner, new ReplicationRules(clusterId(), pchannels), tso);
+    RbacDdl access = new RbacDdl(catalog, runner, deps.config(), defaults.builtInRoleNames());
+    return new CatalogServiceImpl(
+        catalog,
+        runner,
+        new CatalogServiceImpl.Surroundings(
+            access,
+            replication,
+            new ResourceGroupViews(catalog, groups, loads),
+            placer,
+            segments,
+            imports,
+            new SnapshotDdl.Outside(
+                deps.stores().objects(),
+                deps.runtime().threads().blocking("coord/snapshots"),
+                tso,
+                deps.runtime().clock())),
+        deps.config(),
+        this::isServing);
+  }
+
+  private boolean isServing() {
+    return serving && deps.leadership().isHeld();
+  }
+
+  private String clusterId() {
+    return deps.config().channels().clusterPrefix();
+  }
+
+  /// Whether the cluster copies another one now.
+  public ClusterRole role() {
+    return catalog.replication().sourceOf(clusterId()) == null
+        ? ClusterRole.PRIMARY
+        : ClusterRole.SECONDARY;
+  }
+
+  public void setServing(boolean enabled) {
+    serving = enabled;
+    if (enabled) {
+      startedServing.complete(null);
+    }
+  }
+}

@@ -1,0 +1,299 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.Clock;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.context.RestoreJobs;
+import io.elanus.role.coord.segments.DataCoord;
+import io.elanus.role.coord.tso.Tso;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.ExportSnapshot;
+import io.elanus.wire.service.CatalogService.FindSnapshots;
+import io.elanus.wire.service.CatalogService.SnapshotExported;
+import io.elanus.wire.service.CatalogService.SnapshotList;
+import io.elanus.wire.service.CatalogService.SnapshotView;
+import io.elanus.wire.service.DdlRequest.CreateSnapshot;
+import io.elanus.wire.service.DdlRequest.DropSnapshot;
+import io.elanus.wire.service.DdlRequest.PinSnapshotData;
+import io.elanus.wire.service.DdlRequest.RestoreExternalSnapshot;
+import io.elanus.wire.service.DdlRequest.RestoreSnapshot;
+import io.elanus.wire.service.DdlRequest.Snapshots;
+import io.elanus.wire.service.DdlRequest.UnpinSnapshotData;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+
+/// Creates, drops and restores snapshots of collections. What a new one holds is found out before
+/// any lock is taken, for that takes a flush; then it becomes part of the catalog in one broadcast.
+/// So does a restored collection, with its indexes and the job that brings in its rows.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class SnapshotDdl {
+  /// Encoded. One transaction of the metadata store holds it twice, as a message and as a value,
+  /// and etcd takes 1.5 MiB.
+  private static final int MAX_BYTES = 600_000;
+
+  /// The paths of an exported one are longer.
+  private static final int MAX_RESTORED_BYTES = 700_000;
+
+  private final Catalog catalog;
+  private final DdlRunner runner;
+  private final DataCoord segments;
+  private final CollectionDdl collections;
+  private final RestoreJobs restores;
+  private final ObjectStore objects;
+  private final Executor blocking;
+  private final Tso tso;
+  private final SnapshotPinDdl pins;
+
+  /// Snapshots that are being exported, with how many times.
+  private final Map<Long, Integer> exporting = new ConcurrentSkipListMap<>();
+
+  SnapshotDdl(
+      Catalog catalog,
+      DdlRunner runner,
+      DataCoord segments,
+      CollectionDdl collections,
+      RestoreJobs restores,
+      Outside outside) {
+    this.catalog = catalog;
+    this.runner = runner;
+    this.segments = segments;
+    this.collections = collections;
+    this.restores = restores;
+    this.objects = outside.objects();
+    this.blocking = outside.blocking();
+    this.tso = outside.tso();
+    this.pins = new SnapshotPinDdl(catalog, runner, outside.clock());
+  }
+
+  /// Where clients' files are, who waits for them, whose ids must not meet those of other clusters,
+  /// and what tells when pins end.
+  record Outside(ObjectStore objects, Executor blocking, Tso tso, Clock clock) {}
+
+  CompletableFuture<DdlReply> alter(CallContext context, Snapshots request) {
+    try {
+      return switch (request) {
+        case CreateSnapshot r -> create(context, r);
+        case DropSnapshot r -> drop(context, r);
+        case PinSnapshotData r -> pins.pin(context, r);
+        case UnpinSnapshotData r -> pins.unpin(context, r);
+        case RestoreSnapshot r -> restore(context, r);
+        case RestoreExternalSnapshot r -> restore(context, r);
+      };
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private CompletableFuture<DdlReply> create(CallContext context, CreateSnapshot request) {
+    CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    if (context.idempotencyKey().isEmpty()) {
+      checkNameUnused(collection, request.name());
+    }
+    return segments
+        .capture(context, collection)
+        .thenCompose(contents ->
+            runner.run(
+                context,
+                request,
+                () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+                () -> checkCreate(request, collection, contents)));
+  }
+
+  private DdlPlan checkCreate(
+      CreateSnapshot request, CollectionMeta captured, SnapshotMeta.Contents contents) {
+    CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    if (!collection.id().equals(captured.id())) {
+      throw CatalogErrors.collectionNotFound(request.database(), request.collection());
+    }
+    checkNameUnused(collection, request.name());
+    requireNoReplication();
+    SnapshotMeta snapshot =
+        new SnapshotMeta(
+            0,
+            request.name(),
+            request.description(),
+            collection,
+            catalog.indexes(collection.id()),
+            contents,
+            List.of());
+    checkSize(snapshot, MAX_BYTES);
+    return DdlPlan.change(1, id -> runner.route(new Message.CreateSnapshot(snapshot.withId(id))));
+  }
+
+  private static void checkSize(SnapshotMeta snapshot, int limit) {
+    int bytes = WireJson.write(snapshot).length;
+    if (bytes > limit) {
+      throw DbException.of(
+          ErrorCode.RESOURCE_INSUFFICIENT,
+          "the description of snapshot "
+              + snapshot.name()
+              + " and its "
+              + snapshot.contents().segments().size()
+              + " segments has "
+              + bytes
+              + " bytes, the limit is "
+              + limit
+              + "; compact the collection first");
+    }
+  }
+
+  private void requireNoReplication() {
+    catalog.requireNoReplication("snapshots in replicating cluster are not supported yet");
+  }
+
+  private void checkNameUnused(CollectionMeta collection, String name) {
+    if (catalog.snapshot(collection.id(), name) != null) {
+      throw DbException.invalid(
+          "snapshot name " + name + " already exists in collection " + collection.id());
+    }
+  }
+
+  /// Success when there is none of that name.
+  private CompletableFuture<DdlReply> drop(CallContext context, DropSnapshot request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> checkDrop(request));
+  }
+
+  private DdlPlan checkDrop(DropSnapshot request) {
+    CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    SnapshotMeta snapshot = catalog.snapshot(collection.id(), request.name());
+    if (snapshot == null) {
+      return DdlPlan.NO_OP;
+    }
+    if (restores.isRestoring(snapshot.id())
+        || exporting.containsKey(snapshot.id())
+        || pins.isPinned(snapshot)) {
+      throw DbException.withFields(ErrorCode.SNAPSHOT_PINNED, "snapshot", snapshot.name())
+          .inContext("active pins exist, unpin before dropping");
+    }
+    return DdlPlan.change(runner.route(new Message.DropSnapshot(collection.id(), snapshot.id())));
+  }
+
+  /// The keys of both collections: the snapshot can't be dropped before the job is known.
+  private CompletableFuture<DdlReply> restore(CallContext context, RestoreSnapshot request) {
+    return runner.run(
+        context,
+        request,
+        () -> {
+          List<ResourceKey> keys =
+              new ArrayList<>(PartitionDdl.keys(catalog, request.database(), request.collection()));
+          keys.addAll(KeyShape.COLLECTION.of(request.targetDatabase(), request.target()));
+          return keys.stream().distinct().toList();
+        },
+        () -> checkRestore(request));
+  }
+
+  private DdlPlan checkRestore(RestoreSnapshot request) {
+    CollectionMeta collection = catalog.requireCollection(request.database(), request.collection());
+    SnapshotMeta snapshot = require(catalog, collection, request.name());
+    requireNoReplication();
+    return collections.restore(snapshot, false, request.targetDatabase(), request.target());
+  }
+
+  private CompletableFuture<DdlReply> restore(
+      CallContext context, RestoreExternalSnapshot request) {
+    return runBlocking(() -> SnapshotDirectory.ofUri(objects, request.uri()).read())
+        .thenCompose(snapshot -> {
+          checkSize(snapshot, MAX_RESTORED_BYTES);
+          return tso.advanceIdsToNow().thenCompose(_ -> restore(context, request, snapshot));
+        });
+  }
+
+  private CompletableFuture<DdlReply> restore(
+      CallContext context, RestoreExternalSnapshot request, SnapshotMeta snapshot) {
+    return runner.run(
+        context,
+        request,
+        () -> KeyShape.COLLECTION.of(request.targetDatabase(), request.target()),
+        () -> {
+          requireNoReplication();
+          return collections.restore(snapshot, true, request.targetDatabase(), request.target());
+        });
+  }
+
+  /// The snapshot can't be dropped meanwhile.
+  CompletableFuture<SnapshotExported> export(ExportSnapshot request) {
+    CollectionMeta collection = require(request.collectionId());
+    SnapshotMeta snapshot = require(catalog, collection, request.name());
+    SnapshotDirectory directory = SnapshotDirectory.of(objects, request.folder());
+    exporting.merge(snapshot.id(), 1, Integer::sum);
+    return runBlocking(
+            () -> {
+              directory.write(snapshot.withPins(List.of()));
+              return new SnapshotExported(directory.uri());
+            })
+        .whenComplete((_, _) ->
+            exporting.computeIfPresent(snapshot.id(), (_, count) -> count > 1 ? count - 1 : null));
+  }
+
+  private <T> CompletableFuture<T> runBlocking(Supplier<T> task) {
+    return CompletableFuture.supplyAsync(task, blocking);
+  }
+
+  private CollectionMeta require(CollectionId id) {
+    CollectionMeta collection = catalog.collection(id);
+    if (collection == null) {
+      throw DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", id);
+    }
+    return collection;
+  }
+
+  SnapshotList list(FindSnapshots request) {
+    CollectionMeta collection = require(request.collectionId());
+    List<SnapshotView> found =
+        catalog.snapshots(collection.id()).stream()
+            .filter(snapshot -> request.name().isEmpty() || request.name().equals(snapshot.name()))
+            .sorted(Comparator.comparing(SnapshotMeta::name))
+            .map(snapshot -> view(snapshot, collection))
+            .toList();
+    if (found.isEmpty() && !request.name().isEmpty()) {
+      throw notFound(collection, request.name());
+    }
+    return new SnapshotList(found);
+  }
+
+  /// Error 2600 when there is none of that name.
+  static SnapshotMeta require(Catalog catalog, CollectionMeta collection, String name) {
+    SnapshotMeta snapshot = catalog.snapshot(collection.id(), name);
+    if (snapshot == null) {
+      throw notFound(collection, name);
+    }
+    return snapshot;
+  }
+
+  private static DbException notFound(CollectionMeta collection, String name) {
+    return DbException.withFields(ErrorCode.SNAPSHOT_NOT_FOUND, "snapshot", name)
+        .inContext("collection " + collection.id());
+  }
+
+  private static SnapshotView view(SnapshotMeta snapshot, CollectionMeta collection) {
+    return new SnapshotView(
+        snapshot.name(),
+        snapshot.description(),
+        collection.name(),
+        snapshot.collection().partitions().stream().map(PartitionMeta::name).toList(),
+        snapshot.contents().ts());
+  }
+}

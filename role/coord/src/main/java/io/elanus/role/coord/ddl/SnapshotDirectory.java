@@ -1,0 +1,145 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.OptionalLong;
+
+/// A snapshot with all its files in a folder of the object store, where nothing else lies
+/// (docs/internals/format/snapshot-directory.md). It needs neither its collection nor its server
+/// any more.
+///
+/// Confined to the caller, which it blocks.
+final class SnapshotDirectory {
+  private static final String MANIFEST = "/snapshot.json";
+  private static final int VERSION = 1;
+  private static final int CHUNK_BYTES = 8 << 20;
+
+  /// What garbage collection and the server itself look at.
+  private static final List<String> RESERVED_DIRECTORIES =
+      List.of("segments", "indexes", "deltas", "file-resources");
+
+  private static final String IMPORT_DIRECTORY = "import";
+
+  private final ObjectStore objects;
+  private final String root;
+
+  /// Paths of the snapshot's files are relative to the folder.
+  private record Manifest(int version, SnapshotMeta snapshot) {}
+
+  private SnapshotDirectory(ObjectStore objects, String directory) {
+    this.objects = objects;
+    this.root = directory;
+  }
+
+  /// Error 1100 for a folder that isn't the client's to choose.
+  static SnapshotDirectory of(ObjectStore objects, String path) {
+    String directory = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
+    if (directory.isEmpty()
+        || directory.contains("://")
+        || isReserved(directory)
+        || topDirectory(directory).equals(IMPORT_DIRECTORY)) {
+      throw DbException.invalid(
+          "'" + path + "' is no folder for snapshots: give a new one in the server's object store");
+    }
+    return new SnapshotDirectory(objects, directory);
+  }
+
+  /// Whether what lies there is nobody's but the server's.
+  static boolean isReserved(String path) {
+    return RESERVED_DIRECTORIES.contains(topDirectory(path));
+  }
+
+  private static String topDirectory(String path) {
+    return path.contains("/") ? path.substring(0, path.indexOf('/')) : path;
+  }
+
+  /// What [#uri] answered leads here.
+  static SnapshotDirectory ofUri(ObjectStore objects, String uri) {
+    return of(
+        objects, uri.endsWith(MANIFEST) ? uri.substring(0, uri.length() - MANIFEST.length()) : uri);
+  }
+
+  String uri() {
+    return root + MANIFEST;
+  }
+
+  /// Files that are there already are not copied again: their content never changes. The manifest
+  /// comes last. Error 1100 for a folder that holds another collection's.
+  void write(SnapshotMeta snapshot) {
+    if (objects.size(uri()).isPresent()) {
+      CollectionMeta existing = read().collection();
+      if (!existing.id().equals(snapshot.collection().id())) {
+        throw DbException.invalid(
+            "'"
+                + root
+                + "' holds a snapshot of collection "
+                + existing.name()
+                + ": give a new one");
+      }
+    }
+    for (SegmentMeta segment : snapshot.contents().segments()) {
+      List<ObjectStat> files = objects.list(segment.path() + "/");
+      if (files.isEmpty()) {
+        throw DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", segment.path());
+      }
+      files.forEach(file -> copy(file.key()));
+    }
+    for (DeltaLogMeta delta : snapshot.contents().deltas()) {
+      copy(delta.path());
+    }
+    snapshot
+        .collection()
+        .schema()
+        .fields()
+        .forEach(field -> field.files().values().forEach(this::copy));
+    objects.put(uri(), WireJson.write(new Manifest(VERSION, snapshot)));
+  }
+
+  private void copy(String key) {
+    String target = root + "/" + key;
+    long length =
+        objects
+            .size(key)
+            .orElseThrow(() -> DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", key));
+    if (objects.size(target).equals(OptionalLong.of(length))) {
+      return;
+    }
+    objects.put(
+        target,
+        out -> {
+          for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
+            int size = (int) Math.min(CHUNK_BYTES, length - offset);
+            ByteBuffer chunk = ByteBuffer.wrap(objects.getRange(key, offset, size));
+            while (chunk.hasRemaining()) {
+              out.write(chunk);
+            }
+          }
+        });
+  }
+
+  SnapshotMeta read() {
+    Manifest manifest;
+    try {
+      manifest = WireJson.read(objects.get(uri()), Manifest.class);
+    } catch (DbException e) {
+      throw e.code() == ErrorCode.IO_KEY_NOT_FOUND
+          ? DbException.withFields(ErrorCode.SNAPSHOT_NOT_FOUND, "snapshot", uri()).causedBy(e)
+          : e;
+    }
+    if (manifest.version() != VERSION) {
+      throw DbException.of(
+          ErrorCode.OPERATION_UNSUPPORTED,
+          uri() + " has version " + manifest.version() + ", this server reads " + VERSION);
+    }
+    return manifest.snapshot().at(path -> root + "/" + path);
+  }
+}

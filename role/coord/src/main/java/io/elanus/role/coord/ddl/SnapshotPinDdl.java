@@ -1,0 +1,100 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Clock;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.meta.SnapshotMeta.Pin;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest.PinSnapshotData;
+import io.elanus.wire.service.DdlRequest.UnpinSnapshotData;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Lets readers of a snapshot's files keep it from being dropped. Pins that have run out go with
+/// the next change of the snapshot's pins.
+///
+/// Thread-safe: checks run on the broadcaster's loop.
+final class SnapshotPinDdl {
+  /// They are part of the snapshot's entry in the catalog.
+  private static final int MAX_PINS = 1000;
+
+  private final Catalog catalog;
+  private final DdlRunner runner;
+  private final Clock clock;
+
+  SnapshotPinDdl(Catalog catalog, DdlRunner runner, Clock clock) {
+    this.catalog = catalog;
+    this.runner = runner;
+    this.clock = clock;
+  }
+
+  boolean isPinned(SnapshotMeta snapshot) {
+    return !activePins(snapshot).isEmpty();
+  }
+
+  private List<Pin> activePins(SnapshotMeta snapshot) {
+    long now = clock.wallMs();
+    return snapshot.pins().stream().filter(pin -> pin.holdsAt(now)).toList();
+  }
+
+  CompletableFuture<DdlReply> pin(CallContext context, PinSnapshotData request) {
+    return runner.run(
+        context,
+        request,
+        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        () -> {
+          CollectionMeta collection =
+              catalog.requireCollection(request.database(), request.collection());
+          SnapshotMeta snapshot = SnapshotDdl.require(catalog, collection, request.name());
+          if (activePins(snapshot).size() >= MAX_PINS) {
+            throw DbException.of(
+                ErrorCode.RESOURCE_INSUFFICIENT,
+                "snapshot " + snapshot.name() + " has " + MAX_PINS + " pins already");
+          }
+          long ttlMs = request.ttlSeconds() * 1000;
+          long untilMs = ttlMs == 0 ? 0 : clock.wallMs() + ttlMs;
+          return DdlPlan.change(
+              1,
+              id -> {
+                List<Pin> pins = new ArrayList<>(activePins(snapshot));
+                pins.add(new Pin(id, untilMs));
+                return runner.route(new Message.PinSnapshot(collection.id(), snapshot.id(), pins));
+              });
+        });
+  }
+
+  /// Success when there is no such pin (any more).
+  CompletableFuture<DdlReply> unpin(CallContext context, UnpinSnapshotData request) {
+    SnapshotMeta pinned = catalog.pinnedSnapshot(request.pinId());
+    if (pinned == null) {
+      return runner.noOpReply(context);
+    }
+    return runner.run(
+        context,
+        request,
+        () -> {
+          CollectionMeta current = catalog.collection(pinned.collection().id());
+          CollectionMeta meta = current == null ? pinned.collection() : current;
+          return KeyShape.COLLECTION.of(meta.owner().databaseName(), meta.name());
+        },
+        () -> checkUnpin(request.pinId()));
+  }
+
+  private DdlPlan checkUnpin(long pinId) {
+    SnapshotMeta snapshot = catalog.pinnedSnapshot(pinId);
+    if (snapshot == null) {
+      return DdlPlan.NO_OP;
+    }
+    List<Pin> remaining = activePins(snapshot).stream().filter(pin -> pin.id() != pinId).toList();
+    return DdlPlan.change(
+        runner.route(
+            new Message.PinSnapshot(snapshot.collection().id(), snapshot.id(), remaining)));
+  }
+}

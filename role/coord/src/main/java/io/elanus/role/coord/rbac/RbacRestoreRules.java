@@ -1,0 +1,69 @@
+package io.elanus.role.coord.rbac;
+
+import io.elanus.base.error.DbException;
+import io.elanus.wire.access.Privileges;
+import io.elanus.wire.message.Change;
+import io.elanus.wire.message.Message.AlterAccess;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.DdlRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// Adds what a backup holds of users and roles, all or nothing (rbac.md, section 9).
+///
+/// Thread-safe: stateless.
+public record RbacRestoreRules(UserRules users, RoleRules roles) {
+  /// Null when the backup is empty.
+  public @Nullable AlterAccess restore(AccessMeta current, DdlRequest.RestoreRBAC backup) {
+    if (backup.isEmpty()) {
+      return null;
+    }
+    backup.roles().forEach(role -> requireNew(current.roles(), role.name(), "role"));
+    backup.groups().forEach(group -> requireNew(current.groups(), group.name(), "privilege group"));
+    backup.groups().forEach(group -> PrivilegeGroupRules.checkNotBuiltIn(group.name()));
+    backup.users().forEach(user -> requireNew(current.users(), user.name(), "user"));
+    users.checkLimit(current, backup.users().size());
+    roles.checkLimit(current, backup.roles().size());
+    Set<String> groups = new TreeSet<>(current.groups().keySet());
+    backup.groups().stream().map(PrivilegeGroupMeta::name).forEach(groups::add);
+    Set<String> roleNames = new TreeSet<>(current.roles().keySet());
+    backup.roles().stream().map(RoleMeta::name).forEach(roleNames::add);
+    for (GrantMeta grant : backup.grants()) {
+      String privilege = grant.privilege();
+      if (!privilege.equals(GrantMeta.ANY)
+          && !groups.contains(privilege)
+          && !Privileges.isKnown(privilege)) {
+        throw DbException.invalid("privilege [%s] does not exist".formatted(privilege));
+      }
+      requireRole(roleNames, grant.role());
+    }
+    for (UserMeta user : backup.users()) {
+      user.roles().forEach(role -> requireRole(roleNames, role));
+    }
+    return new AlterAccess(
+        backup.users(),
+        List.of(),
+        new Change<>(backup.roles(), List.of()),
+        new Change<>(backup.grants(), List.of()),
+        new Change<>(backup.groups(), List.of()));
+  }
+
+  private static void requireNew(Map<String, ?> present, String name, String kind) {
+    if (present.containsKey(name)) {
+      throw DbException.invalid("%s [%s] already exists".formatted(kind, name));
+    }
+  }
+
+  private static void requireRole(Set<String> roleNames, String role) {
+    if (!roleNames.contains(role)) {
+      throw DbException.invalid("role [%s] does not exist".formatted(role));
+    }
+  }
+}

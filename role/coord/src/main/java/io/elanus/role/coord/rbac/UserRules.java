@@ -1,0 +1,89 @@
+package io.elanus.role.coord.rbac;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.wire.message.Change;
+import io.elanus.wire.message.Message.AlterAccess;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.DdlRequest;
+import java.util.List;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// What follows from requests about users, their roles among it; null for nothing.
+///
+/// Thread-safe: stateless.
+public record UserRules(int maxUsers) {
+  public AlterAccess create(AccessMeta current, DdlRequest.CreateCredential request) {
+    if (current.users().containsKey(request.username())) {
+      throw DbException.invalid("user already exists: " + request.username());
+    }
+    checkLimit(current, 1);
+    return put(
+        new UserMeta(request.username(), request.passwordHash(), request.description(), List.of()));
+  }
+
+  private static AlterAccess put(UserMeta user) {
+    return AlterAccess.of(Change.of(user));
+  }
+
+  void checkLimit(AccessMeta current, int added) {
+    if (current.users().size() + added > maxUsers) {
+      throw DbException.withFields(
+          ErrorCode.QUOTA_EXCEEDED,
+          "reason",
+          "unable to add user because the number of users has reached the limit");
+    }
+  }
+
+  public @Nullable AlterAccess update(AccessMeta current, DdlRequest.UpdateCredential request) {
+    if (request.equals(
+        DdlRequest.UpdateCredential.replayOnly(request.username(), request.description()))) {
+      return null;
+    }
+    UserMeta before = current.users().get(request.username());
+    if (before == null) {
+      throw DbException.invalid("user not found: " + request.username());
+    }
+    String hash = request.passwordHash();
+    String description = request.description();
+    return put(
+        new UserMeta(
+            before.name(),
+            hash == null ? before.passwordHash() : hash,
+            description == null ? before.description() : description,
+            before.roles()));
+  }
+
+  public @Nullable AlterAccess delete(AccessMeta current, DdlRequest.DeleteCredential request) {
+    if (request.username().equals(UserMeta.ROOT)) {
+      throw DbException.of(ErrorCode.PRIVILEGE_NOT_PERMITTED, "root user cannot be deleted");
+    }
+    return current.users().containsKey(request.username())
+        ? AlterAccess.of(Change.without(request.username()))
+        : null;
+  }
+
+  /// Gives a role to a user, or takes it away.
+  public @Nullable AlterAccess operateRole(AccessMeta current, DdlRequest.OperateUserRole request) {
+    current.requireRole(request.role());
+    if (!request.add() && !current.users().containsKey(request.username())) {
+      return null;
+    }
+    UserMeta before = current.requireUser(request.username());
+    return before.roles().contains(request.role()) == request.add()
+        ? null
+        : put(withMembership(before, request.role(), request.add()));
+  }
+
+  static UserMeta withMembership(UserMeta user, String role, boolean isMember) {
+    TreeSet<String> roles = new TreeSet<>(user.roles());
+    if (isMember) {
+      roles.add(role);
+    } else {
+      roles.remove(role);
+    }
+    return new UserMeta(user.name(), user.passwordHash(), user.description(), List.copyOf(roles));
+  }
+}

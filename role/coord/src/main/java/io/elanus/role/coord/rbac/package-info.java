@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.role.coord.rbac;
+
+import org.jspecify.annotations.NullMarked;

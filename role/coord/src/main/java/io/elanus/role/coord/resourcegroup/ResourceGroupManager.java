@@ -1,0 +1,180 @@
+package io.elanus.role.coord.resourcegroup;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.NodeId;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.role.coord.catalog.CatalogErrors;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.load.ReplicaNodes;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.service.NodeLinks;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+
+/// Resource groups as they are now, with the nodes that are up. Which node is in which group is
+/// stored whenever it changes, and a coordinator starts from that: made anew it could be another
+/// assignment, and segments would move for nothing.
+///
+/// Thread-safe: reads concurrent maps; the assignment of nodes is replaced as a whole.
+public final class ResourceGroupManager implements ReplicaNodes {
+  static final String NODES_KEY = "coord/group-nodes";
+
+  /// More than there are nodes in any cluster.
+  private static final int MAX_REPLICAS = 1024;
+
+  private final Catalog catalog;
+  private final NodeLinks<?> queryNodes;
+  private final FencedStore store;
+  private final AtomicReference<Membership> membership =
+      new AtomicReference<>(Membership.restored(Map.of()));
+  private final AtomicBoolean persisting = new AtomicBoolean();
+  private volatile Map<String, List<NodeId>> persisted = Map.of();
+
+  public ResourceGroupManager(Catalog catalog, NodeLinks<?> queryNodes, FencedStore store) {
+    this.catalog = catalog;
+    this.queryNodes = queryNodes;
+    this.store = store;
+  }
+
+  /// Takes over which nodes the groups had under the last coordinator.
+  public CompletableFuture<Void> load() {
+    return store
+        .get(NODES_KEY)
+        .thenAccept(found ->
+            found.ifPresent(entry -> {
+              persisted = WireJson.read(entry.value(), GroupNodes.class).nodes();
+              membership.set(Membership.restored(persisted));
+            }));
+  }
+
+  public ResourceGroupMeta require(String name) {
+    ResourceGroupMeta group = catalog.resourceGroup(name);
+    if (group == null) {
+      throw CatalogErrors.resourceGroupNotFound(name);
+    }
+    return group;
+  }
+
+  /// Nodes by the name of their group; every group is in it.
+  public Map<String, List<NodeId>> nodes() {
+    return refresh().nodes();
+  }
+
+  /// The groups with the nodes that they have.
+  Membership refresh() {
+    // Read within the update: who read earlier must not undo what was decided since.
+    Membership current =
+        membership.updateAndGet(
+            before -> before.next(catalog.resourceGroups(), queryNodes.nodes()));
+    persist();
+    return current;
+  }
+
+  /// One write at a time, so that an older one can't come last. After a failed one, the next call
+  /// tries again.
+  private void persist() {
+    if (membership.get().nodes().equals(persisted) || !persisting.compareAndSet(false, true)) {
+      return;
+    }
+    Map<String, List<NodeId>> current = membership.get().nodes();
+    store
+        .put(NODES_KEY, WireJson.write(new GroupNodes(current)))
+        .whenComplete((_, failure) -> {
+          if (failure == null) {
+            persisted = current;
+          }
+          persisting.set(false);
+          if (failure == null) {
+            persist(); // What was decided meanwhile.
+          }
+        });
+  }
+
+  /// The stored form: nodes by the name of their group.
+  record GroupNodes(Map<String, List<NodeId>> nodes) {}
+
+  /// Which nodes the groups have, by name, and what that was decided from.
+  record Membership(
+      List<ResourceGroupMeta> groups, List<NodeId> liveNodes, Map<String, List<NodeId>> nodes) {
+    private static Membership restored(Map<String, List<NodeId>> nodes) {
+      return new Membership(List.of(), List.of(), nodes);
+    }
+
+    private Membership next(List<ResourceGroupMeta> currentGroups, List<NodeId> currentNodes) {
+      return currentGroups.equals(groups) && currentNodes.equals(liveNodes)
+          ? this
+          : new Membership(
+              currentGroups,
+              currentNodes,
+              NodeAssignment.rebalance(currentGroups, currentNodes, nodes));
+    }
+  }
+
+  /// The resource group of each of `replicas` replicas, ordered, when all go to the groups
+  /// `groupNames`: none for the default one, one for all, or one for each. `checkCapacity` refuses
+  /// more replicas than the group has nodes; while no node is up yet, a load waits for the first.
+  public List<String> placeReplicas(int replicas, List<String> groupNames, boolean checkCapacity) {
+    if (replicas > MAX_REPLICAS) {
+      throw DbException.invalid("replica number", "at most " + MAX_REPLICAS, replicas);
+    }
+    if (groupNames.size() > 1 && groupNames.size() != replicas) {
+      throw DbException.invalid(
+          "replica=[%d] resource group=[%s], resource group num can only be 0, 1 or same as replica number"
+              .formatted(replicas, String.join(",", groupNames)));
+    }
+    List<String> placed =
+        switch (groupNames.size()) {
+          case 0 -> Collections.nCopies(replicas, ResourceGroupMeta.DEFAULT.name());
+          case 1 -> Collections.nCopies(replicas, groupNames.getFirst());
+          default -> groupNames.stream().sorted().toList();
+        };
+    Map<String, List<NodeId>> nodes = nodes();
+    boolean anyNodeAlive = nodes.values().stream().anyMatch(members -> !members.isEmpty());
+    for (String group : new TreeSet<>(placed)) {
+      require(group);
+      int available = nodes.getOrDefault(group, List.of()).size();
+      int required = Collections.frequency(placed, group);
+      if (checkCapacity && anyNodeAlive && required > available) {
+        throw CatalogErrors.notEnoughNodes(group, available, required);
+      }
+    }
+    return placed;
+  }
+
+  @Override
+  public List<Share> of(LoadMeta load) {
+    Map<String, List<NodeId>> nodes = nodes();
+    List<String> placed = load.groupsOfReplicas();
+    return new TreeSet<>(placed)
+        .stream().map(group -> share(group, placed, nodes.getOrDefault(group, List.of()))).toList();
+  }
+
+  private static Share share(String group, List<String> placed, List<NodeId> nodes) {
+    return new Share(group, Collections.frequency(placed, group), nodes);
+  }
+
+  /// Loaded replicas by resource group and collection.
+  public Map<String, Map<String, Integer>> replicaCounts() {
+    Map<String, Map<String, Integer>> replicas = new TreeMap<>();
+    for (LoadMeta load : catalog.loads()) {
+      CollectionMeta collection = catalog.collection(load.collectionId());
+      if (collection != null) {
+        for (String group : load.groupsOfReplicas()) {
+          replicas
+              .computeIfAbsent(group, _ -> new TreeMap<>())
+              .merge(collection.name(), 1, Integer::sum);
+        }
+      }
+    }
+    return replicas;
+  }
+}

@@ -1,0 +1,123 @@
+package io.elanus.role.coord.ddl;
+
+import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.alias;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.drop;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.partition;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.rename;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Deadline;
+import io.elanus.role.coord.fixture.CoordinatorFixture;
+import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/// DDL of authenticated users: bound names, and idempotency keys per user.
+final class CallerDdlTest {
+  private final CoordinatorFixture fixture = new CoordinatorFixture();
+  private Instance instance = fixture.start();
+
+  private static CallContext context(String user, String key) {
+    return new CallContext(Deadline.NONE, "test", key)
+        .withCaller(new Caller(user, Operation.UNKNOWN, DB));
+  }
+
+  private DdlReply ddl(CallContext context, DdlRequest request) {
+    return instance.threads.await(
+        instance.coordinator.catalog().ddl(context, request), Duration.ofSeconds(10));
+  }
+
+  private CallContext bound(String name) {
+    CollectionMeta meta = instance.find(DB, name);
+    CallContext context = context("ann", "");
+    context
+        .caller()
+        .bind(new Caller.Name(DB, name), meta == null ? Caller.ABSENT : meta.id().value());
+    return context;
+  }
+
+  /// The bindings are valid when `request` arrives; `ahead` get the locks before it.
+  private void assertRejected(CallContext context, DdlRequest request, DdlRequest... ahead) {
+    var earlier = Arrays.stream(ahead).map(instance::send).toList();
+    CompletableFuture<DdlReply> reply = instance.coordinator.catalog().ddl(context, request);
+    assertThat(reply).isNotDone();
+    assertThatThrownBy(() -> instance.threads.await(reply, Duration.ofSeconds(10)))
+        .extracting("code")
+        .isEqualTo(ErrorCode.COLLECTION_SCHEMA_MISMATCH);
+    assertThat(earlier).allSatisfy(current -> assertThat(current).isCompleted());
+  }
+
+  @Test
+  void rejectsAnAliasThatMovedWhileWaitingForLocks() {
+    instance.ddl(newCollection("mine"));
+    instance.ddl(newCollection("hidden"));
+    instance.ddl(alias("mine", "a"));
+    ddl(bound("a"), partition("a", "allowed"));
+    assertRejected(bound("a"), partition("a", "p"), new DdlRequest.AlterAlias(DB, "hidden", "a"));
+    assertThat(instance.collection("hidden").partition("p")).isNull();
+  }
+
+  @Test
+  void rejectsANameThatAnotherCollectionTookOver() {
+    instance.ddl(newCollection("a"));
+    instance.ddl(newCollection("b"));
+    assertRejected(bound("a"), drop("a"), drop("a"), newCollection("a"));
+    assertRejected(bound("a"), drop("a"), rename("a", "c"), rename("b", "a"));
+    assertRejected(bound("x"), new DdlRequest.DropAlias(DB, "x"), alias("a", "x"));
+    assertThat(instance.view("a").aliases()).containsExactly("x");
+  }
+
+  @Test
+  void rejectsARecreatedDatabase() {
+    DdlRequest create = new DdlRequest.CreateDatabase("d", Map.of());
+    instance.ddl(create);
+    CallContext context = context("ann", "");
+    instance
+        .coordinator
+        .catalog()
+        .databases(context, new CatalogService.ListDatabases())
+        .join()
+        .databases()
+        .forEach(database ->
+            context.caller().bind(new Caller.Name(database.name(), null), database.id().value()));
+    assertRejected(
+        context,
+        new DdlRequest.AlterDatabase("d", Map.of("a", "b"), List.of()),
+        new DdlRequest.DropDatabase("d"),
+        create);
+  }
+
+  @Test
+  void usersDoNotShareKeysEvenAfterARestart() {
+    DdlReply ann = ddl(context("ann", "k@/"), newCollection("a"));
+    DdlReply bob = ddl(context("bob", "k@/"), newCollection("b"));
+    instance = fixture.start();
+    assertThat(ddl(context("ann", "k@/"), newCollection("a"))).isEqualTo(ann);
+    assertThat(ddl(context("bob", "k@/"), newCollection("b"))).isEqualTo(bob).isNotEqualTo(ann);
+  }
+
+  @Test
+  void keysStoredWithoutAUserStillProtectRetries() {
+    instance.ddl(newCollection("a"));
+    DdlReply first = ddl(context("", "k"), drop("a"));
+    instance.ddl(newCollection("a"));
+    instance = fixture.start();
+    assertThat(ddl(context("root", "k"), drop("a"))).isEqualTo(first);
+    assertThat(instance.find(DB, "a")).isNotNull();
+  }
+}

@@ -1,0 +1,53 @@
+package io.elanus.role.coord.ddl;
+
+import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import java.util.AbstractList;
+import java.util.List;
+import java.util.TreeSet;
+import org.junit.jupiter.api.Test;
+
+class CatalogTest {
+  private static ResourceGroupMeta.Config nodes(int requests, int limits) {
+    return ResourceGroupMeta.Config.EMPTY.withNodes(requests, limits);
+  }
+
+  /// Reads the catalog whenever the next of the changed groups is taken.
+  @Test
+  void whatOneGroupLosesTheOtherHasAtTheSameMoment() {
+    Catalog catalog = new Catalog();
+    catalog.putResourceGroups(
+        List.of(
+            new ResourceGroupMeta("a", nodes(1, 1), HybridTs.ZERO),
+            new ResourceGroupMeta("b", nodes(0, 0), HybridTs.ZERO)));
+    TreeSet<Integer> requested = new TreeSet<>();
+    List<ResourceGroupMeta> transfer =
+        new AbstractList<>() {
+          @Override
+          public ResourceGroupMeta get(int index) {
+            requested.add(requested(catalog));
+            return new ResourceGroupMeta(
+                index == 0 ? "a" : "b", nodes(index, index), HybridTs.ZERO);
+          }
+
+          @Override
+          public int size() {
+            return 2;
+          }
+        };
+
+    catalog.putResourceGroups(transfer);
+
+    requested.add(requested(catalog));
+    assertThat(requested).containsExactly(1);
+    assertThat(catalog.resourceGroup("b")).extracting("config").isEqualTo(nodes(1, 1));
+  }
+
+  private static int requested(Catalog catalog) {
+    return catalog.resourceGroups().stream().mapToInt(group -> group.config().requests()).sum();
+  }
+}

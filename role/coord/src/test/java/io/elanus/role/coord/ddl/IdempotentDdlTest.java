@@ -1,0 +1,156 @@
+package io.elanus.role.coord.ddl;
+
+import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.alias;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.drop;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.rename;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Deadline;
+import io.elanus.role.coord.fixture.CoordinatorFixture;
+import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+/// A DDL under a client's idempotency key runs once, whatever has become of its names (rule B-41).
+final class IdempotentDdlTest {
+  private final CoordinatorFixture fixture = new CoordinatorFixture();
+
+  private static CompletableFuture<DdlReply> send(
+      Instance instance, String key, DdlRequest request) {
+    return instance.coordinator.catalog().ddl(new CallContext(Deadline.NONE, "test", key), request);
+  }
+
+  private static DdlReply ddl(Instance instance, String key, DdlRequest request) {
+    return instance.threads.await(send(instance, key, request), Duration.ofSeconds(10));
+  }
+
+  @Test
+  void aRetriedRenameIsAnsweredAsTheFirstOverARestartToo() {
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("a"));
+    DdlReply first = ddl(instance, "k", rename("a", "b"));
+
+    assertThat(ddl(instance, "k", rename("a", "b"))).isEqualTo(first);
+    assertThat(instance.expectFailure(rename("a", "b")))
+        .hasMessageContaining("duplicated new collection");
+
+    Instance next = fixture.start();
+    assertThat(ddl(next, "k", rename("a", "b"))).isEqualTo(first);
+    assertThat(next.find(DB, "b")).isNotNull();
+  }
+
+  /// The last coordinator may have ended between the change and the proxies' confirmation of it.
+  @Test
+  void aRetryAfterATakeoverIsAnsweredWhenNoProxyKnowsWhatWasBefore() {
+    Instance first = fixture.start();
+    first.ddl(newCollection("a"));
+    first.proxies.unresponsive = true;
+    CompletableFuture<DdlReply> lost = send(first, "k", rename("a", "b"));
+    first.threads.pump();
+    assertThat(first.find(DB, "b")).isNotNull();
+    assertThat(lost).isNotDone();
+
+    Instance next = fixture.new Instance();
+    next.proxies.unresponsive = true;
+    next.start();
+    CompletableFuture<DdlReply> retried = send(next, "k", rename("a", "b"));
+    next.threads.advance(Duration.ofSeconds(1));
+    assertThat(retried).isNotDone();
+
+    next.proxies.unresponsive = false;
+    next.threads.advance(Duration.ofSeconds(4));
+    assertThat(retried).isCompleted();
+    assertThat(next.proxies.invalidated).contains(InvalidateCache.EVERYTHING);
+  }
+
+  @Test
+  void aRetriedDropDoesNotTouchWhatWasMadeSince() {
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("a"));
+    DdlReply first = ddl(instance, "k", drop("a"));
+    instance.ddl(newCollection("a"));
+
+    assertThat(ddl(instance, "k", drop("a"))).isEqualTo(first);
+    assertThat(instance.find(DB, "a")).isNotNull();
+  }
+
+  @Test
+  void aRetriedCreationDoesNotBringBackWhatWasDroppedSince() {
+    Instance instance = fixture.start();
+    DdlReply first = ddl(instance, "k", newCollection("a"));
+    instance.ddl(drop("a"));
+
+    assertThat(ddl(instance, "k", newCollection("a"))).isEqualTo(first);
+    assertThat(instance.find(DB, "a")).isNull();
+  }
+
+  @Test
+  void anotherRequestUnderAKnownKeyIsRefused() {
+    Instance instance = fixture.start();
+    ddl(instance, "k", newCollection("a"));
+
+    assertThatThrownBy(() -> ddl(instance, "k", newCollection("b")))
+        .hasMessageContaining("used for another request")
+        .extracting("code")
+        .isEqualTo(ErrorCode.PARAMETER_INVALID);
+    // Its locks are free, and another kind of request under the key is its own.
+    instance.ddl(newCollection("b"));
+    ddl(instance, "k", drop("b"));
+    assertThat(instance.find(DB, "b")).isNull();
+  }
+
+  @Test
+  void requestsAtTheSameTimeRunOnce() {
+    Instance instance = fixture.start();
+    CompletableFuture<DdlReply> first = send(instance, "k", newCollection("a"));
+    CompletableFuture<DdlReply> second = send(instance, "k", newCollection("a"));
+
+    DdlReply response = instance.threads.await(first, Duration.ofSeconds(10));
+    assertThat(instance.threads.await(second, Duration.ofSeconds(10))).isEqualTo(response);
+  }
+
+  @Test
+  void aRequestThatChangedNothingIsNotRemembered() {
+    Instance instance = fixture.start();
+    ddl(instance, "k", drop("a"));
+    instance.ddl(newCollection("a"));
+    ddl(instance, "k", drop("a"));
+
+    assertThat(instance.find(DB, "a")).isNull();
+  }
+
+  @Test
+  void keysOfIndexesAreTheCollectionsOwn() {
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("a"));
+    instance.ddl(newCollection("b"));
+    instance.ddl(alias("b", "other"));
+    ddl(instance, "k", index("a", "vec", ""));
+    DdlReply ofB = ddl(instance, "k", index("b", "vec", ""));
+
+    assertThat(instance.coordinator.catalogView().indexes(instance.collection("b").id()))
+        .hasSize(1);
+    assertThat(ddl(instance, "k", index("b", "vec", ""))).isEqualTo(ofB);
+  }
+
+  @Test
+  void databasesAreTheClusters() {
+    Instance instance = fixture.start();
+    DdlRequest create = new DdlRequest.CreateDatabase("d", Map.of("a", "1", "b", "2"));
+    DdlReply first = ddl(instance, "k", create);
+
+    assertThat(ddl(instance, "k", create)).isEqualTo(first);
+    assertThat(instance.expectFailure(create).getMessage()).contains("already exist");
+  }
+}

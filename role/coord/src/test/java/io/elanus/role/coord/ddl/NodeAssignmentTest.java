@@ -1,0 +1,118 @@
+package io.elanus.role.coord.ddl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.id.NodeId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.resourcegroup.NodeAssignment;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.meta.ResourceGroupMeta.Config;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class NodeAssignmentTest {
+  private static final String DEFAULT = ResourceGroupMeta.DEFAULT.name();
+
+  private final Map<String, ResourceGroupMeta> groups =
+      new TreeMap<>(Map.of(DEFAULT, ResourceGroupMeta.DEFAULT));
+  private Map<String, List<NodeId>> assignment = Map.of();
+
+  private static List<NodeId> nodes(long... ids) {
+    return LongStream.of(ids).mapToObj(NodeId::new).toList();
+  }
+
+  private void group(String name, int requests, int limits, List<String> from, List<String> to) {
+    ResourceGroupMeta before = groups.get(name);
+    HybridTs created = before == null ? new HybridTs(groups.size()) : before.createdTs();
+    Config config = new Config(requests, limits, from, to, Map.of());
+    groups.put(name, new ResourceGroupMeta(name, config, created));
+  }
+
+  private void group(String name, int requests, int limits) {
+    group(name, requests, limits, List.of(), List.of());
+  }
+
+  private void rebalance(long... ids) {
+    assignment = NodeAssignment.rebalance(List.copyOf(groups.values()), nodes(ids), assignment);
+  }
+
+  @Test
+  void groupsGetWhatTheyRequestFromTheDefaultGroup() {
+    rebalance(1, 2, 3, 4);
+    assertThat(assignment).isEqualTo(Map.of(DEFAULT, nodes(1, 2, 3, 4)));
+
+    group("a", 2, 3);
+    rebalance(1, 2, 3, 4);
+
+    assertThat(assignment).isEqualTo(Map.of(DEFAULT, nodes(3, 4), "a", nodes(1, 2)));
+  }
+
+  @Test
+  void nodesStayWhereTheyAreWhenOthersComeAndGo() {
+    group("a", 1, 1);
+    group("b", 1, 1);
+    rebalance(5, 6, 7);
+    assertThat(assignment).isEqualTo(Map.of("a", nodes(5), "b", nodes(6), DEFAULT, nodes(7)));
+
+    rebalance(1, 6, 7); // 5 died and 1 came.
+
+    assertThat(assignment).isEqualTo(Map.of("a", nodes(1), "b", nodes(6), DEFAULT, nodes(7)));
+    rebalance(6, 7);
+    assertThat(assignment).isEqualTo(Map.of("a", nodes(7), "b", nodes(6), DEFAULT, nodes()));
+    rebalance(6);
+    assertThat(assignment).isEqualTo(Map.of("a", nodes(), "b", nodes(6), DEFAULT, nodes()));
+  }
+
+  @Test
+  void missingNodesComeFromWhereTheGroupSays() {
+    group("a", 0, 9);
+    group("b", 0, 9);
+    assignment = Map.of("a", nodes(1, 2, 3), "b", nodes(4), DEFAULT, nodes());
+    group("c", 1, 1, List.of("b"), List.of());
+
+    rebalance(1, 2, 3, 4);
+
+    assertThat(assignment.get("c")).isEqualTo(nodes(4));
+  }
+
+  @Test
+  void nodesAboveTheLimitGoWhereTheGroupSays() {
+    group("a", 0, 3);
+    group("b", 0, 9);
+    group("c", 0, 2);
+    assignment = Map.of("a", nodes(1, 2, 3));
+    group("a", 0, 2, List.of(), List.of("c"));
+
+    rebalance(1, 2, 3);
+
+    assertThat(assignment.get("c")).isEqualTo(nodes(1));
+  }
+
+  @Test
+  void theDefaultGroupKeepsWhatNobodyHasRoomFor() {
+    group(DEFAULT, 0, 0);
+    group("a", 1, 3);
+
+    rebalance(1, 2, 3, 4);
+
+    assertThat(assignment).isEqualTo(Map.of("a", nodes(1, 2, 3), DEFAULT, nodes(4)));
+    groups.remove("a");
+    rebalance(1, 2, 3, 4);
+    assertThat(assignment).isEqualTo(Map.of(DEFAULT, nodes(1, 2, 3, 4)));
+  }
+
+  @Test
+  void groupsThatAskForLabelsGetNoNodes() {
+    groups.put(
+        "a",
+        new ResourceGroupMeta(
+            "a", new Config(2, 2, List.of(), List.of(), Map.of("disk", "fast")), HybridTs.ZERO));
+
+    rebalance(1, 2);
+
+    assertThat(assignment).isEqualTo(Map.of("a", nodes(), DEFAULT, nodes(1, 2)));
+  }
+}

@@ -1,0 +1,189 @@
+package io.elanus.role.coord.ddl;
+
+import static io.elanus.role.coord.fixture.CoordinatorFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.DB;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.newCollection;
+import static io.elanus.role.coord.fixture.CoordinatorFixture.release;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.role.coord.fixture.CoordinatorFixture;
+import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.service.CatalogService.FindResourceGroups;
+import io.elanus.wire.service.CatalogService.ResourceGroupView;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.DdlRequest.CreateResourceGroup;
+import io.elanus.wire.service.DdlRequest.DropResourceGroup;
+import io.elanus.wire.service.DdlRequest.TransferNode;
+import io.elanus.wire.service.DdlRequest.TransferReplica;
+import io.elanus.wire.service.DdlRequest.UpdateResourceGroups;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+class ResourceGroupDdlTest {
+  private static final String DEFAULT = ResourceGroupMeta.DEFAULT.name();
+  private static final NodeId N1 = new NodeId(1);
+  private static final NodeId N2 = new NodeId(2);
+
+  private final CoordinatorFixture fixture = new CoordinatorFixture();
+
+  private static ResourceGroupMeta.Config nodes(int requests, int limits) {
+    return ResourceGroupMeta.Config.EMPTY.withNodes(requests, limits);
+  }
+
+  private static List<ResourceGroupView> groups(Instance instance, String name) {
+    return instance
+        .threads
+        .await(instance.coordinator.catalog().resourceGroups(CONTEXT, new FindResourceGroups(name)))
+        .groups();
+  }
+
+  private static ResourceGroupView group(Instance instance, String name) {
+    return groups(instance, name).getFirst();
+  }
+
+  @Test
+  void moreGroupsThanATransactionHoldsAreUpdatedAtOnce() {
+    Instance instance = fixture.start();
+    Map<String, ResourceGroupMeta.Config> configs = new TreeMap<>();
+    for (int i = 0; i < 130; i++) {
+      instance.ddl(new CreateResourceGroup("g" + i, nodes(0, 0)));
+      configs.put("g" + i, nodes(0, i));
+    }
+
+    instance.ddl(new UpdateResourceGroups(configs));
+
+    Instance next = fixture.start();
+    configs.forEach(
+        (name, config) -> assertThat(group(next, name).meta().config()).as(name).isEqualTo(config));
+  }
+
+  @Test
+  void groupsOutliveTheCoordinator() {
+    Instance instance = fixture.start();
+    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
+    instance.ddl(new CreateResourceGroup("b", nodes(1, 2)));
+    instance.ddl(new CreateResourceGroup("b", nodes(1, 2)));
+    instance.ddl(new UpdateResourceGroups(Map.of("b", nodes(2, 3))));
+    instance.ddl(new DropResourceGroup("a"));
+    instance.ddl(new DropResourceGroup("a"));
+
+    for (Instance current : new Instance[] {instance, fixture.start()}) {
+      assertThat(groups(current, ""))
+          .extracting(view -> view.meta().name())
+          .containsExactly(DEFAULT, "b");
+      assertThat(group(current, "b").meta().config()).isEqualTo(nodes(2, 3));
+    }
+  }
+
+  @Test
+  void nodesStayInTheirGroupsWhenTheCoordinatorRestarts() {
+    Instance instance = fixture.start();
+    instance.ddl(new CreateResourceGroup("a", nodes(1, 1)));
+    fixture.queryNodes = List.of(N2);
+    assertThat(group(instance, "a").nodes()).containsExactly(N2);
+    fixture.queryNodes = List.of(N1, N2);
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N1);
+
+    for (Instance next : new Instance[] {fixture.start(), fixture.start()}) {
+      assertThat(group(next, "a").nodes()).containsExactly(N2);
+      assertThat(group(next, DEFAULT).nodes()).containsExactly(N1);
+    }
+  }
+
+  @Test
+  void nodesMoveWithWhatGroupsAskFor() {
+    fixture.queryNodes = List.of(N1, N2);
+    Instance instance = fixture.start();
+    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N1, N2);
+
+    instance.ddl(new TransferNode(DEFAULT, "a", 1));
+
+    assertThat(group(instance, "a").nodes()).containsExactly(N1);
+    assertThat(group(instance, "a").meta().config()).isEqualTo(nodes(1, 1));
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N2);
+    assertThat(instance.expectFailure(new DropResourceGroup("a")))
+        .hasMessage(
+            "resource group's limits node num is not 0: invalid parameter[expected=not empty"
+                + " resource group][actual=a]");
+    assertThat(instance.expectFailure(new TransferNode("a", DEFAULT, 2)).code())
+        .isEqualTo(ErrorCode.RESOURCE_GROUP_NODE_NOT_ENOUGH);
+
+    instance.ddl(new TransferNode("a", DEFAULT, 1));
+
+    assertThat(group(instance, DEFAULT).nodes()).containsExactly(N1, N2);
+    instance.ddl(new DropResourceGroup("a"));
+  }
+
+  @Test
+  void replicasAreInTheGroupThatTheLoadNames() {
+    fixture.queryNodes = List.of(N1);
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    instance.ddl(index("c", "vec", ""));
+    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
+    DdlRequest toA = new DdlRequest.Load(DB, "c", List.of(), 1, List.of("a"), List.of());
+    assertThat(instance.expectFailure(toA))
+        .hasMessage(
+            "call query coordinator LoadCollection: resource group node not enough[rg=a]"
+                + "[currentNodeNum=0][expectedNodeNum=1]");
+    instance.ddl(new TransferNode(DEFAULT, "a", 1));
+
+    instance.ddl(toA);
+
+    assertThat(group(instance, "a").replicas()).isEqualTo(Map.of("c", 1));
+    assertThat(instance.expectFailure(new DropResourceGroup("a")))
+        .hasMessageStartingWith("some replicas still loaded in resource group[a]");
+    instance.ddl(new TransferReplica(DB, "c", "a", DEFAULT, 1));
+    assertThat(group(instance, "a").replicas()).isEmpty();
+    assertThat(group(instance, DEFAULT).replicas()).isEqualTo(Map.of("c", 1));
+    instance.ddl(release("c"));
+    assertThat(group(instance, DEFAULT).replicas()).isEmpty();
+  }
+
+  @Test
+  void aDatabaseSaysWhereItsCollectionsAreLoaded() {
+    fixture.queryNodes = List.of(N1, N2);
+    Instance instance = fixture.start();
+    instance.ddl(newCollection("c"));
+    instance.ddl(index("c", "vec", ""));
+    instance.ddl(new CreateResourceGroup("a", nodes(2, 2)));
+    instance.ddl(
+        new DdlRequest.AlterDatabase(
+            DB,
+            Map.of("database.replica.number", "2", "database.resource_groups", "a"),
+            List.of()));
+
+    instance.ddl(CoordinatorFixture.load("c"));
+
+    assertThat(group(instance, "a").replicas()).isEqualTo(Map.of("c", 2));
+  }
+
+  @Test
+  void whatCantBeIsRefused() {
+    Instance instance = fixture.start();
+    instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
+
+    assertThat(instance.expectFailure(new CreateResourceGroup("a", nodes(0, 1))))
+        .hasMessage("resource group already exist, but create with different config[rg=a]");
+    instance.ddl(new UpdateResourceGroups(Map.of(DEFAULT, nodes(0, 0))));
+    assertThat(instance.expectFailure(new CreateResourceGroup(DEFAULT, nodes(0, 0))).code())
+        .isEqualTo(ErrorCode.RESOURCE_GROUP_ALREADY_EXIST);
+    assertThat(instance.expectFailure(new UpdateResourceGroups(Map.of("x", nodes(0, 0)))))
+        .hasMessage("resource group not found[rg=x]");
+    assertThat(instance.expectFailure(new CreateResourceGroup("b", nodes(2, 1))))
+        .hasMessageStartingWith("limits node num should not less than requests node num")
+        .extracting("code")
+        .isEqualTo(ErrorCode.RESOURCE_GROUP_ILLEGAL_CONFIG);
+    assertThat(instance.expectFailure(new DropResourceGroup(DEFAULT)))
+        .hasMessageContaining("default resource group is not deletable");
+    assertThat(instance.expectFailure(new TransferNode("a", "a", 1)))
+        .hasMessageContaining("should not be the same");
+  }
+}
