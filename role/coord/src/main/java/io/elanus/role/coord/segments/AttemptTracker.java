@@ -52,7 +52,7 @@ final class AttemptTracker {
   private final long startedNanos;
   private final Map<Key, Recent> recent = new LinkedHashMap<>();
 
-  AttemptTracker(IndexScheduler.Parts parts, ExponentialBackoff backoff) {
+  AttemptTracker(SchedulerDeps parts, ExponentialBackoff backoff) {
     this.work = parts.work();
     this.catalog = parts.catalog();
     this.segments = parts.segments();

@@ -54,10 +54,6 @@ public final class CollectionSegments {
     return deltas.get(deltaId);
   }
 
-  public Collection<ChannelCheckpoint> checkpoints() {
-    return Collections.unmodifiableCollection(checkpoints.values());
-  }
-
   public @Nullable ChannelCheckpoint checkpoint(VChannel vchannel) {
     return checkpoints.get(vchannel);
   }

@@ -22,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Owned by: the coordinator's data loop.
 final class CompactionJobs {
+  private static final String KEY_PREFIX = "segments/compaction/";
   private static final int MAX_FINISHED = 1000;
   private static final CompactionStarted NOTHING_TO_DO = new CompactionStarted(-1, 0);
 
@@ -49,7 +50,7 @@ final class CompactionJobs {
   CompletableFuture<Void> open() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     work.then(
-        store.prefix(SegmentChange.JOBS),
+        store.prefix(KEY_PREFIX),
         outcome -> {
           switch (outcome) {
             case Outcome.Failed<RangeResult>(var error) -> done.completeExceptionally(error);
@@ -125,7 +126,8 @@ final class CompactionJobs {
     // Taken before the job is stored, so that a second request doesn't plan the same segments.
     jobs.put(job.id(), job);
     work.then(
-        segments.change(job.collectionId(), (_, change) -> change.put(job, () -> {}) != null),
+        segments.change(
+            job.collectionId(), (_, change) -> change.put(keyOf(job), WireJson.write(job)) != null),
         outcome -> {
           if (outcome instanceof Outcome.Failed<Boolean>(var error)) {
             jobs.remove(job.id());
@@ -187,15 +189,19 @@ final class CompactionJobs {
       }
       if (job.count(CompactionJob.State.EXECUTING) == 0) {
         jobs.remove(job.id());
-        store.delete(SegmentChange.JOBS + FencedStore.idInKey(job.id()));
+        store.delete(keyOf(job));
       }
     }
+  }
+
+  private static String keyOf(CompactionJob job) {
+    return KEY_PREFIX + FencedStore.idInKey(job.id());
   }
 
   private void save(CompactionJob job) {
     jobs.put(job.id(), job);
     // A lost write only makes a restart look at the step again.
-    store.put(SegmentChange.JOBS + FencedStore.idInKey(job.id()), WireJson.write(job));
+    store.put(keyOf(job), WireJson.write(job));
   }
 
   /// An id that is not known (any more) has nothing left to execute: completed, as Milvus answers.
@@ -236,9 +242,9 @@ final class CompactionJobs {
       if (job != null) {
         CompactionJob changed = job.with(step, outputs, CompactionJob.State.DONE);
         // Another step may have ended while this is stored.
-        change.put(
-            changed,
-            () ->
+        change
+            .put(keyOf(changed), WireJson.write(changed))
+            .afterCommit(() ->
                 jobs.computeIfPresent(
                     id, (_, now) -> now.with(step, outputs, CompactionJob.State.DONE)));
       }

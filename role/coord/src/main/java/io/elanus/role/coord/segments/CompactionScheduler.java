@@ -114,7 +114,7 @@ final class CompactionScheduler {
 
   /// `untouchable` answers the segments that have to stay as they are for now.
   CompactionScheduler(
-      IndexScheduler.Parts parts,
+      SchedulerDeps parts,
       SegmentsConfig.Compaction config,
       Observer observer,
       Supplier<Set<SegmentId>> untouchable) {

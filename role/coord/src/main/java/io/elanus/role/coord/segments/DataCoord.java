@@ -69,8 +69,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     this.catalog = context.catalog();
     this.segments = new SegmentCatalog(context.store(), work);
     IdSource ids = new IdSource(context.tso(), work);
-    IndexScheduler.Parts parts =
-        new IndexScheduler.Parts(work, catalog, segments, context.deps().nodes().dataNodes(), ids);
+    SchedulerDeps parts =
+        new SchedulerDeps(work, catalog, segments, context.deps().nodes().dataNodes(), ids);
     this.indexing = new IndexScheduler(parts, config.indexing(), this::indexed);
     this.flushes = new Flushes(context.deps().wal());
     this.captures = new Captures(work, catalog, segments, flushes, () -> holds.unready());

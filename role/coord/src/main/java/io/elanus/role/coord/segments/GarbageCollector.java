@@ -67,7 +67,7 @@ final class GarbageCollector {
   private boolean closed;
 
   GarbageCollector(
-      IndexScheduler.Parts parts,
+      SchedulerDeps parts,
       ObjectStore objects,
       SegmentsConfig.Garbage config,
       SegmentUse use,

@@ -85,17 +85,9 @@ final class IndexScheduler {
   private Timers.@Nullable Cancellable retry;
   private boolean closed;
 
-  /// What a scheduler is built from.
-  record Parts(
-      LoopWork work,
-      CatalogView catalog,
-      SegmentCatalog segments,
-      NodeLinks<DataNodeService> nodes,
-      IdSource ids) {}
-
   /// `indexed` is told of every segment that got an index, when that is durable.
   IndexScheduler(
-      Parts parts,
+      SchedulerDeps parts,
       SegmentsConfig.Indexing config,
       BiConsumer<CollectionId, SegmentRecord> indexed) {
     this.work = parts.work();
@@ -172,10 +164,6 @@ final class IndexScheduler {
         ? null
         : attempts.failureOf(
             record, index.value(), running.containsKey(new Task(collection, segment, index)));
-  }
-
-  boolean isIdle() {
-    return running.isEmpty();
   }
 
   private void pump() {

@@ -53,10 +53,6 @@ public final class LoopWork {
     return clock.wallMs();
   }
 
-  public boolean isCurrent() {
-    return loop.isCurrent();
-  }
-
   /// Runs a request on the loop; error 4 when its mailbox is full.
   public <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request) {
     CompletableFuture<T> reply = new CompletableFuture<>();

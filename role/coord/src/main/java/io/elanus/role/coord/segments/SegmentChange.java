@@ -19,7 +19,6 @@ final class SegmentChange {
   static final String SEGMENTS = "segments/seg/";
   static final String DELTAS = "segments/delta/";
   static final String CHECKPOINTS = "segments/checkpoint/";
-  static final String JOBS = "segments/compaction/";
 
   private final CollectionId collection;
   private final Txn.Builder txn = Txn.builder();
@@ -69,8 +68,7 @@ final class SegmentChange {
   }
 
   /// `applied` runs with the change's other effects.
-  SegmentChange put(CompactionJob job, Runnable applied) {
-    txn.put(JOBS + FencedStore.idInKey(job.id()), WireJson.write(job));
+  SegmentChange afterCommit(Runnable applied) {
     effects.add(_ -> applied.run());
     return this;
   }

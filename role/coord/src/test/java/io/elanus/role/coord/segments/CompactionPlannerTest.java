@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class CompactionPlannerTest {
   private static final int FULL = 900_000;
 
-  private final CollectionSegments state = new CollectionSegments(ID);
+  private final TestCollectionSegments state = new TestCollectionSegments(ID);
 
   @Test
   void whatADeltaLogConcernsIsLookedUpOnceHoweverManySegmentsItLiesOver() {
@@ -39,7 +39,7 @@ class CompactionPlannerTest {
     CompactionPlanner planner =
         new CompactionPlanner(
             SegmentsConfig.Compaction.DEFAULT,
-            state,
+            state.get(),
             CompactionPlanner.Mode.AUTO,
             new HybridTs(1002), // The last delta log counts for later only.
             null,
