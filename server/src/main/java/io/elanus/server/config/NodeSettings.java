@@ -9,7 +9,7 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.PrivilegeGroupConfig;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.load.LoadConfig;
-import io.elanus.role.coord.segments.SegmentsConfig;
+import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.data.DataConfig;
 import io.elanus.role.proxy.access.AccessConfig;
 import io.elanus.role.proxy.accesslog.AccessLogConfig;
@@ -46,7 +46,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
   public record Security(BrowserConfig browsers, InternalAuthConfig internal) {}
 
   public record Coord(
-      CoordConfig coord, SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
+      CoordConfig coord, DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
     public Coordinator.Options parts() {
       return new Coordinator.Options(segments, loads, imports);
     }
@@ -86,9 +86,9 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(CoordConfig.Users.class);
     records.add(CoordConfig.Roles.class);
     records.add(PrivilegeGroupConfig.class);
-    records.add(SegmentsConfig.Indexing.class);
-    records.add(SegmentsConfig.Compaction.class);
-    records.add(SegmentsConfig.Garbage.class);
+    records.add(DataCoordConfig.Indexing.class);
+    records.add(DataCoordConfig.Compaction.class);
+    records.add(DataCoordConfig.GarbageCollection.class);
     records.add(LoadConfig.class);
     records.add(ImportConfig.class);
     records.addAll(StreamingConfig.RECORDS);
@@ -123,10 +123,10 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
                 ConfigBinder.bind(ModelConfig.class, settings))),
         new Coord(
             CoordConfig.bind(settings),
-            new SegmentsConfig(
-                ConfigBinder.bind(SegmentsConfig.Indexing.class, settings),
-                ConfigBinder.bind(SegmentsConfig.Compaction.class, settings),
-                ConfigBinder.bind(SegmentsConfig.Garbage.class, settings)),
+            new DataCoordConfig(
+                ConfigBinder.bind(DataCoordConfig.Indexing.class, settings),
+                ConfigBinder.bind(DataCoordConfig.Compaction.class, settings),
+                ConfigBinder.bind(DataCoordConfig.GarbageCollection.class, settings)),
             ConfigBinder.bind(LoadConfig.class, settings),
             ConfigBinder.bind(ImportConfig.class, settings)),
         new Workers(

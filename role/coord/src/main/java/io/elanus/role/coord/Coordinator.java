@@ -17,13 +17,13 @@ import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Waits;
+import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.ddl.RootCoord;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.load.QueryCoord;
-import io.elanus.role.coord.segments.DataCoord;
-import io.elanus.role.coord.segments.SegmentsConfig;
+import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.coord.tso.ChannelTerms;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.meta.CollectionMeta;
@@ -73,12 +73,12 @@ public final class Coordinator implements AutoCloseable {
 
   /// Settings of the parts.
   public record Options(
-      SegmentsConfig segments, LoadConfig loads, ImportConfig imports, long maxCatalogBytes) {
+      DataCoordConfig segments, LoadConfig loads, ImportConfig imports, long maxCatalogBytes) {
     public static final Options DEFAULT =
-        new Options(SegmentsConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
+        new Options(DataCoordConfig.DEFAULT, LoadConfig.DEFAULT, ImportConfig.DEFAULT);
 
     /// Creates settings without a limit on the catalog's size.
-    public Options(SegmentsConfig segments, LoadConfig loads, ImportConfig imports) {
+    public Options(DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
       this(segments, loads, imports, Long.MAX_VALUE);
     }
 
@@ -158,7 +158,7 @@ public final class Coordinator implements AutoCloseable {
           rootCoord.setServing(true);
           broadcaster
               .whenRecoveredTasksApplied()
-              .thenRun(() -> dataCoord.collectGarbage(broadcaster::isChanging));
+              .thenRun(() -> dataCoord.startGarbageCollection(broadcaster::isChanging));
           long micros = (deps.runtime().clock().nanoTime() - startNanos) / 1000;
           log.atInfo()
               .addKeyValue("term", store.term())

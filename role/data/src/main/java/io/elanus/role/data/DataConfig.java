@@ -37,7 +37,7 @@ public record DataConfig(
             doc =
                 "Folder on the DataNode's machine from which files are imported; without it they are"
                     + " read from import/ in the object store.")
-        String importFolder) {
+        String importDirectory) {
   public static final DataConfig DEFAULT = ConfigBinder.defaults(DataConfig.class);
 
   long maxImportFileBytes() {

@@ -9,13 +9,13 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.Clock;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.role.data.bulkimport.Embeddings;
-import io.elanus.role.data.bulkimport.FolderFiles;
-import io.elanus.role.data.bulkimport.ImportTask;
-import io.elanus.role.data.bulkimport.StoredFiles;
+import io.elanus.role.data.bulkimport.FileImporter;
+import io.elanus.role.data.bulkimport.ImportEmbedder;
+import io.elanus.role.data.bulkimport.LocalImportFiles;
+import io.elanus.role.data.bulkimport.ObjectStoreImportFiles;
 import io.elanus.role.data.compaction.Compactor;
-import io.elanus.role.data.compaction.SnapshotCopy;
-import io.elanus.role.data.indexbuild.IndexTask;
+import io.elanus.role.data.compaction.SegmentRestorer;
+import io.elanus.role.data.indexbuild.IndexBuildTask;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.Done;
@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Runs index builds, compactions and imports, each kind on a pool of its own. A build has a thread
-/// of its own and shares helper threads with the others. Every task runs in a
-/// [io.elanus.base.memory.Workspace], and stops when its call is cancelled.
+/// of its own and shares helper threads with the others. Every task runs in a [Workspace], and
+/// stops when its call is cancelled.
 ///
 /// Errors of all calls: 4 when the queue is full, 10001 when the deadline passed before a thread
 /// was free, 604 or 1009 for an object that is missing or damaged, 701 for an index that is not
@@ -49,14 +49,14 @@ public final class DataNode implements DataNodeService, AutoCloseable {
   private final WorkPool buildHelpers;
   private final int buildThreads;
   private final WorkPool compactions;
-  private final WorkPool importing;
-  private final ImportTask imports;
+  private final WorkPool imports;
+  private final FileImporter importer;
 
   public DataNode(
       Threads threads,
       ObjectStore store,
       DataConfig config,
-      Embeddings embeddings,
+      ImportEmbedder embedder,
       MemoryBudget memory) {
     this.memory = memory;
     this.clock = threads.clock();
@@ -68,15 +68,15 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         threads.pool("data/build-helper", Math.max(1, buildThreads - 1), 4 * buildThreads);
     this.compactions =
         threads.pool("data/compaction", config.compactionThreads(), config.queueLength());
-    this.importing = threads.pool("data/import", 1, config.queueLength());
-    this.imports =
-        new ImportTask(
-            config.importFolder().isEmpty()
-                ? new StoredFiles(store)
-                : new FolderFiles(Path.of(config.importFolder())),
+    this.imports = threads.pool("data/import", 1, config.queueLength());
+    this.importer =
+        new FileImporter(
+            config.importDirectory().isEmpty()
+                ? new ObjectStoreImportFiles(store)
+                : new LocalImportFiles(Path.of(config.importDirectory())),
             store,
-            embeddings,
-            ImportTask.Limits.of(config.maxImportFileBytes(), memory));
+            embedder,
+            FileImporter.Limits.of(config.maxImportFileBytes(), memory));
   }
 
   @Override
@@ -86,7 +86,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         context,
         workspace ->
             new IndexBuilt(
-                new IndexTask(store, buildHelpers, buildThreads, workspace).run(request)));
+                new IndexBuildTask(store, buildHelpers, buildThreads, workspace).run(request)));
   }
 
   @Override
@@ -99,36 +99,35 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<FileChecked> checkFile(CallContext context, CheckFile request) {
-    return run(importing, context, workspace -> imports.check(request, workspace));
+    return run(imports, context, workspace -> importer.check(request, workspace));
   }
 
   @Override
   public CompletableFuture<FileImported> importFile(CallContext context, ImportFile request) {
     return run(
-        importing,
+        imports,
         context,
-        workspace -> new FileImported(imports.write(request, context.deadline(), workspace)));
+        workspace -> new FileImported(importer.write(request, context.deadline(), workspace)));
   }
 
   @Override
   public CompletableFuture<Done> stopImport(CallContext context, StopImport request) {
-    imports.stop(request.ts());
+    importer.stop(request.ts());
     return CompletableFuture.completedFuture(Done.INSTANCE);
   }
 
   @Override
   public CompletableFuture<FileImported> stampSegments(CallContext context, StampSegments request) {
-    return run(
-        importing, context, workspace -> new FileImported(imports.stamp(request, workspace)));
+    return run(imports, context, workspace -> new FileImported(importer.stamp(request, workspace)));
   }
 
   @Override
   public CompletableFuture<FileImported> restoreSegment(
       CallContext context, RestoreSegment request) {
     return run(
-        importing,
+        imports,
         context,
-        workspace -> new FileImported(new SnapshotCopy(store, workspace).run(request)));
+        workspace -> new FileImported(new SegmentRestorer(store, workspace).run(request)));
   }
 
   private <T> CompletableFuture<T> run(
@@ -151,7 +150,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
 
   private <T> void execute(
       CallContext context, Function<Workspace, T> task, CompletableFuture<T> reply) {
-    long began = clock.nanoTime();
+    long startNanos = clock.nanoTime();
     Cancellation cancellation = new Cancellation();
     T value;
     try (var _ = context.cancellation().onCancel(cancellation::cancel);
@@ -171,7 +170,7 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     }
     LOG.atInfo()
         .addKeyValue("task", context.requestId())
-        .addKeyValue("ms", (clock.nanoTime() - began) / 1_000_000)
+        .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
         .log("task done");
     reply.complete(value);
   }
@@ -184,10 +183,10 @@ public final class DataNode implements DataNodeService, AutoCloseable {
         DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the DataNode is stopping"));
     builds.cancel();
     compactions.cancel();
-    importing.cancel();
+    imports.cancel();
     builds.close();
     buildHelpers.close();
     compactions.close();
-    importing.close();
+    imports.close();
   }
 }

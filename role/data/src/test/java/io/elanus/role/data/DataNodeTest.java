@@ -20,8 +20,8 @@ import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorIndexFormat;
 import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
-import io.elanus.role.data.TestSegments.Row;
-import io.elanus.role.data.bulkimport.Embeddings;
+import io.elanus.role.data.SegmentFixture.Row;
+import io.elanus.role.data.bulkimport.ImportEmbedder;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
@@ -41,7 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class DataNodeTest {
-  private static final Embeddings NO_MODELS =
+  private static final ImportEmbedder NO_MODELS =
       (_, rows, _) -> CompletableFuture.completedFuture(rows);
 
   private static final CallContext CONTEXT = CallContext.background("test");
@@ -49,15 +49,15 @@ class DataNodeTest {
 
   private final MemoryObjectStore store = new MemoryObjectStore();
   private final TestThreads threads = new TestThreads();
-  private final TestSegments segments = new TestSegments(store, new Rng(42));
+  private final SegmentFixture segments = new SegmentFixture(store, new Rng(42));
   private final DataNode node =
       new DataNode(threads, store, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
 
   private static IndexMeta index(Map<String, String> params) {
     return new IndexMeta(
         new IndexId(5),
-        TestSegments.COLLECTION,
-        TestSegments.VECTOR,
+        SegmentFixture.COLLECTION,
+        SegmentFixture.VECTOR,
         "vec",
         params,
         params,
@@ -69,13 +69,13 @@ class DataNodeTest {
         .await(
             node.buildIndex(
                 CONTEXT,
-                new BuildIndex(segment, TestSegments.collection(), index(params), INDEX_PATH)))
+                new BuildIndex(segment, SegmentFixture.collection(), index(params), INDEX_PATH)))
         .index();
   }
 
   private List<SegmentMeta> compactAll(
       List<SegmentMeta> inputs, List<DeltaLogMeta> deltas, long readTs) {
-    return compactAll(TestSegments.collection(), inputs, deltas, readTs);
+    return compactAll(SegmentFixture.collection(), inputs, deltas, readTs);
   }
 
   private List<SegmentMeta> compactAll(
@@ -115,14 +115,14 @@ class DataNodeTest {
     assertThat(built.path()).isEqualTo(INDEX_PATH);
     assertThat(built.rows()).isEqualTo(2000);
     assertThat(built.sizeBytes()).isEqualTo(store.size(INDEX_PATH).orElseThrow());
-    assertThat(foundThemselves(segment)).isGreaterThan(1990);
+    assertThat(countSelfMatches(segment)).isGreaterThan(1990);
   }
 
   @SuppressWarnings("NullAway") // A missing column is a failure of the test.
-  private int foundThemselves(SegmentMeta meta) {
+  private int countSelfMatches(SegmentMeta meta) {
     SealedSegment segment = SealedSegment.open(store, meta.path());
     try (Arena arena = Arena.ofConfined()) {
-      Column vectors = segment.column(TestSegments.VECTOR);
+      Column vectors = segment.column(SegmentFixture.VECTOR);
       VectorIndex index = VectorIndexFormat.open(INDEX_PATH, store.map(INDEX_PATH, arena), vectors);
       SearchParams params = SearchParams.ofEf(64);
       TopK top = new TopK();
@@ -138,13 +138,13 @@ class DataNodeTest {
   }
 
   @Test
-  void builtScalarIndexIsStoredAndKnowsEachRow() {
+  void storesScalarIndexCoveringAllRows() {
     SegmentMeta segment = segments.write(11, rows(0, 2000, 100));
     IndexMeta index =
         new IndexMeta(
             new IndexId(5),
-            TestSegments.COLLECTION,
-            TestSegments.KEY,
+            SegmentFixture.COLLECTION,
+            SegmentFixture.KEY,
             "pk",
             Map.of("index_type", "STL_SORT"),
             Map.of("index_type", "STL_SORT"),
@@ -154,7 +154,8 @@ class DataNodeTest {
         threads
             .await(
                 node.buildIndex(
-                    CONTEXT, new BuildIndex(segment, TestSegments.collection(), index, INDEX_PATH)))
+                    CONTEXT,
+                    new BuildIndex(segment, SegmentFixture.collection(), index, INDEX_PATH)))
             .index();
 
     assertThat(built.path()).isEqualTo(INDEX_PATH);
@@ -165,7 +166,7 @@ class DataNodeTest {
   }
 
   @Test
-  void refusesIndexTypesThatItCanNotBuild() {
+  void rejectsUnsupportedIndexType() {
     SegmentMeta segment = segments.write(11, rows(0, 10, 100));
 
     assertThatThrownBy(() -> build(segment, Map.of("index_type", "GPU_CAGRA", "metric_type", "L2")))
@@ -175,7 +176,7 @@ class DataNodeTest {
   }
 
   @Test
-  void damagedVectorsGiveNoIndex() {
+  void failsBuildOnCorruptVectors() {
     SegmentMeta segment = segments.write(11, rows(0, 100, 100));
     String key = segment.path() + "/f101.col";
     byte[] bytes = store.get(key);
@@ -210,7 +211,7 @@ class DataNodeTest {
   }
 
   @Test
-  void compactionDropsRowsOnlyByDeletesBehindThemAndUpToTheReadTimestamp() {
+  void compactionAppliesOnlyDeletesBetweenInsertAndReadTimestamp() {
     SegmentMeta input =
         segments.write(
             11,
@@ -240,7 +241,7 @@ class DataNodeTest {
 
   /// After two seconds.
   private static CollectionMeta expiring() {
-    return TestSegments.collection()
+    return SegmentFixture.collection()
         .withOptions(
             new CollectionMeta.Options(
                 ConsistencyLevel.BOUNDED, Map.of("collection.ttl.seconds", "2")));
@@ -286,16 +287,16 @@ class DataNodeTest {
   void compactionEqualsDeletingRowByRow() {
     for (long seed = 0; seed < 60; seed++) {
       Rng rng = new Rng(seed);
-      MemoryObjectStore own = new MemoryObjectStore();
-      TestSegments made = new TestSegments(own, rng);
+      MemoryObjectStore seedStore = new MemoryObjectStore();
+      SegmentFixture fixture = new SegmentFixture(seedStore, rng);
       List<Row> rows = new ArrayList<>();
       List<SegmentMeta> inputs = new ArrayList<>();
       for (int s = 0; s < 1 + rng.nextInt(3); s++) {
         List<Row> part = new ArrayList<>();
         for (int i = 0; i < 1 + rng.nextInt(40); i++) {
-          part.add(made.row(rng.nextInt(30), 1 + rng.nextInt(50)));
+          part.add(fixture.row(rng.nextInt(30), 1 + rng.nextInt(50)));
         }
-        inputs.add(made.write(20 + s, part));
+        inputs.add(fixture.write(20 + s, part));
         rows.addAll(part);
       }
       int n = rng.nextInt(30);
@@ -307,24 +308,24 @@ class DataNodeTest {
       }
       int readTs = rng.nextInt(60);
       rows.removeIf(row -> isDeleted(row, keys, ticks, readTs));
-      DataNode fresh =
-          new DataNode(threads, own, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
+      DataNode seedNode =
+          new DataNode(threads, seedStore, DataConfig.DEFAULT, NO_MODELS, MemoryBudget.unlimited());
       CompletableFuture<List<SegmentMeta>> done =
-          fresh
+          seedNode
               .compact(
                   CONTEXT,
                   new Compact(
-                      TestSegments.collection(),
+                      SegmentFixture.collection(),
                       inputs,
-                      List.of(made.deletes(1, keys, ticks)),
+                      List.of(fixture.deletes(1, keys, ticks)),
                       new Compact.Output(
                           new SegmentId(99), "segments/1/7/99", new HybridTs(readTs))))
               .thenApply(compacted -> compacted.segments());
 
-      List<Row> left = new ArrayList<>();
-      threads.await(done).forEach(segment -> left.addAll(made.read(segment)));
+      List<Row> remaining = new ArrayList<>();
+      threads.await(done).forEach(segment -> remaining.addAll(fixture.read(segment)));
 
-      assertThat(left).as("seed " + seed).isEqualTo(rows);
+      assertThat(remaining).as("seed " + seed).isEqualTo(rows);
     }
   }
 
@@ -338,14 +339,14 @@ class DataNodeTest {
   }
 
   @Test
-  void refusesTasksBeyondItsQueue() {
+  void rejectsTasksWhenQueueIsFull() {
     SegmentMeta segment = segments.write(11, rows(0, 3, 100));
     DataNode small =
         new DataNode(
             threads, store, new DataConfig(1, 1, 1, 16, ""), NO_MODELS, MemoryBudget.unlimited());
     Compact request =
         new Compact(
-            TestSegments.collection(),
+            SegmentFixture.collection(),
             List.of(segment),
             List.of(),
             new Compact.Output(new SegmentId(99), "segments/1/7/99", HybridTs.ZERO));
@@ -358,7 +359,7 @@ class DataNodeTest {
   }
 
   private List<SegmentMeta> restore(SegmentMeta from, List<DeltaLogMeta> deltas, long readTs) {
-    return restore(TestSegments.collection(), from, deltas, readTs);
+    return restore(SegmentFixture.collection(), from, deltas, readTs);
   }
 
   private List<SegmentMeta> restore(
@@ -368,7 +369,7 @@ class DataNodeTest {
             node.restoreSegment(
                 CONTEXT,
                 new RestoreSegment(
-                    TestSegments.collection(),
+                    SegmentFixture.collection(),
                     new RestoreSegment.Origin(before, from, deltas, new HybridTs(readTs)),
                     new SegmentId(99),
                     from.place(),
@@ -377,7 +378,7 @@ class DataNodeTest {
   }
 
   @Test
-  void aRestoredSegmentHasTheRowsOfThatMomentAllWithTheNewTimestamp() {
+  void restoresRowsVisibleInSnapshotWithNewTimestamp() {
     List<Row> rows = rows(0, 50, 100);
     DeltaLogMeta deletes = segments.deletes(1, new long[] {3, 4}, new long[] {120, 135});
 
@@ -395,7 +396,7 @@ class DataNodeTest {
   }
 
   @Test
-  void rowsThatHadExpiredByThatMomentAreNotRestored() {
+  void restoreSkipsRowsExpiredAtSnapshotTime() {
     long start = HybridTs.of(1_000_000, 0).value();
     long later = HybridTs.of(1_000_001, 0).value();
     SegmentMeta from =
@@ -408,7 +409,7 @@ class DataNodeTest {
   }
 
   @Test
-  void aSegmentWithoutRowsAtThatMomentIsNotRestored() {
+  void restoreSkipsSegmentWithoutVisibleRows() {
     assertThat(restore(segments.write(11, rows(0, 50, 100)), List.of(), 99)).isEmpty();
     assertThat(store.list("segments/1/7/99/")).isEmpty();
   }

@@ -64,7 +64,7 @@ class TaskResourcesTest {
 
   private final MemoryObjectStore store = new MemoryObjectStore();
   private final TestThreads threads = new TestThreads();
-  private final TestSegments segments = new TestSegments(store, new Rng(42));
+  private final SegmentFixture segments = new SegmentFixture(store, new Rng(42));
   private final SegmentMeta segment =
       segments.write(11, IntStream.range(0, 300).mapToObj(i -> segments.row(i, 100)).toList());
   private final DeltaLogMeta deletes = segments.deletes(1, new long[] {7}, new long[] {200});
@@ -105,23 +105,29 @@ class TaskResourcesTest {
             node.compact(
                 context,
                 new Compact(
-                    TestSegments.collection(),
+                    SegmentFixture.collection(),
                     List.of(segment),
                     List.of(deletes),
                     List.of(output),
-                    task.equals("merge") ? null : TestSegments.NOTE)));
+                    task.equals("merge") ? null : SegmentFixture.NOTE)));
       } else {
         Map<String, String> params = Map.of("index_type", task, "metric_type", "COSINE", "m", "2");
         FieldId field =
             task.equals("INVERTED") || task.equals("NGRAM")
-                ? TestSegments.NOTE
-                : TestSegments.VECTOR;
+                ? SegmentFixture.NOTE
+                : SegmentFixture.VECTOR;
         IndexMeta index =
             new IndexMeta(
-                new IndexId(5), TestSegments.COLLECTION, field, "i", params, params, HybridTs.ZERO);
+                new IndexId(5),
+                SegmentFixture.COLLECTION,
+                field,
+                "i",
+                params,
+                params,
+                HybridTs.ZERO);
         threads.await(
             node.buildIndex(
-                context, new BuildIndex(segment, TestSegments.collection(), index, OUTPUT)));
+                context, new BuildIndex(segment, SegmentFixture.collection(), index, OUTPUT)));
       }
     } finally {
       assertThat(budget.reservedBytes()).as(task).isZero();
@@ -167,7 +173,7 @@ class TaskResourcesTest {
   }
 
   @Test
-  void anErrorFailsOnlyItsTask() {
+  void outOfMemoryErrorFailsOnlyItsTask() {
     beforePut =
         () -> {
           throw new OutOfMemoryError("no direct memory");
@@ -180,7 +186,7 @@ class TaskResourcesTest {
   private int rowsFoundByTheirVector() {
     SealedSegment opened = SealedSegment.open(store, segment.path());
     try {
-      Column vectors = Objects.requireNonNull(opened.column(TestSegments.VECTOR));
+      Column vectors = Objects.requireNonNull(opened.column(SegmentFixture.VECTOR));
       VectorIndex index =
           VectorIndexFormat.open(OUTPUT, MemorySegment.ofArray(store.get(OUTPUT)), vectors);
       SearchParams params =

@@ -7,7 +7,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.imports.ImportCoord;
-import io.elanus.role.coord.imports.ImportRules;
+import io.elanus.role.coord.imports.ImportRequestValidator;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -37,17 +37,18 @@ final class ImportDdl {
     try {
       resolvePartition(
           catalog.requireCollection(request.database(), request.collection()), request.partition());
-      ImportRules.check(request.files(), request.options(), imports.config().maxFiles());
-      imports.admit();
+      ImportRequestValidator.validate(
+          request.files(), request.options(), imports.config().maxFiles());
+      imports.acquireAdmission();
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
     AtomicLong createdJobId = new AtomicLong();
     return run(context, request, createdJobId)
         .whenComplete((reply, failure) -> {
-          imports.leave();
+          imports.releaseAdmission();
           if (failure == null && reply.jobId() != createdJobId.get()) {
-            imports.answeredAgain(reply.jobId());
+            imports.logDuplicateRequest(reply.jobId());
           }
         });
   }
@@ -56,13 +57,15 @@ final class ImportDdl {
   /// meanwhile.
   CompletableFuture<DdlReply> end(CallContext context, EndImport request) {
     return imports
-        .ending(request.jobId(), request.commit())
+        .validateEnd(request.jobId(), request.commit())
         .thenCompose(collectionId ->
             collectionId.isEmpty()
                 ? runner.noOpReply(context)
                 : end(context, request, collectionId.get())
                     .thenCompose(reply ->
-                        imports.ending(request.jobId(), request.commit()).thenApply(_ -> reply)));
+                        imports
+                            .validateEnd(request.jobId(), request.commit())
+                            .thenApply(_ -> reply)));
   }
 
   private CompletableFuture<DdlReply> end(

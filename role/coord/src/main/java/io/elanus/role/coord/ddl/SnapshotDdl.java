@@ -8,7 +8,7 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.context.RestoreJobs;
-import io.elanus.role.coord.segments.DataCoord;
+import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.KeyShape;

@@ -17,23 +17,23 @@ final class FileAttempts {
   private static final int MAX_ATTEMPTS = 10;
 
   /// An attempt that timed out counts for more: the next will hardly be faster.
-  static final int TIMED_OUT = 5;
+  static final int TIMEOUT_WEIGHT = 5;
 
-  private final Map<Integer, Integer> counted = new TreeMap<>();
-  private final Map<Integer, Integer> all = new TreeMap<>();
+  private final Map<Integer, Integer> countedFailures = new TreeMap<>();
+  private final Map<Integer, Integer> allFailures = new TreeMap<>();
 
   /// Records an error and returns whether the file should be given up.
-  boolean fail(int file, DbException error, int asAttempts) {
-    all.merge(file, asAttempts, Integer::sum);
+  boolean recordFailure(int file, DbException error, int weight) {
+    allFailures.merge(file, weight, Integer::sum);
     return switch (error.code()) {
       case IMPORT_FAILED, MEMORY_LIMIT_EXCEEDED -> true;
       case RATE_LIMIT -> false; // Other work holds the memory for now.
-      default -> counted.merge(file, asAttempts, Integer::sum) >= MAX_ATTEMPTS;
+      default -> countedFailures.merge(file, weight, Integer::sum) >= MAX_ATTEMPTS;
     };
   }
 
   /// Returns the pause before the next attempt on a file.
-  Duration pause(int file) {
-    return BACKOFF.delayAfterFailures(all.getOrDefault(file, 0));
+  Duration retryDelay(int file) {
+    return BACKOFF.delayAfterFailures(allFailures.getOrDefault(file, 0));
   }
 }

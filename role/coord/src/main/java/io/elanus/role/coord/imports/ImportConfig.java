@@ -34,7 +34,7 @@ public record ImportConfig(
 
   /// How long a finished job is kept, so that it outlives each tombstone that answers a retry with
   /// its id (rule B-25). Both ages start anew with a restart, the tombstones' first.
-  Duration keptFor(CoordConfig.Broadcasts broadcasts) {
+  Duration effectiveRetention(CoordConfig.Broadcasts broadcasts) {
     Duration tombstones =
         broadcasts.tombstoneMaxLifetime().plus(broadcasts.tombstoneCheckInterval()).plus(MARGIN);
     return retention.compareTo(tombstones) > 0 ? retention : tombstones;

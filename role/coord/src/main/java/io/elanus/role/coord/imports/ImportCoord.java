@@ -14,10 +14,10 @@ import io.elanus.role.coord.broadcast.AckedBroadcast;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.context.SubCoordinator;
+import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
-import io.elanus.role.coord.segments.DataCoord;
-import io.elanus.role.coord.segments.ImportHolds;
-import io.elanus.role.coord.segments.NodeSlots;
+import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
@@ -58,14 +58,14 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private static final Logger LOG = LoggerFactory.getLogger(ImportCoord.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
-  private final ImportWorld world;
+  private final ImportDeps deps;
   private final ImportConfig config;
-  private final Duration keptFor;
-  private final NodeSlots slots;
+  private final Duration retention;
+  private final DataNodeSlots slots;
   private final TreeMap<Long, ImportRun> runs = new TreeMap<>();
 
   /// Jobs that are stored: a callback that runs again must not put them back to their beginning.
-  private final Set<Long> known = new ConcurrentSkipListSet<>();
+  private final Set<Long> persistedJobs = new ConcurrentSkipListSet<>();
 
   /// Snapshots that unfinished jobs restore, by job.
   private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
@@ -74,19 +74,19 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private boolean started;
 
   public ImportCoord(
-      CoordinatorContext context, DataCoord segments, QueryCoord loads, ImportConfig config) {
-    this.world =
-        new ImportWorld(
-            segments.work(),
+      CoordinatorContext context, DataCoord segments, QueryCoord queryCoord, ImportConfig config) {
+    this.deps =
+        new ImportDeps(
+            segments.loop(),
             context.store(),
             context.catalog(),
             context.tso(),
             segments,
-            loads,
+            queryCoord,
             context.deps().nodes().dataNodes());
     this.config = config;
-    this.keptFor = config.keptFor(context.deps().config().broadcasts());
-    this.slots = new NodeSlots(world.work(), world.nodes());
+    this.retention = config.effectiveRetention(context.deps().config().broadcasts());
+    this.slots = new DataNodeSlots(deps.loop(), deps.nodes());
     segments.attach(new Holds());
   }
 
@@ -96,20 +96,18 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// Reads the stored jobs; none goes on before [#start].
   public CompletableFuture<Void> open() {
-    return world
-        .store()
+    return deps.store()
         .prefix(ImportKeys.JOBS)
         .thenCompose(jobs ->
-            world
-                .work()
+            deps.loop()
                 .submit(() -> {
                   for (KeyValue entry : jobs.entries()) {
-                    enter(WireJson.read(entry.value(), ImportJob.class));
+                    addRun(WireJson.read(entry.value(), ImportJob.class));
                   }
                   return CompletableFuture.completedFuture(null);
                 }))
         .thenCompose(_ -> restore(ImportKeys.FILES, ImportedFile.class, ImportRun::restore))
-        .thenCompose(_ -> restore(ImportKeys.BEGUN, BegunFile.class, ImportRun::restore))
+        .thenCompose(_ -> restore(ImportKeys.IN_FLIGHT, InFlightFile.class, ImportRun::restore))
         .thenCompose(_ ->
             restore(
                 ImportKeys.ENDS,
@@ -120,12 +118,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Hands what is stored below `prefix` to its jobs.
   private <T> CompletableFuture<Void> restore(
       String prefix, Class<T> type, BiConsumer<ImportRun, T> restored) {
-    return world
-        .store()
+    return deps.store()
         .prefix(prefix)
         .thenCompose(found ->
-            world
-                .work()
+            deps.loop()
                 .submit(() -> {
                   for (KeyValue entry : found.entries()) {
                     ImportRun run = runs.get(ImportKeys.jobOf(entry.key()));
@@ -137,10 +133,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 }));
   }
 
-  private ImportRun enter(ImportJob job) {
-    ImportRun run = new ImportRun(world, slots, job, this::finished);
+  private ImportRun addRun(ImportJob job) {
+    ImportRun run = new ImportRun(deps, slots, job, this::onJobFinished);
     runs.put(job.id(), run);
-    known.add(job.id());
+    persistedJobs.add(job.id());
     if (!job.phase().isFinished()) {
       unfinished.incrementAndGet();
       if (job.source() != null && job.source().exported() == null) {
@@ -152,8 +148,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   @Override
   public CompletableFuture<Void> start() {
-    return world
-        .work()
+    return deps.loop()
         .submit(() -> {
           started = true;
           List<CompletableFuture<Void>> stamps =
@@ -161,12 +156,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
           return CompletableFuture.allOf(stamps.toArray(new CompletableFuture<?>[0]));
         })
         .thenCompose(_ ->
-            world
-                .work()
+            deps.loop()
                 .submit(() -> {
                   for (ImportRun run : List.copyOf(runs.values())) {
                     if (run.job().phase().isFinished()) {
-                      forgetLater(run);
+                      scheduleExpiry(run);
                     } else {
                       run.step();
                     }
@@ -177,8 +171,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   @Override
   public void close() {
-    world
-        .work()
+    deps.loop()
         .post(() -> {
           slots.close();
           runs.values().forEach(ImportRun::close);
@@ -189,21 +182,21 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   public void register(AckCallbacks registry) {
     registry
-        .on(Message.Import.class, this::acked)
-        .on(Message.EndImport.class, (message, _) -> ended(message));
+        .on(Message.Import.class, this::onImportAcked)
+        .on(Message.EndImport.class, (message, _) -> onEndImportAcked(message));
   }
 
   /// On the broadcaster's loop: stores the job, then gives it its timestamp before anybody hears of
   /// it.
-  Effect acked(Message.Import message, AckedBroadcast acked) {
-    ImportJob job = ImportJob.pending(order(message), null);
+  Effect onImportAcked(Message.Import message, AckedBroadcast acked) {
+    ImportJob job = ImportJob.pending(requestOf(message), null);
     Txn.Builder txn = Txn.builder();
-    put(job, txn);
-    return new Effect(txn, () -> created(job));
+    putIfNew(job, txn);
+    return new Effect(txn, () -> onJobPersisted(job));
   }
 
-  private void put(ImportJob job, Txn.Builder txn) {
-    if (!known.contains(job.id())) {
+  private void putIfNew(ImportJob job, Txn.Builder txn) {
+    if (!persistedJobs.contains(job.id())) {
       txn.put(ImportKeys.job(job.id()), WireJson.write(job));
     }
   }
@@ -211,29 +204,29 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Begins with the new collection, in one transaction.
   @Override
   public Supplier<CompletableFuture<Void>> begin(
-      CollectionMeta collection, Restore order, Txn.Builder txn) {
-    SnapshotMeta exported = order.exported();
+      CollectionMeta collection, Restore restore, Txn.Builder txn) {
+    SnapshotMeta exported = restore.exported();
     List<List<String>> segments =
-        (exported == null ? world.catalog().snapshots(order.source()) : List.of(exported))
+        (exported == null ? deps.catalog().snapshots(restore.source()) : List.of(exported))
             .stream()
-                .filter(snapshot -> snapshot.id() == order.snapshotId())
+                .filter(snapshot -> snapshot.id() == restore.snapshotId())
                 .flatMap(snapshot -> snapshot.contents().segments().stream())
                 .map(segment -> List.of(segment.path()))
                 .toList();
     ImportJob job =
         ImportJob.pending(
-            new ImportJob.Order(
-                order.jobId(),
+            new ImportJob.Request(
+                restore.jobId(),
                 new ImportStatus.Target(collection.id(), collection.name()),
                 Message.Import.HASHED,
                 segments,
                 Map.of(),
-                world.work().wallMs(),
+                deps.loop().wallMs(),
                 0),
-            new ImportJob.Source(
-                order.source(), order.snapshotId(), order.snapshotName(), exported));
-    put(job, txn);
-    return () -> created(job);
+            new ImportJob.SnapshotSource(
+                restore.source(), restore.snapshotId(), restore.snapshotName(), exported));
+    putIfNew(job, txn);
+    return () -> onJobPersisted(job);
   }
 
   @Override
@@ -243,28 +236,27 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// The client's word is stored with the broadcast's end, which may be the last that this
   /// coordinator does: the next one keeps it.
-  Effect ended(Message.EndImport message) {
+  Effect onEndImportAcked(Message.EndImport message) {
     Txn.Builder txn = Txn.builder();
-    if (known.contains(message.jobId())) {
+    if (persistedJobs.contains(message.jobId())) {
       txn.put(ImportKeys.end(message.jobId()), WireJson.write(message));
     }
     return new Effect(txn, () -> end(message));
   }
 
   private CompletableFuture<Void> end(Message.EndImport message) {
-    return world
-        .work()
+    return deps.loop()
         .submit(() -> {
           ImportRun run = runs.get(message.jobId());
           return run == null ? CompletableFuture.completedFuture(null) : run.end(message.commit());
         });
   }
 
-  private ImportJob.Order order(Message.Import message) {
-    CollectionMeta collection = world.catalog().collection(message.collectionId());
-    long now = world.work().wallMs();
-    long timeoutMs = ImportRules.timeout(message.options()).toMillis();
-    return new ImportJob.Order(
+  private ImportJob.Request requestOf(Message.Import message) {
+    CollectionMeta collection = deps.catalog().collection(message.collectionId());
+    long now = deps.loop().wallMs();
+    long timeoutMs = ImportRequestValidator.timeout(message.options()).toMillis();
+    return new ImportJob.Request(
         message.jobId(),
         new ImportStatus.Target(
             message.collectionId(), collection == null ? "" : collection.name()),
@@ -275,19 +267,17 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         timeoutMs == 0 ? 0 : now + timeoutMs);
   }
 
-  private CompletableFuture<Void> created(ImportJob job) {
-    known.add(job.id());
-    return world
-        .work()
+  private CompletableFuture<Void> onJobPersisted(ImportJob job) {
+    persistedJobs.add(job.id());
+    return deps.loop()
         .submit(() -> {
-          ImportRun before = runs.get(job.id());
+          ImportRun existing = runs.get(job.id());
           // From here on no delta log goes that the timestamp may turn out to be below.
-          ImportRun run = before == null ? enter(job) : before;
+          ImportRun run = existing == null ? addRun(job) : existing;
           return run.stamp().thenApply(_ -> run);
         })
         .thenAccept(run ->
-            world
-                .work()
+            deps.loop()
                 .post(() -> {
                   if (started) {
                     run.step();
@@ -297,7 +287,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   // The end of a job.
 
-  private void finished(ImportRun run) {
+  private void onJobFinished(ImportRun run) {
     unfinished.decrementAndGet();
     restoring.remove(run.job().id());
     if (run.job().registered() == 0) {
@@ -306,48 +296,46 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     if (run.job().phase() == ImportPhase.FAILED) {
       stopWriting(run.job().ts());
     }
-    world.segments().importEnded(run.collection());
-    forgetLater(run);
+    deps.dataCoord().onImportFinished(run.collection());
+    scheduleExpiry(run);
   }
 
   /// A file that models embed may keep its DataNode busy for hours.
   private void stopWriting(HybridTs ts) {
-    for (NodeId node : world.nodes().nodes()) {
-      world
-          .work()
+    for (NodeId node : deps.nodes().nodes()) {
+      deps.loop()
           .call(
               "stop import",
               STOP_TIMEOUT,
-              context -> world.nodes().node(node).stopImport(context, new StopImport(ts)),
+              context -> deps.nodes().node(node).stopImport(context, new StopImport(ts)),
               _ -> {}); // Then it ends by itself, and nobody takes its result.
     }
   }
 
-  private void forgetLater(ImportRun run) {
-    world.work().after(keptFor, () -> forget(run.job().id()));
+  private void scheduleExpiry(ImportRun run) {
+    deps.loop().schedule(retention, () -> expire(run.job().id()));
   }
 
-  private void forget(long id) {
+  private void expire(long id) {
     runs.remove(id);
-    known.remove(id);
+    persistedJobs.remove(id);
     // A record that stays is found by the next start.
-    world
-        .store()
+    deps.store()
         .commit(
             Txn.builder()
                 .delete(ImportKeys.job(id))
                 .delete(ImportKeys.end(id))
                 .deletePrefix(ImportKeys.files(id))
-                .deletePrefix(ImportKeys.begun(id)));
+                .deletePrefix(ImportKeys.inFlight(id)));
   }
 
   /// What garbage collection must leave alone.
   private final class Holds implements ImportHolds {
     @Override
-    public boolean needs(DeltaLogMeta delta) {
+    public boolean needsDelta(DeltaLogMeta delta) {
       for (ImportRun run : runs.values()) {
         HybridTs ts = run.job().ts();
-        if (run.mayHaveDeletes()
+        if (run.needsDeltaLogs()
             && run.collection().equals(delta.collectionId())
             && (ts.equals(HybridTs.ZERO) || delta.maxTs().isAfter(ts))) {
           return true;
@@ -357,7 +345,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
 
     @Override
-    public Set<String> paths() {
+    public Set<String> writtenPaths() {
       TreeSet<String> paths = new TreeSet<>();
       for (ImportRun run : runs.values()) {
         if (!run.job().phase().isFinished()) {
@@ -368,10 +356,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
 
     @Override
-    public Set<SegmentId> unready() {
+    public Set<SegmentId> unreadySegments() {
       TreeSet<SegmentId> unready = new TreeSet<>();
       for (ImportRun run : runs.values()) {
-        run.unready().stream().map(SegmentMeta::id).forEach(unready::add);
+        run.unreadySegments().stream().map(SegmentMeta::id).forEach(unready::add);
       }
       return unready;
     }
@@ -390,8 +378,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   }
 
   private void stepAll(CollectionId id) {
-    world
-        .work()
+    deps.loop()
         .post(() -> {
           for (ImportRun run : List.copyOf(runs.values())) {
             if (started && run.collection().equals(id)) {
@@ -406,7 +393,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   /// Takes the place of one more job until it is [#leave left], which the job itself does not end;
   /// error 2101 when there are as many as there may be. Before any look-up of idempotency keys: a
   /// retry may be refused too (rule B-24).
-  public void admit() {
+  public void acquireAdmission() {
     if (unfinished.incrementAndGet() > config.maxJobs()) {
       unfinished.decrementAndGet();
       throw DbException.of(
@@ -415,15 +402,14 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
   }
 
-  public void leave() {
+  public void releaseAdmission() {
     unfinished.decrementAndGet();
   }
 
   /// A client's retry was answered with an earlier job's id; a failed one keeps being answered, so
   /// its state is logged (rule B-24).
-  public void answeredAgain(long jobId) {
-    world
-        .work()
+  public void logDuplicateRequest(long jobId) {
+    deps.loop()
         .post(() -> {
           ImportRun run = runs.get(jobId);
           LOG.atInfo()
@@ -436,74 +422,72 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// The collection of a job that is still to be committed, or aborted; none when it is already.
   /// Error 2100 when it can't be.
-  public CompletableFuture<Optional<CollectionId>> ending(long jobId, boolean commit) {
-    return world
-        .work()
+  public CompletableFuture<Optional<CollectionId>> validateEnd(long jobId, boolean commit) {
+    return deps.loop()
         .submit(() -> {
           ImportRun run = find(jobId, "job " + jobId + " not found");
           return CompletableFuture.completedFuture(
-              run.mayEnd(commit) ? Optional.of(run.collection()) : Optional.empty());
+              run.validateEnd(commit) ? Optional.of(run.collection()) : Optional.empty());
         });
   }
 
-  private ImportRun find(long jobId, String missing) {
+  private ImportRun find(long jobId, String notFoundMessage) {
     ImportRun run = runs.get(jobId);
     if (run == null) {
-      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, missing);
+      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage);
     }
     return run;
   }
 
   public CompletableFuture<ImportList> list(FindImports request) {
-    return world
-        .work()
+    return deps.loop()
         .submit(() ->
             CompletableFuture.completedFuture(
                 new ImportList(
-                    found(request, false, "import job does not exist, jobID=").stream()
+                    findRuns(request, false, "import job does not exist, jobID=").stream()
                         .map(ImportRun::status)
                         .toList())));
   }
 
   public CompletableFuture<RestoreList> restores(FindImports request) {
-    return world
-        .work()
+    return deps.loop()
         .submit(() ->
             CompletableFuture.completedFuture(
                 new RestoreList(
-                    found(request, true, "restore job not found: jobID=").stream()
+                    findRuns(request, true, "restore job not found: jobID=").stream()
                         .map(this::restore)
                         .toList())));
   }
 
   private RestoreStatus restore(ImportRun run) {
-    CollectionMeta collection = world.catalog().collection(run.collection());
-    ImportJob.Source source = run.job().source();
+    CollectionMeta collection = deps.catalog().collection(run.collection());
+    ImportJob.SnapshotSource source = run.job().source();
     return new RestoreStatus(
         run.status(),
         collection == null ? "" : collection.owner().databaseName(),
         source == null ? "" : source.name());
   }
 
-  private List<ImportRun> found(FindImports request, boolean restored, String missing) {
-    CollectionId wanted = request.collectionId();
+  private List<ImportRun> findRuns(
+      FindImports request, boolean restoreJobs, String notFoundMessage) {
+    CollectionId collectionId = request.collectionId();
     List<ImportRun> found =
         runs.values().stream()
-            .filter(run -> (run.job().source() != null) == restored)
+            .filter(run -> (run.job().source() != null) == restoreJobs)
             .filter(run -> request.jobId() == 0 || request.jobId() == run.job().id())
             .toList();
     if (found.isEmpty() && request.jobId() != 0) {
-      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, missing + request.jobId());
+      throw DbException.of(ErrorCode.IMPORT_SYSTEM_FAILED, notFoundMessage + request.jobId());
     }
     return found.stream()
-        .filter(run -> wanted == null || run.collection().equals(wanted))
-        .filter(run -> isIn(request.database(), run))
+        .filter(run -> collectionId == null || run.collection().equals(collectionId))
+        .filter(run -> isInDatabase(request.database(), run))
         .toList();
   }
 
   /// The database of a dropped collection is unknown, so its jobs match every database.
-  private boolean isIn(String database, ImportRun run) {
-    CollectionMeta collection = world.catalog().collection(run.collection());
+  private boolean isInDatabase(String database, ImportRun run) {
+    CollectionMeta collection = deps.catalog().collection(run.collection());
     return database.isEmpty()
         || collection == null
         || collection.owner().databaseName().equals(database);

@@ -16,20 +16,20 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 record ImportJob(
-    Order order,
+    Request order,
     ImportPhase phase,
     HybridTs ts,
     int registered,
     String reason,
     long finishedMs,
-    @Nullable Source source) {
+    @Nullable SnapshotSource source) {
 
   /// A snapshot of another collection, or one that was `exported`.
-  record Source(
+  record SnapshotSource(
       CollectionId collection, long snapshotId, String name, @Nullable SnapshotMeta exported) {}
 
   /// What was asked for, `files` as units. `deadlineMs` is 0 for none.
-  record Order(
+  record Request(
       long jobId,
       ImportStatus.Target target,
       PartitionId partitionId,
@@ -37,7 +37,7 @@ record ImportJob(
       Map<String, String> options,
       long createdMs,
       long deadlineMs) {
-    Order {
+    Request {
       files = files.stream().map(List::copyOf).toList();
       options = options == null ? Map.of() : Map.copyOf(options); // Jobs of 0.1 may have none.
     }
@@ -45,10 +45,10 @@ record ImportJob(
 
   /// Whether its client says when the rows become visible.
   boolean isManual() {
-    return "false".equalsIgnoreCase(order.options().get(ImportRules.AUTO_COMMIT));
+    return "false".equalsIgnoreCase(order.options().get(ImportRequestValidator.AUTO_COMMIT));
   }
 
-  static ImportJob pending(Order order, @Nullable Source source) {
+  static ImportJob pending(Request order, @Nullable SnapshotSource source) {
     return new ImportJob(order, ImportPhase.PENDING, HybridTs.ZERO, 0, "", 0, source);
   }
 
@@ -56,11 +56,11 @@ record ImportJob(
     return order.jobId();
   }
 
-  ImportJob at(HybridTs newTs) {
+  ImportJob withTimestamp(HybridTs newTs) {
     return new ImportJob(order, phase, newTs, registered, reason, finishedMs, source);
   }
 
-  ImportJob in(ImportPhase next) {
+  ImportJob withPhase(ImportPhase next) {
     return new ImportJob(order, next, ts, registered, reason, finishedMs, source);
   }
 
@@ -68,7 +68,7 @@ record ImportJob(
     return new ImportJob(order, phase, ts, count, reason, finishedMs, source);
   }
 
-  ImportJob finished(ImportPhase end, String why, long nowMs) {
-    return new ImportJob(order, end, ts, registered, why, nowMs, source);
+  ImportJob finished(ImportPhase terminalPhase, String failReason, long nowMs) {
+    return new ImportJob(order, terminalPhase, ts, registered, failReason, nowMs, source);
   }
 }

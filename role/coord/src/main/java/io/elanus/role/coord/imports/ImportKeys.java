@@ -9,7 +9,7 @@ import java.util.Locale;
 final class ImportKeys {
   static final String JOBS = "import/job/";
   static final String FILES = "import/file/";
-  static final String BEGUN = "import/begun/";
+  static final String IN_FLIGHT = "import/begun/";
   static final String ENDS = "import/end/";
 
   private ImportKeys() {}
@@ -32,12 +32,12 @@ final class ImportKeys {
   }
 
   /// The prefix of all files of a job that are under way.
-  static String begun(long id) {
-    return BEGUN + FencedStore.idInKey(id) + "/";
+  static String inFlight(long id) {
+    return IN_FLIGHT + FencedStore.idInKey(id) + "/";
   }
 
-  static String begun(long id, int index) {
-    return begun(id) + String.format(Locale.ROOT, "%05d", index);
+  static String inFlight(long id, int index) {
+    return inFlight(id) + String.format(Locale.ROOT, "%05d", index);
   }
 
   /// The job of any of these keys.

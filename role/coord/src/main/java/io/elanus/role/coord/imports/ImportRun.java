@@ -10,10 +10,10 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.storage.meta.Txn;
-import io.elanus.role.coord.segments.CollectionSegments;
-import io.elanus.role.coord.segments.NodeSlots;
-import io.elanus.role.coord.segments.Outcome;
-import io.elanus.role.coord.segments.SegmentRecord;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataNodeSlots;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
@@ -74,10 +74,10 @@ final class ImportRun {
   private static final long MAX_ROWS_PER_FILE = 1L << 30;
 
   /// Segments that become live in one transaction; etcd takes 128 operations.
-  static final int REGISTERED_AT_ONCE = 100;
+  static final int MAX_SEGMENTS_PER_TXN = 100;
 
-  private final ImportWorld world;
-  private final NodeSlots slots;
+  private final ImportDeps world;
+  private final DataNodeSlots slots;
   private final Consumer<ImportRun> finished;
   private final TreeMap<Integer, ImportedFile> files = new TreeMap<>();
   private final TreeSet<Integer> underWay = new TreeSet<>();
@@ -102,7 +102,7 @@ final class ImportRun {
   private Timers.@Nullable Cancellable wake;
 
   /// `finished` hears once of the job's end.
-  ImportRun(ImportWorld world, NodeSlots slots, ImportJob job, Consumer<ImportRun> finished) {
+  ImportRun(ImportDeps world, DataNodeSlots slots, ImportJob job, Consumer<ImportRun> finished) {
     this.world = world;
     this.slots = slots;
     this.job = job;
@@ -121,7 +121,7 @@ final class ImportRun {
     files.put(file.index(), file);
   }
 
-  void restore(BegunFile begun) {
+  void restore(InFlightFile begun) {
     interrupted.put(begun.index(), begun.times());
     if (begun.times() >= MAX_INTERRUPTED) {
       failure =
@@ -144,7 +144,7 @@ final class ImportRun {
 
   /// Whether deletes from now on may concern its rows. Those of a manual job are written, as far as
   /// deletes go, when it is committed.
-  boolean mayHaveDeletes() {
+  boolean needsDeltaLogs() {
     return !job.phase().isFinished() && (!job.isManual() || committing || isCommitted());
   }
 
@@ -165,7 +165,7 @@ final class ImportRun {
               ? world
                   .tso()
                   .allocTimestamp(CallContext.background("import"), new AllocTimestamp(1, null))
-                  .thenCompose((TimestampRange range) -> stamp(job.at(range.first())))
+                  .thenCompose((TimestampRange range) -> stamp(job.withTimestamp(range.first())))
               : CompletableFuture.completedFuture(null);
     }
     return stamped;
@@ -177,7 +177,7 @@ final class ImportRun {
         .put(ImportKeys.job(job.id()), WireJson.write(next))
         .thenCompose(_ ->
             world
-                .work()
+                .loop()
                 .submit(() -> {
                   job = next;
                   return CompletableFuture.completedFuture(null);
@@ -190,17 +190,17 @@ final class ImportRun {
       return;
     }
     CollectionMeta collection = world.catalog().collection(collection());
-    String why = hindrance(collection);
-    if (collection == null || why != null) {
-      save(job.finished(ImportPhase.FAILED, String.valueOf(why), world.work().wallMs()));
+    String reason = hindrance(collection);
+    if (collection == null || reason != null) {
+      save(job.finished(ImportPhase.FAILED, String.valueOf(reason), world.loop().wallMs()));
       return;
     }
     int wanted = job.order().files().size();
     switch (job.phase()) {
-      case PENDING -> save(job.in(ImportPhase.PRE_IMPORTING));
+      case PENDING -> save(job.withPhase(ImportPhase.PRE_IMPORTING));
       case PRE_IMPORTING -> {
         if (files.size() == wanted) {
-          save(job.in(ImportPhase.IMPORTING));
+          save(job.withPhase(ImportPhase.IMPORTING));
         } else {
           startFiles(index -> !files.containsKey(index), index -> check(collection, index));
         }
@@ -208,7 +208,7 @@ final class ImportRun {
       case IMPORTING -> {
         if (files.values().stream().allMatch(ImportedFile::written)) {
           if (job.isManual()) {
-            save(job.in(ImportPhase.UNCOMMITTED));
+            save(job.withPhase(ImportPhase.UNCOMMITTED));
           } else {
             register();
           }
@@ -231,10 +231,10 @@ final class ImportRun {
       case INDEX_BUILDING -> {
         if (!ready && segments().stream().allMatch(this::isReady)) {
           ready = true;
-          world.segments().importReady(collection());
+          world.dataCoord().onImportReady(collection());
         }
         if (ready && segments().stream().allMatch(this::isServed)) {
-          save(job.finished(ImportPhase.COMPLETED, "", world.work().wallMs()));
+          save(job.finished(ImportPhase.COMPLETED, "", world.loop().wallMs()));
         } else {
           wakeIn(SERVED_PAUSE);
         }
@@ -261,7 +261,7 @@ final class ImportRun {
     }
     long deadline = job.order().deadlineMs();
     if (deadline > 0 && failure == null) {
-      long left = deadline - world.work().wallMs();
+      long left = deadline - world.loop().wallMs();
       if (left <= 0) {
         return "import timeout";
       }
@@ -272,7 +272,7 @@ final class ImportRun {
 
   /// What is restored; null when it is gone, or when files are imported.
   private @Nullable SnapshotMeta snapshot() {
-    ImportJob.Source source = job.source();
+    ImportJob.SnapshotSource source = job.source();
     if (source == null || source.exported() != null) {
       return source == null ? null : source.exported();
     }
@@ -295,21 +295,21 @@ final class ImportRun {
   // The client's word.
 
   /// Whether there is something to commit or abort yet; error 2100 when that can't be.
-  boolean mayEnd(boolean commit) {
+  boolean validateEnd(boolean commit) {
     boolean aborted = job.phase() == ImportPhase.FAILED && job.reason().equals(ABORTED);
     if (commit ? isCommitted() : aborted) {
       return false;
     }
     if (!job.isManual()) {
-      throw ImportRules.refused(
+      throw ImportRequestValidator.rejection(
           "job " + job.id() + " is auto-commit, manual commit/abort not allowed");
     }
     if (commit && job.phase() != ImportPhase.UNCOMMITTED) {
-      throw ImportRules.refused(
+      throw ImportRequestValidator.rejection(
           "job " + job.id() + " is in state " + job.phase().text() + ", expected Uncommitted");
     }
     if (isCommitted()) {
-      throw ImportRules.refused(
+      throw ImportRequestValidator.rejection(
           "job "
               + job.id()
               + " is in terminal/committed state "
@@ -328,7 +328,7 @@ final class ImportRun {
       return commit();
     }
     if (!commit && !job.phase().isFinished() && !isCommitted()) {
-      save(job.finished(ImportPhase.FAILED, ABORTED, world.work().wallMs()));
+      save(job.finished(ImportPhase.FAILED, ABORTED, world.loop().wallMs()));
       return afterSaving;
     }
     return CompletableFuture.completedFuture(null);
@@ -340,16 +340,16 @@ final class ImportRun {
     beginSaving();
     CompletableFuture<Void> stored = afterSaving;
     world
-        .work()
-        .then(
+        .loop()
+        .whenComplete(
             world
                 .tso()
                 .allocTimestamp(CallContext.background("import"), new AllocTimestamp(1, null)),
             outcome -> {
               switch (outcome) {
-                case Outcome.Done<TimestampRange>(var range) ->
-                    save(job.at(range.first()).in(ImportPhase.COMMITTING));
-                case Outcome.Failed<TimestampRange> _ -> saved(job, outcome);
+                case CallOutcome.Success<TimestampRange>(var range) ->
+                    save(job.withTimestamp(range.first()).withPhase(ImportPhase.COMMITTING));
+                case CallOutcome.Failure<TimestampRange> _ -> saved(job, outcome);
               }
             });
     return stored;
@@ -359,15 +359,15 @@ final class ImportRun {
     return Objects.requireNonNull(files.get(index));
   }
 
-  private void wakeIn(Duration pause) {
+  private void wakeIn(Duration delay) {
     if (wake != null) {
       wake.cancel();
     }
     wake =
         world
-            .work()
-            .after(
-                pause,
+            .loop()
+            .schedule(
+                delay,
                 () -> {
                   wake = null;
                   step();
@@ -380,8 +380,8 @@ final class ImportRun {
   private void save(ImportJob next) {
     beginSaving();
     world
-        .work()
-        .then(
+        .loop()
+        .whenComplete(
             world.store().put(ImportKeys.job(job.id()), WireJson.write(next)),
             outcome -> saved(next, outcome));
   }
@@ -393,11 +393,11 @@ final class ImportRun {
     }
   }
 
-  private void saved(ImportJob next, Outcome<?> outcome) {
+  private void saved(ImportJob next, CallOutcome<?> outcome) {
     CompletableFuture<Void> ended = afterSaving;
     afterSaving = CompletableFuture.completedFuture(null);
     saving = false;
-    if (outcome instanceof Outcome.Failed<?>(var error)) {
+    if (outcome instanceof CallOutcome.Failure<?>(var error)) {
       storeFailed(error);
       ended.completeExceptionally(error);
     } else {
@@ -471,7 +471,7 @@ final class ImportRun {
           } else {
             failed(
                 index,
-                ImportRules.refused(
+                ImportRequestValidator.rejection(
                     "file " + path(index) + " has more than " + MAX_ROWS_PER_FILE + " rows"));
           }
         });
@@ -482,15 +482,15 @@ final class ImportRun {
     SnapshotMeta snapshot = snapshot();
     int rows = snapshot == null ? (int) file(index).rows() : 0;
     world
-        .work()
+        .loop()
         .call(
             "ids for " + path(index),
             Duration.ofSeconds(10),
             context -> world.tso().allocId(context, new AllocId(rows + SEGMENTS_PER_FILE)),
-            (Outcome<IdRange> outcome) -> {
+            (CallOutcome<IdRange> outcome) -> {
               switch (outcome) {
-                case Outcome.Failed<IdRange>(var error) -> failed(index, error);
-                case Outcome.Done<IdRange>(var ids) -> {
+                case CallOutcome.Failure<IdRange>(var error) -> failed(index, error);
+                case CallOutcome.Success<IdRange>(var ids) -> {
                   if (snapshot == null) {
                     write(collection, index, rows, ids);
                   } else {
@@ -507,7 +507,7 @@ final class ImportRun {
             job.ts(),
             ids.first(),
             new IdRange(ids.first() + rows, SEGMENTS_PER_FILE),
-            world.segments().maxSegmentBytes());
+            world.dataCoord().maxSegmentBytes());
     FileChecked checked = new FileChecked(rows, file(index).sizeBytes());
     ImportFile request =
         new ImportFile(collection, job.order().partitionId(), unit(index), checked, output);
@@ -522,7 +522,7 @@ final class ImportRun {
     if (job.phase().isFinished()) {
       discard(made.segments());
     } else {
-      save(file(index).into(made.segments()));
+      save(file(index).withSegments(made.segments()));
     }
   }
 
@@ -533,7 +533,7 @@ final class ImportRun {
     PartitionMeta before = snapshot.collection().partition(segment.place().partitionId());
     PartitionMeta now = before == null ? null : collection.partition(before.name());
     if (now == null) {
-      save(file(index).into(List.of())); // Dropped since.
+      save(file(index).withSegments(List.of())); // Dropped since.
       return;
     }
     int shard = snapshot.collection().vchannels().indexOf(segment.place().vchannel());
@@ -565,24 +565,25 @@ final class ImportRun {
         "commit " + path(index),
         index,
         (node, context) -> node.stampSegments(context, request),
-        (FileImported made) -> save(file(index).into(made.segments())));
+        (FileImported made) -> save(file(index).withSegments(made.segments())));
   }
 
   private interface Call<T> {
     CompletableFuture<T> on(DataNodeService node, CallContext context);
   }
 
-  private <T> void call(String what, int index, Call<T> call, Consumer<T> answered) {
+  private <T> void call(String description, int index, Call<T> call, Consumer<T> answered) {
     slots.submit(node -> {
       if (closed || job.phase().isFinished()) {
-        slots.free(node);
+        slots.release(node);
         return;
       }
-      send(what, index, node, call, answered);
+      send(description, index, node, call, answered);
     });
   }
 
-  private <T> void send(String what, int index, NodeId node, Call<T> call, Consumer<T> answered) {
+  private <T> void send(
+      String description, int index, NodeId node, Call<T> call, Consumer<T> answered) {
     Function<CallContext, CompletableFuture<T>> onNode =
         context -> {
           DataNodeService service = world.nodes().node(node);
@@ -591,30 +592,32 @@ final class ImportRun {
     Cancellation attempt = new Cancellation();
     Cancellation.Registration link = cancellation.onCancel(attempt::cancel);
     world
-        .work()
+        .loop()
         .callTask(
-            what,
+            description,
             TIMEOUT,
             attempt,
             onNode,
-            (Outcome<T> outcome) -> {
+            (CallOutcome<T> outcome) -> {
               link.close();
-              slots.free(node);
+              slots.release(node);
               switch (outcome) {
-                case Outcome.Done<T>(var value) -> answered.accept(value);
-                case Outcome.Failed<T>(var error) ->
+                case CallOutcome.Success<T>(var value) -> answered.accept(value);
+                case CallOutcome.Failure<T>(var error) ->
                     failed(
                         index,
                         error,
-                        error.code() == ErrorCode.DEADLINE_EXCEEDED ? FileAttempts.TIMED_OUT : 1);
+                        error.code() == ErrorCode.DEADLINE_EXCEEDED
+                            ? FileAttempts.TIMEOUT_WEIGHT
+                            : 1);
               }
             });
   }
 
   /// Durable before a node hears of the file.
   private CompletableFuture<Void> begin(int index) {
-    BegunFile begun = new BegunFile(index, interrupted.getOrDefault(index, 0) + 1);
-    return world.store().put(ImportKeys.begun(job.id(), index), WireJson.write(begun));
+    InFlightFile begun = new InFlightFile(index, interrupted.getOrDefault(index, 0) + 1);
+    return world.store().put(ImportKeys.inFlight(job.id(), index), WireJson.write(begun));
   }
 
   private void failed(int index, DbException error) {
@@ -625,7 +628,7 @@ final class ImportRun {
     if (closed || job.phase().isFinished()) {
       return;
     }
-    if (attempts.fail(index, error, asAttempts) && !isCommitted()) {
+    if (attempts.recordFailure(index, error, asAttempts) && !isCommitted()) {
       failure = failure == null ? String.valueOf(error.getMessage()) : failure;
       step();
       return;
@@ -635,7 +638,7 @@ final class ImportRun {
         .addKeyValue("file", path(index))
         .addKeyValue("reason", error.getMessage())
         .log("file not imported, will try again");
-    world.work().after(attempts.pause(index), () -> ended(index));
+    world.loop().schedule(attempts.retryDelay(index), () -> ended(index));
   }
 
   private void ended(int index) {
@@ -646,18 +649,18 @@ final class ImportRun {
   /// Before this is durable the file counts as not done.
   private void save(ImportedFile file) {
     world
-        .work()
-        .then(
+        .loop()
+        .whenComplete(
             world
                 .store()
                 .commit(
                     Txn.builder()
                         .put(ImportKeys.file(job.id(), file.index()), WireJson.write(file))
-                        .delete(ImportKeys.begun(job.id(), file.index()))),
+                        .delete(ImportKeys.inFlight(job.id(), file.index()))),
             outcome -> {
               if (job.phase().isFinished()) {
                 discard(file.segments());
-              } else if (outcome instanceof Outcome.Failed<?>(var error)) {
+              } else if (outcome instanceof CallOutcome.Failure<?>(var error)) {
                 // It may be stored all the same: what it names stays, another one replaces it.
                 failed(file.index(), error);
               } else {
@@ -671,7 +674,7 @@ final class ImportRun {
   // Segments.
 
   private void discard(List<SegmentMeta> segments) {
-    segments.forEach(segment -> world.segments().discard(segment.path()));
+    segments.forEach(segment -> world.dataCoord().discard(segment.path()));
   }
 
   /// Removes what a failed job had written.
@@ -684,19 +687,20 @@ final class ImportRun {
   }
 
   /// Makes the rows part of the collection, in one transaction with the job's record; more than
-  /// [#REGISTERED_AT_ONCE] segments take several.
+  /// [#MAX_SEGMENTS_PER_TXN] segments take several.
   private void register() {
     List<SegmentMeta> all = segments();
-    int to = Math.min(all.size(), job.registered() + REGISTERED_AT_ONCE);
+    int to = Math.min(all.size(), job.registered() + MAX_SEGMENTS_PER_TXN);
     ImportJob registered = job.withRegistered(to);
-    ImportJob next = to == all.size() ? registered.in(ImportPhase.INDEX_BUILDING) : registered;
+    ImportJob next =
+        to == all.size() ? registered.withPhase(ImportPhase.INDEX_BUILDING) : registered;
     beginSaving();
     registering = true; // Whatever the answer is, the rows may be live from now on.
     world
-        .work()
-        .then(
+        .loop()
+        .whenComplete(
             world
-                .segments()
+                .dataCoord()
                 .addImported(
                     collection(),
                     all.subList(job.registered(), to),
@@ -707,13 +711,13 @@ final class ImportRun {
 
   /// Segments that wait for the others: the shards of a loaded collection get the rows in the same
   /// moment, not one as soon as its own are indexed and loaded and another much later.
-  List<SegmentMeta> unready() {
+  List<SegmentMeta> unreadySegments() {
     return ready || job.phase().isFinished() ? List.of() : segments();
   }
 
   /// The live segments that have the rows of `segment` now.
   private List<SegmentRecord> now(SegmentMeta segment) {
-    CollectionSegments stored = world.segments().stored().of(collection());
+    CollectionSegments stored = world.dataCoord().segmentCatalog().of(collection());
     return stored.successors(segment.id()).stream()
         .map(stored::record)
         .filter(Objects::nonNull)
@@ -722,13 +726,13 @@ final class ImportRun {
 
   private boolean isReady(SegmentMeta segment) {
     return now(segment).stream()
-        .allMatch(r -> world.segments().isIndexed(r) && world.loads().isReady(r));
+        .allMatch(r -> world.dataCoord().isIndexed(r) && world.queryCoord().isReady(r));
   }
 
   private boolean isServed(SegmentMeta segment) {
-    return world.loads().isServed(segment.place(), segment.id())
+    return world.queryCoord().isServed(segment.place(), segment.id())
         || now(segment).stream()
-            .allMatch(record -> world.loads().isServed(segment.place(), record.id()));
+            .allMatch(record -> world.queryCoord().isServed(segment.place(), record.id()));
   }
 
   // What clients see.

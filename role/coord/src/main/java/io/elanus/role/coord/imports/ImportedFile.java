@@ -16,7 +16,7 @@ record ImportedFile(
     return new ImportedFile(index, sizeBytes, rows, false, List.of());
   }
 
-  ImportedFile into(List<SegmentMeta> made) {
-    return new ImportedFile(index, sizeBytes, rows, true, made);
+  ImportedFile withSegments(List<SegmentMeta> newSegments) {
+    return new ImportedFile(index, sizeBytes, rows, true, newSegments);
   }
 }

@@ -1,5 +1,6 @@
 /// Import jobs of the active coordinator (docs/internals/import.md). Reading order: [ImportCoord],
-/// [ImportJob] (what is stored), [ImportRun] (one job on its way), [ImportRules] (what is refused).
+/// [ImportJob] (what is stored), [ImportRun] (one job on its way), [ImportRequestValidator] (what
+/// is refused).
 @NullMarked
 package io.elanus.role.coord.imports;
 

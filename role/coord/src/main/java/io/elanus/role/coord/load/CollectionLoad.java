@@ -7,8 +7,8 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
-import io.elanus.role.coord.load.LoadedSegments.Loaded;
-import io.elanus.role.coord.segments.SegmentRecord;
+import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
+import io.elanus.role.coord.segment.SegmentRecord;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -40,36 +40,40 @@ final class CollectionLoad {
   private static final Logger LOG = LoggerFactory.getLogger(CollectionLoad.class);
 
   /// How long an answer waits, and for loads of which age.
-  private static final Duration PATIENCE = Duration.ofMillis(50);
+  private static final Duration MAX_STATUS_WAIT = Duration.ofMillis(50);
 
-  private static final Duration YOUNG = Duration.ofSeconds(2);
+  private static final Duration STATUS_WAIT_WINDOW = Duration.ofSeconds(2);
   private static final int MAX_WAITERS = 256;
 
-  private final LoadWorld world;
+  private final LoadContext context;
   private final CollectionId id;
-  private final Runnable gone;
+  private final Runnable onReleased;
   private final TreeMap<VChannel, ShardLoad> shards = new TreeMap<>();
   private LoadMeta meta;
   private final List<Waiter> waiters = new ArrayList<>();
-  private final long beganNanos;
-  private List<ReplicaNodes.Share> known = List.of();
+  private final long startedNanos;
+  private List<ReplicaNodes.GroupAssignment> lastAssignments = List.of();
   private boolean releasing;
   private boolean everLoaded;
 
   /// Somebody who asked for the state of partitions that were being loaded.
-  private record Waiter(List<PartitionId> filter, CompletableFuture<LoadStatus> answer) {}
+  private record Waiter(List<PartitionId> filter, CompletableFuture<LoadStatus> response) {}
 
-  /// `gone` runs once a release has ended. `unsure` when nodes may still serve it from before a
-  /// restart.
+  /// `onReleased` runs once a release has ended. `mayBeServing` when nodes may still serve it from
+  /// before a restart.
   CollectionLoad(
-      LoadWorld world, CollectionMeta collection, LoadMeta meta, boolean unsure, Runnable gone) {
-    this.world = world;
+      LoadContext context,
+      CollectionMeta collection,
+      LoadMeta meta,
+      boolean mayBeServing,
+      Runnable onReleased) {
+    this.context = context;
     this.id = collection.id();
     this.meta = meta;
-    this.gone = gone;
-    this.beganNanos = world.work.nanoTime();
+    this.onReleased = onReleased;
+    this.startedNanos = context.loop.nanoTime();
     for (VChannel vchannel : collection.vchannels()) {
-      shards.put(vchannel, new ShardLoad(world, this, vchannel, unsure));
+      shards.put(vchannel, new ShardLoad(context, this, vchannel, mayBeServing));
     }
   }
 
@@ -94,25 +98,25 @@ final class CollectionLoad {
   }
 
   /// Which nodes its replicas may be on now.
-  List<ReplicaNodes.Share> shares() {
-    return world.replicaNodes.of(meta);
+  List<ReplicaNodes.GroupAssignment> assignments() {
+    return context.replicaNodes.of(meta);
   }
 
   /// Whether these are others than when this was asked last.
-  boolean isMoved() {
-    List<ReplicaNodes.Share> before = known;
-    known = shares();
-    return !known.equals(before);
+  boolean refreshAssignments() {
+    List<ReplicaNodes.GroupAssignment> before = lastAssignments;
+    lastAssignments = assignments();
+    return !lastAssignments.equals(before);
   }
 
   /// The nodes that sealed segments are read from.
-  SortedSet<NodeId> places() {
-    TreeSet<NodeId> places = new TreeSet<>();
-    shards.values().forEach(shard -> shard.view().segments().values().forEach(places::addAll));
-    return places;
+  SortedSet<NodeId> servingNodes() {
+    TreeSet<NodeId> serving = new TreeSet<>();
+    shards.values().forEach(shard -> shard.view().segments().values().forEach(serving::addAll));
+    return serving;
   }
 
-  void change(LoadMeta newMeta) {
+  void update(LoadMeta newMeta) {
     if (!newMeta.groupsOfReplicas().equals(meta.groupsOfReplicas())) {
       shards.values().forEach(ShardLoad::replicasChanged);
     }
@@ -122,8 +126,8 @@ final class CollectionLoad {
 
   void release() {
     releasing = true;
-    answerWaiters(true);
-    world.work.post(this::step);
+    completeWaiters(true);
+    context.loop.post(this::step);
   }
 
   void step() {
@@ -133,19 +137,19 @@ final class CollectionLoad {
   }
 
   void close() {
-    answerWaiters(true);
+    completeWaiters(true);
     shards.values().forEach(ShardLoad::close);
   }
 
-  void shardGone() {
-    if (shards.values().stream().allMatch(ShardLoad::isGone)) {
+  void onShardReleased() {
+    if (shards.values().stream().allMatch(ShardLoad::isClosed)) {
       LOG.atInfo().addKeyValue("collection", id).log("collection released");
-      gone.run();
+      onReleased.run();
     }
   }
 
   /// A shard got on.
-  void progressed() {
+  void onShardProgress() {
     if (!everLoaded && isLoaded(partitions())) {
       everLoaded = true;
       LOG.atInfo()
@@ -153,7 +157,7 @@ final class CollectionLoad {
           .addKeyValue("shards", shards.size())
           .log("collection loaded");
     }
-    answerWaiters(false);
+    completeWaiters(false);
   }
 
   /// The state of `filter`. While a load that began a moment ago goes on, the answer waits a little
@@ -161,46 +165,46 @@ final class CollectionLoad {
   /// for much longer than an empty collection takes.
   CompletableFuture<LoadStatus> awaitStatus(List<PartitionId> filter) {
     LoadStatus status = status(filter);
-    long ageNanos = world.work.nanoTime() - beganNanos;
+    long ageNanos = context.loop.nanoTime() - startedNanos;
     if (status.state() != LoadState.LOADING
-        || ageNanos > YOUNG.toNanos()
+        || ageNanos > STATUS_WAIT_WINDOW.toNanos()
         || waiters.size() >= MAX_WAITERS) {
       return CompletableFuture.completedFuture(status);
     }
     Waiter waiter = new Waiter(filter, new CompletableFuture<>());
     waiters.add(waiter);
-    world.work.after(
-        PATIENCE,
+    context.loop.schedule(
+        MAX_STATUS_WAIT,
         () -> {
           if (waiters.remove(waiter)) {
-            waiter.answer().complete(status(filter));
+            waiter.response().complete(status(filter));
           }
         });
-    return waiter.answer();
+    return waiter.response();
   }
 
-  private void answerWaiters(boolean all) {
+  private void completeWaiters(boolean all) {
     for (Waiter waiter : List.copyOf(waiters)) {
       LoadStatus status = status(waiter.filter());
       if (all || status.state() != LoadState.LOADING) {
         waiters.remove(waiter);
-        waiter.answer().complete(status);
+        waiter.response().complete(status);
       }
     }
   }
 
   /// The partitions asked for that exist.
   SortedSet<PartitionId> partitions() {
-    SortedSet<PartitionId> asked = new TreeSet<>();
-    CollectionMeta collection = world.catalog.collection(id);
+    SortedSet<PartitionId> requested = new TreeSet<>();
+    CollectionMeta collection = context.catalog.collection(id);
     if (collection != null) {
       for (PartitionMeta partition : collection.partitions()) {
         if (meta.wholeCollection() || meta.partitions().contains(partition.id())) {
-          asked.add(partition.id());
+          requested.add(partition.id());
         }
       }
     }
-    return asked;
+    return requested;
   }
 
   private boolean isLoaded(Collection<PartitionId> partitions) {
@@ -214,27 +218,30 @@ final class CollectionLoad {
 
   /// State of `filter`, or of the whole load when that is empty.
   LoadStatus status(List<PartitionId> filter) {
-    SortedSet<PartitionId> asked = partitions();
-    SortedSet<PartitionId> wanted = new TreeSet<>(asked);
+    SortedSet<PartitionId> requested = partitions();
+    SortedSet<PartitionId> selected = new TreeSet<>(requested);
     if (!filter.isEmpty()) {
-      wanted.retainAll(filter);
-      if (wanted.size() < new TreeSet<>(filter).size()) {
-        return new LoadStatus(LoadState.NOT_LOADED, 0, List.copyOf(asked));
+      selected.retainAll(filter);
+      if (selected.size() < new TreeSet<>(filter).size()) {
+        return new LoadStatus(LoadState.NOT_LOADED, 0, List.copyOf(requested));
       }
     }
-    if (isLoaded(wanted)) {
-      return new LoadStatus(LoadState.LOADED, 100, List.copyOf(asked));
+    if (isLoaded(selected)) {
+      return new LoadStatus(LoadState.LOADED, 100, List.copyOf(requested));
     }
     long done = 0;
     long target = 0;
     for (ShardLoad shard : shards.values()) {
-      ShardLoad.Progress progress = shard.progress(wanted);
+      ShardLoad.Progress progress = shard.progress(selected);
       done += progress.done();
       target += progress.target();
     }
     int percent = (int) Math.min(99, 100 * done / Math.max(1, target));
     return new LoadStatus(
-        LoadState.LOADING, percent, List.copyOf(asked), first(shard -> shard.loader().refusal()));
+        LoadState.LOADING,
+        percent,
+        List.copyOf(requested),
+        firstReason(shard -> shard.loader().memoryRejection()));
   }
 
   /// Routing of reads; error 103 while a shard is not served. Partitions that are still being
@@ -257,12 +264,12 @@ final class CollectionLoad {
   }
 
   private List<Replica> replicas() {
-    Set<NodeId> places = places();
+    Set<NodeId> serving = servingNodes();
     List<Replica> replicas = new ArrayList<>();
-    for (ReplicaNodes.Share share : shares()) {
-      List<NodeId> nodes = share.nodes().stream().filter(places::contains).toList();
-      for (int i = 0; i < share.replicas(); i++) {
-        replicas.add(new Replica(share.resourceGroup(), nodes));
+    for (ReplicaNodes.GroupAssignment assignment : assignments()) {
+      List<NodeId> nodes = assignment.nodes().stream().filter(serving::contains).toList();
+      for (int i = 0; i < assignment.replicas(); i++) {
+        replicas.add(new Replica(assignment.resourceGroup(), nodes));
       }
     }
     return replicas;
@@ -271,21 +278,21 @@ final class CollectionLoad {
   private DbException notFullyLoaded() {
     DbException error =
         DbException.withFields(ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", id);
-    String segments = first(shard -> shard.loader().trouble());
-    String why = segments == null ? first(ShardLoad::trouble) : segments;
-    if (why == null) {
+    String segments = firstReason(shard -> shard.loader().failureReason());
+    String message = segments == null ? firstReason(ShardLoad::failureReason) : segments;
+    if (message == null) {
       return error;
     }
-    DbException explained = DbException.verbatim(error.code(), error.getMessage() + ": " + why);
-    boolean isDamaged = shards.values().stream().anyMatch(shard -> shard.loader().isDamaged());
-    return isDamaged ? explained.asFinal() : explained;
+    DbException explained = DbException.verbatim(error.code(), error.getMessage() + ": " + message);
+    boolean isCorrupt = shards.values().stream().anyMatch(shard -> shard.loader().hasCorruptData());
+    return isCorrupt ? explained.asFinal() : explained;
   }
 
-  private @Nullable String first(Function<ShardLoad, @Nullable String> reason) {
+  private @Nullable String firstReason(Function<ShardLoad, @Nullable String> reason) {
     for (ShardLoad shard : shards.values()) {
-      String why = reason.apply(shard);
-      if (why != null) {
-        return why;
+      String message = reason.apply(shard);
+      if (message != null) {
+        return message;
       }
     }
     return null;
@@ -295,18 +302,18 @@ final class CollectionLoad {
     List<LoadedSegment> found = new ArrayList<>();
     for (ShardLoad shard : shards.values()) {
       for (SegmentId segment : shard.view().segments().keySet()) {
-        SegmentRecord record = world.segments.stored().of(id).record(segment);
+        SegmentRecord record = context.dataCoord.segmentCatalog().of(id).record(segment);
         if (record != null) {
           shard
-              .loaded(segment)
-              .forEach((node, loaded) -> found.add(copy(record.meta(), node, loaded)));
+              .servedCopies(segment)
+              .forEach((node, loaded) -> found.add(describeCopy(record.meta(), node, loaded)));
         }
       }
     }
     return found;
   }
 
-  private static LoadedSegment copy(SegmentMeta segment, NodeId node, Loaded loaded) {
+  private static LoadedSegment describeCopy(SegmentMeta segment, NodeId node, LoadedCopy loaded) {
     return new LoadedSegment(
         segment.id(), segment.place().partitionId(), loaded.rows(), loaded.memoryBytes(), node);
   }

@@ -32,13 +32,13 @@ public record LoadConfig(
             doc =
                 "Pause before a failed call is repeated; doubles up to"
                     + " queryCoord.retryMaxInterval.")
-        Duration retryPause,
+        Duration retryDelay,
     @Key(
             value = "queryCoord.retryMaxInterval",
             unit = "ms",
             defaultValue = "10s",
             doc = "Longest pause between attempts of a call that keeps failing.")
-        Duration maxRetryPause,
+        Duration maxRetryDelay,
     @Key(
             value = "queryCoord.checkInterval",
             unit = "ms",

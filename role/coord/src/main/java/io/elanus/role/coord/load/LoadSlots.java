@@ -10,7 +10,7 @@ import java.util.TreeMap;
 /// Owned by: the coordinator's data loop.
 final class LoadSlots {
   private final int perNode;
-  private final TreeMap<NodeId, Integer> taken = new TreeMap<>();
+  private final TreeMap<NodeId, Integer> inUse = new TreeMap<>();
   private final LinkedHashSet<ShardLoad> waiting = new LinkedHashSet<>();
 
   LoadSlots(int perNode) {
@@ -18,18 +18,18 @@ final class LoadSlots {
   }
 
   /// Takes a slot; without one, `shard` is stepped when one is given back.
-  boolean take(NodeId node, ShardLoad shard) {
-    int busy = taken.getOrDefault(node, 0);
+  boolean tryAcquire(NodeId node, ShardLoad shard) {
+    int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {
       waiting.add(shard);
       return false;
     }
-    taken.put(node, busy + 1);
+    inUse.put(node, busy + 1);
     return true;
   }
 
-  void giveBack(NodeId node) {
-    taken.computeIfPresent(node, (_, busy) -> busy == 1 ? null : busy - 1);
+  void release(NodeId node) {
+    inUse.computeIfPresent(node, (_, busy) -> busy == 1 ? null : busy - 1);
     List<ShardLoad> woken = List.copyOf(waiting);
     waiting.clear();
     woken.forEach(ShardLoad::step);

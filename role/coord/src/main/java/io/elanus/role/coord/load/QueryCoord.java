@@ -15,12 +15,12 @@ import io.elanus.role.coord.context.CatalogView;
 import io.elanus.role.coord.context.CoordinatorContext;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.role.coord.context.SubCoordinator;
-import io.elanus.role.coord.segments.DataCoord;
-import io.elanus.role.coord.segments.LoopWork;
-import io.elanus.role.coord.segments.Outcome;
-import io.elanus.role.coord.segments.SegmentListener;
-import io.elanus.role.coord.segments.SegmentRecord;
-import io.elanus.role.coord.segments.SegmentUse;
+import io.elanus.role.coord.datacoord.DataCoord;
+import io.elanus.role.coord.segment.SegmentListener;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.SegmentUsage;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -52,10 +52,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// How many checks of the nodes there are for one of what they hold.
   private static final int CHECKS_PER_INVENTORY = 10;
 
-  private final LoopWork work;
+  private final DataLoop loop;
   private final CatalogView catalog;
   private final TsoService tso;
-  private final LoadWorld world;
+  private final LoadContext loadContext;
   private final LoadConfig config;
   private final Leadership leadership;
   private final TreeMap<CollectionId, CollectionLoad> loads = new TreeMap<>();
@@ -66,35 +66,41 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private boolean closed;
 
   /// Follows what `segments` stores, on the same loop. `owners` says who serves a PChannel,
-  /// `replicaNodes` where segments may be, `altered` whether a change of a collection is broadcast
-  /// and not in the catalog yet.
+  /// `replicaNodes` where segments may be, `isBeingAltered` whether a change of a collection is
+  /// broadcast and not in the catalog yet.
   public QueryCoord(
       CoordinatorContext context,
       DataCoord segments,
       ChannelOwners owners,
       ReplicaNodes replicaNodes,
-      Predicate<CollectionId> altered,
+      Predicate<CollectionId> isBeingAltered,
       LoadConfig config) {
-    this.work = segments.work();
+    this.loop = segments.loop();
     this.catalog = context.catalog();
     this.tso = context.tso();
     this.config = config;
     this.leadership = context.deps().leadership();
-    this.world =
-        new LoadWorld(
-            catalog, segments, context.deps().nodes(), owners, replicaNodes, altered, config);
-    SegmentListener listener = this::storedChanged;
-    SegmentUse use = this::isUsed;
-    segments.attach(listener, use);
+    this.loadContext =
+        new LoadContext(
+            catalog,
+            segments,
+            context.deps().nodes(),
+            owners,
+            replicaNodes,
+            isBeingAltered,
+            config);
+    SegmentListener listener = this::onSegmentsChanged;
+    SegmentUsage usage = this::isUsed;
+    segments.attach(listener, usage);
   }
 
   @Override
   public CompletableFuture<Void> start() {
     return tso.allocTimestamp(CallContext.background("view versions"), new AllocTimestamp(1, null))
         .thenCompose(range ->
-            work.submit(() -> {
+            loop.submit(() -> {
               startedTs = range.first();
-              world.versionsAbove(range.first().value());
+              loadContext.advanceVersionTo(range.first().value());
               begin();
               return CompletableFuture.completedFuture(loads.size());
             }))
@@ -111,16 +117,16 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   private void scheduleCheck() {
     if (!closed) {
-      check = work.after(config.checkInterval(), this::checkNodes);
+      check = loop.schedule(config.checkInterval(), this::checkNodes);
     }
   }
 
   private void checkNodes() {
-    List<NodeId> nodes = world.queryNodes.nodes();
+    List<NodeId> nodes = loadContext.queryNodes.nodes();
     for (CollectionLoad load : List.copyOf(loads.values())) {
-      boolean changed = load.isMoved();
+      boolean changed = load.refreshAssignments();
       for (ShardLoad shard : load.shards()) {
-        if (changed || load.isReleasing() || shard.isDisturbed(nodes)) {
+        if (changed || load.isReleasing() || shard.isAffectedByNodeChange(nodes)) {
           shard.step();
         }
       }
@@ -134,23 +140,23 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// Looks for copies that nobody here asked for: those that a coordinator before this one placed
   /// elsewhere, and those of a load that was given up and ended after all.
   private void findStrays(NodeId node) {
-    work.call(
+    loop.call(
         "segments of node " + node,
         config.checkInterval().multipliedBy(CHECKS_PER_INVENTORY),
-        context -> world.queryNodes.node(node).segments(context, new ListHeldSegments()),
-        (Outcome<HeldSegments> outcome) -> {
+        context -> loadContext.queryNodes.node(node).segments(context, new ListHeldSegments()),
+        (CallOutcome<HeldSegments> outcome) -> {
           // After the end of this coordinator's time they may be its successor's.
-          if (outcome instanceof Outcome.Done<HeldSegments>(var held)
+          if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)
               && !closed
               && leadership.isHeld()) {
             held.segments().stream()
                 .collect(groupingBy(copy -> copy.place().vchannel(), TreeMap::new, toList()))
-                .forEach((vchannel, copies) -> found(node, vchannel, copies));
+                .forEach((vchannel, copies) -> releaseStrays(node, vchannel, copies));
           }
         });
   }
 
-  private void found(NodeId node, VChannel vchannel, List<HeldSegment> copies) {
+  private void releaseStrays(NodeId node, VChannel vchannel, List<HeldSegment> copies) {
     List<SegmentId> segments = copies.stream().map(HeldSegment::id).toList();
     CollectionId id = copies.getFirst().place().collectionId();
     CollectionMeta collection = catalog.collection(id);
@@ -162,19 +168,20 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     }
     ShardLoad shard = load == null ? null : load.shard(vchannel);
     if (shard != null) {
-      shard.found(node, segments);
+      shard.releaseStrays(node, segments);
     } else if (collection == null) {
-      work.call(
+      loop.call(
           "release segments " + segments,
           config.segmentTimeout(),
-          context -> world.queryNodes.node(node).release(context, new ReleaseSegments(segments)),
-          (Outcome<Done> _) -> {}); // What is left is found again.
+          context ->
+              loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segments)),
+          (CallOutcome<Done> _) -> {}); // What is left is found again.
     }
   }
 
   @Override
   public void close() {
-    work.post(() -> {
+    loop.post(() -> {
       closed = true;
       if (check != null) {
         check.cancel();
@@ -187,7 +194,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   /// PChannels have new owners, or their owners opened them anew: shards are watched where they are
   /// now.
   public void ownersChanged() {
-    work.post(() -> {
+    loop.post(() -> {
       for (CollectionLoad load : List.copyOf(loads.values())) {
         for (ShardLoad shard : load.shards()) {
           shard.step();
@@ -201,37 +208,37 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   @Override
   public void loadChanged(LoadMeta load) {
-    work.post(() -> reconcile(load.collectionId()));
+    loop.post(() -> reconcile(load.collectionId()));
   }
 
   @Override
   public void loadDropped(CollectionId collectionId) {
-    work.post(() -> reconcile(collectionId));
+    loop.post(() -> reconcile(collectionId));
   }
 
   @Override
   public void collectionDropped(CollectionMeta collection) {
-    work.post(() -> reconcile(collection.id()));
+    loop.post(() -> reconcile(collection.id()));
   }
 
   @Override
   public void partitionDropped(CollectionMeta collection, PartitionMeta partition) {
-    work.post(() -> reconcile(collection.id()));
+    loop.post(() -> reconcile(collection.id()));
   }
 
   @Override
   public void indexCreated(IndexMeta index) {
-    work.post(() -> reconcile(index.collectionId()));
+    loop.post(() -> reconcile(index.collectionId()));
   }
 
   @Override
   public void indexAltered(IndexMeta index) {
-    work.post(() -> reconcile(index.collectionId()));
+    loop.post(() -> reconcile(index.collectionId()));
   }
 
   @Override
   public void indexDropped(IndexMeta index) {
-    work.post(() -> reconcile(index.collectionId()));
+    loop.post(() -> reconcile(index.collectionId()));
   }
 
   /// Brings the load of a collection to what the catalog says now: whatever event came first, or
@@ -240,42 +247,42 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     if (!started || closed) {
       return;
     }
-    LoadMeta wanted = catalog.load(id);
+    LoadMeta target = catalog.load(id);
     CollectionMeta collection = catalog.collection(id);
     CollectionLoad load = loads.get(id);
-    if (wanted == null || collection == null) {
+    if (target == null || collection == null) {
       if (load != null && !load.isReleasing()) {
         load.release();
       }
       return;
     }
     if (load == null) {
-      begin(collection, wanted).step();
+      begin(collection, target).step();
     } else if (!load.isReleasing()) {
-      load.change(wanted);
+      load.update(target);
     }
     // A load that is asked for during a release begins when that has ended.
   }
 
-  private CollectionLoad begin(CollectionMeta collection, LoadMeta wanted) {
+  private CollectionLoad begin(CollectionMeta collection, LoadMeta target) {
     // A coordinator before this one may have left shards of an older collection served.
-    boolean unsure = !collection.createdTs().isAfter(startedTs);
+    boolean mayBeServing = !collection.createdTs().isAfter(startedTs);
     CollectionId id = collection.id();
-    CollectionLoad fresh =
-        new CollectionLoad(world, collection, wanted, unsure, () -> released(id));
-    loads.put(id, fresh);
-    return fresh;
+    CollectionLoad load =
+        new CollectionLoad(loadContext, collection, target, mayBeServing, () -> onReleased(id));
+    loads.put(id, load);
+    return load;
   }
 
-  private void released(CollectionId id) {
+  private void onReleased(CollectionId id) {
     loads.remove(id);
-    world.segments.useChanged(id);
+    loadContext.dataCoord.onUsageChanged(id);
     reconcile(id);
   }
 
   // Events of the stored data.
 
-  private void storedChanged(CollectionId id, VChannel vchannel) {
+  private void onSegmentsChanged(CollectionId id, VChannel vchannel) {
     CollectionLoad load = loads.get(id);
     ShardLoad shard = load == null ? null : load.shard(vchannel);
     if (shard != null) {
@@ -292,18 +299,18 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return shard != null && shard.isUsed(segment);
   }
 
-  /// The shard that has to serve what is stored at `place`; null when that is not loaded.
-  private @Nullable ShardLoad shardOf(SegmentMeta.Place place) {
-    CollectionLoad load = loads.get(place.collectionId());
-    return load == null || load.isReleasing() || !load.partitions().contains(place.partitionId())
+  /// The shard that has to serve what is stored at `location`; null when that is not loaded.
+  private @Nullable ShardLoad shardOf(SegmentMeta.Place location) {
+    CollectionLoad load = loads.get(location.collectionId());
+    return load == null || load.isReleasing() || !load.partitions().contains(location.partitionId())
         ? null
-        : load.shard(place.vchannel());
+        : load.shard(location.vchannel());
   }
 
   /// Whether reads find the rows of a stored segment, or don't look for them, because its partition
   /// is not loaded; on the loop.
-  public boolean isServed(SegmentMeta.Place place, SegmentId segment) {
-    ShardLoad shard = shardOf(place);
+  public boolean isServed(SegmentMeta.Place location, SegmentId segment) {
+    ShardLoad shard = shardOf(location);
     return shard == null || shard.view().segments().containsKey(segment);
   }
 
@@ -314,11 +321,11 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   /// The nodes that sealed segments of each load are read from now.
-  public CompletableFuture<SortedMap<CollectionId, SortedSet<NodeId>>> places() {
-    return work.submit(() -> {
-      SortedMap<CollectionId, SortedSet<NodeId>> places = new TreeMap<>();
-      loads.forEach((id, load) -> places.put(id, load.places()));
-      return CompletableFuture.completedFuture(places);
+  public CompletableFuture<SortedMap<CollectionId, SortedSet<NodeId>>> servingNodes() {
+    return loop.submit(() -> {
+      SortedMap<CollectionId, SortedSet<NodeId>> nodes = new TreeMap<>();
+      loads.forEach((id, load) -> nodes.put(id, load.servingNodes()));
+      return CompletableFuture.completedFuture(nodes);
     });
   }
 
@@ -326,7 +333,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   /// Runs a request on the loop; error 1 until the loads are known.
   private <T> CompletableFuture<T> serve(Supplier<CompletableFuture<T>> request) {
-    return work.submit(() -> {
+    return loop.submit(() -> {
       if (!started) {
         throw DbException.described(
             ErrorCode.SERVICE_NOT_READY, "the coordinator is reading its loads");
@@ -348,7 +355,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     });
   }
 
-  private CollectionLoad find(CollectionId id) {
+  private CollectionLoad requireLoad(CollectionId id) {
     CollectionLoad load = loads.get(id);
     if (load != null && !load.isReleasing()) {
       return load;
@@ -364,7 +371,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   @Override
   public CompletableFuture<ShardList> shards(CallContext context, FindShards request) {
     return serve(() -> {
-      CollectionLoad load = find(request.collectionId());
+      CollectionLoad load = requireLoad(request.collectionId());
       ShardList routes = load.routes();
       // Whoever asks for routes may have been refused by a delegator that lost the shard.
       load.shards().forEach(ShardLoad::probe);
@@ -377,6 +384,6 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
       CallContext context, ListLoadedSegments request) {
     return serve(() ->
         CompletableFuture.completedFuture(
-            new LoadedSegmentList(find(request.collectionId()).loadedSegments())));
+            new LoadedSegmentList(requireLoad(request.collectionId()).loadedSegments())));
   }
 }

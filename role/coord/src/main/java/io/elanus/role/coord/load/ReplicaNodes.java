@@ -10,8 +10,8 @@ import java.util.List;
 @FunctionalInterface
 public interface ReplicaNodes {
   /// One for each resource group that has replicas of `load`, by name.
-  List<Share> of(LoadMeta load);
+  List<GroupAssignment> of(LoadMeta load);
 
   /// `replicas` replicas that share the `nodes` of a group, which may be fewer, or none.
-  record Share(String resourceGroup, int replicas, List<NodeId> nodes) {}
+  record GroupAssignment(String resourceGroup, int replicas, List<NodeId> nodes) {}
 }

@@ -8,10 +8,10 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
-import io.elanus.role.coord.load.LoadedSegments.Loaded;
-import io.elanus.role.coord.segments.CollectionSegments;
-import io.elanus.role.coord.segments.Outcome;
-import io.elanus.role.coord.segments.SegmentRecord;
+import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.task.CallOutcome;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService.ChannelRecovery;
@@ -63,11 +63,11 @@ final class ShardLoad {
   private static final Duration NO_OWNER_PAUSE = Duration.ofSeconds(1);
   private static final Duration PROBE_PAUSE = Duration.ofSeconds(1);
 
-  private final LoadWorld world;
+  private final LoadContext world;
   private final CollectionLoad owner;
   private final VChannel vchannel;
-  private final SegmentLoader loader;
-  private final CopyCount copies;
+  private final SegmentLoadScheduler loader;
+  private final ReplicaProgress copies;
   private @Nullable NodeId leader;
   private boolean watched;
   private boolean unsure;
@@ -80,21 +80,21 @@ final class ShardLoad {
   private long notBeforeNanos;
   private long probedNanos;
   private @Nullable String trouble;
-  private ShardView view = ShardView.EMPTY;
-  private @Nullable ShardView sent;
+  private DelegatorView view = DelegatorView.EMPTY;
+  private @Nullable DelegatorView sent;
   private HybridTs serviceTime = HybridTs.ZERO;
   private Timers.@Nullable Cancellable wake;
   private long wakeAtNanos;
 
-  /// `unsure` when the delegator may serve a view of before a restart.
-  ShardLoad(LoadWorld world, CollectionLoad owner, VChannel vchannel, boolean unsure) {
+  /// `mayBeServing` when the delegator may serve a view of before a restart.
+  ShardLoad(LoadContext world, CollectionLoad owner, VChannel vchannel, boolean mayBeServing) {
     this.world = world;
     this.owner = owner;
     this.vchannel = vchannel;
-    this.unsure = unsure;
-    this.loader = new SegmentLoader(world, owner.id(), this);
-    this.copies = new CopyCount(loader);
-    this.notBeforeNanos = world.work.nanoTime();
+    this.unsure = mayBeServing;
+    this.loader = new SegmentLoadScheduler(world, owner.id(), this);
+    this.copies = new ReplicaProgress(loader);
+    this.notBeforeNanos = world.loop.nanoTime();
     this.probedNanos = notBeforeNanos;
   }
 
@@ -106,7 +106,7 @@ final class ShardLoad {
     return watched ? leader : null;
   }
 
-  boolean isGone() {
+  boolean isClosed() {
     return gone;
   }
 
@@ -126,42 +126,42 @@ final class ShardLoad {
   }
 
   /// What loads the shard's segments, and knows why some can't be.
-  SegmentLoader loader() {
+  SegmentLoadScheduler loader() {
     return loader;
   }
 
   /// What else keeps the shard from being served; null when nothing went wrong.
-  @Nullable String trouble() {
+  @Nullable String failureReason() {
     return trouble;
   }
 
-  ShardView view() {
+  DelegatorView view() {
     return view;
   }
 
   /// Which nodes the replicas may be on now.
-  List<ReplicaNodes.Share> shares() {
-    return owner.shares();
+  List<ReplicaNodes.GroupAssignment> assignments() {
+    return owner.assignments();
   }
 
   /// Where the delegator looks for a segment, as far as is known; null when it doesn't.
   private @Nullable SortedSet<NodeId> placesOf(SegmentId segment) {
-    SortedSet<NodeId> places = sent == null ? null : sent.segments().get(segment);
-    return places == null ? view.segments().get(segment) : places;
+    SortedSet<NodeId> nodes = sent == null ? null : sent.segments().get(segment);
+    return nodes == null ? view.segments().get(segment) : nodes;
   }
 
   /// Whether the delegator reads this copy, whichever view it has, so that deletes reach it.
   boolean isSteady(SegmentId segment, NodeId node) {
-    return view.names(segment, node)
-        && (sent == null || !sent.segments().containsKey(segment) || sent.names(segment, node));
+    return view.contains(segment, node)
+        && (sent == null || !sent.segments().containsKey(segment) || sent.contains(segment, node));
   }
 
   /// Copies that a view may name: those where the segment should be, else any.
   private SortedSet<NodeId> readyCopies(SegmentRecord record) {
-    SortedSet<NodeId> ready = new TreeSet<>(loader.state.of(record.id()).keySet());
+    SortedSet<NodeId> ready = new TreeSet<>(loader.distribution.copiesOf(record.id()).keySet());
     ready.removeIf(node -> !loader.isReady(record, node));
     SortedSet<NodeId> there = new TreeSet<>(ready);
-    there.retainAll(loader.placesOf(record.id()));
+    there.retainAll(loader.targetNodes(record.id()));
     return there.isEmpty() ? ready : there;
   }
 
@@ -175,9 +175,9 @@ final class ShardLoad {
   }
 
   /// What is read of a segment, by node.
-  SortedMap<NodeId, Loaded> loaded(SegmentId segment) {
-    SortedMap<NodeId, Loaded> loaded = new TreeMap<>(loader.state.of(segment));
-    loaded.keySet().removeIf(node -> !view.names(segment, node));
+  SortedMap<NodeId, LoadedCopy> servedCopies(SegmentId segment) {
+    SortedMap<NodeId, LoadedCopy> loaded = new TreeMap<>(loader.distribution.copiesOf(segment));
+    loaded.keySet().removeIf(node -> !view.contains(segment, node));
     return loaded;
   }
 
@@ -185,7 +185,7 @@ final class ShardLoad {
     return !gone
         && (!watched
             || placesOf(segment) != null
-            || loader.state.isKnown(segment)
+            || loader.distribution.isKnown(segment)
             || mayGrow(segment));
   }
 
@@ -196,9 +196,9 @@ final class ShardLoad {
     return record != null && record.isReplaced() && !view.replaced().contains(segment);
   }
 
-  /// Steps again after `pause`, or earlier.
-  void wakeIn(Duration pause) {
-    long at = world.work.nanoTime() + pause.toNanos();
+  /// Steps again after `delay`, or earlier.
+  void scheduleStep(Duration delay) {
+    long at = world.loop.nanoTime() + delay.toNanos();
     if (wake != null) {
       if (wakeAtNanos - at <= 0) {
         return;
@@ -207,8 +207,8 @@ final class ShardLoad {
     }
     wakeAtNanos = at;
     wake =
-        world.work.after(
-            pause,
+        world.loop.schedule(
+            delay,
             () -> {
               wake = null;
               step();
@@ -240,11 +240,11 @@ final class ShardLoad {
       forgetWatch("its channel moved");
     }
     List<SegmentRecord> wanted = wanted();
-    loader.bringUp(wanted);
+    loader.ensureLoaded(wanted);
     if (!calling) {
-      long wait = notBeforeNanos - world.work.nanoTime();
+      long wait = notBeforeNanos - world.loop.nanoTime();
       if (wait > 0) {
-        wakeIn(Duration.ofNanos(wait));
+        scheduleStep(Duration.ofNanos(wait));
       } else if (!watched) {
         tryWatch(now, wanted);
       } else {
@@ -254,26 +254,26 @@ final class ShardLoad {
     releaseNeedless(wanted);
     if (keepsGrowingCopies || shortOfMemory) {
       probe();
-      wakeIn(PROBE_PAUSE);
+      scheduleStep(PROBE_PAUSE);
     }
     copies.update(owner.partitions(), this::serves, wanted);
-    owner.progressed();
+    owner.onShardProgress();
   }
 
-  private void forgetWatch(String why) {
+  private void forgetWatch(String reason) {
     LOG.atInfo()
         .addKeyValue("vchannel", vchannel)
-        .addKeyValue("why", why)
+        .addKeyValue("why", reason)
         .log("shard is watched anew");
     watched = false;
     unsure = true;
-    view = ShardView.EMPTY;
+    view = DelegatorView.EMPTY;
     sent = null;
     serviceTime = HybridTs.ZERO;
   }
 
   private CollectionSegments stored() {
-    return world.segments.stored().of(owner.id());
+    return world.dataCoord.segmentCatalog().of(owner.id());
   }
 
   /// What should be loaded. A partition that is not served yet needs all its live segments; later
@@ -283,7 +283,7 @@ final class ShardLoad {
     SortedSet<PartitionId> partitions = owner.partitions();
     List<SegmentRecord> wanted = new ArrayList<>();
     keepsGrowingCopies = false;
-    for (SegmentRecord record : stored().of(vchannel)) {
+    for (SegmentRecord record : stored().recordsOf(vchannel)) {
       PartitionId partition = record.meta().place().partitionId();
       if (!record.isLive() || !partitions.contains(partition)) {
         continue;
@@ -291,8 +291,8 @@ final class ShardLoad {
       boolean now =
           !serves(partition)
               || placesOf(record.id()) != null
-              || loader.state.isKnown(record.id())
-              || world.segments.isIndexed(record)
+              || loader.distribution.isKnown(record.id())
+              || world.dataCoord.isIndexed(record)
               || standsInForLost(record.id());
       boolean grows = !now && isGrowing(record.id());
       if (now || (grows && shortOfMemory)) {
@@ -318,7 +318,8 @@ final class ShardLoad {
   /// True when a segment of the view that `successor` replaced is lost with its node.
   private boolean standsInForLost(SegmentId successor) {
     for (SegmentId segment : placed()) {
-      if (loader.state.of(segment).isEmpty() && stored().successors(segment).contains(successor)) {
+      if (loader.distribution.copiesOf(segment).isEmpty()
+          && stored().successors(segment).contains(successor)) {
         return true;
       }
     }
@@ -329,7 +330,7 @@ final class ShardLoad {
   /// them.
   private SortedSet<SegmentId> replaced() {
     SortedSet<SegmentId> replaced = new TreeSet<>();
-    for (SegmentRecord record : stored().of(vchannel)) {
+    for (SegmentRecord record : stored().recordsOf(vchannel)) {
       if (!record.isLive()) {
         replaced.add(record.id());
       }
@@ -340,14 +341,14 @@ final class ShardLoad {
   private void tryWatch(@Nullable NodeId node, List<SegmentRecord> wanted) {
     if (node == null) {
       trouble = "no node serves channel " + vchannel.pchannel();
-      wakeIn(NO_OWNER_PAUSE);
+      scheduleStep(NO_OWNER_PAUSE);
       return;
     }
-    if (world.altered.test(owner.id())) {
+    if (world.isBeingAltered.test(owner.id())) {
       // Its message may be before the checkpoint and its change not in the catalog: the delegator
       // would never hear of it.
       trouble = "the collection is being altered";
-      wakeIn(ALTERED_PAUSE);
+      scheduleStep(ALTERED_PAUSE);
       return;
     }
     TreeMap<SegmentId, SortedSet<NodeId>> segments = new TreeMap<>();
@@ -360,13 +361,13 @@ final class ShardLoad {
     }
     ChannelRecovery recovery;
     try {
-      recovery = world.segments.recovery(vchannel);
+      recovery = world.dataCoord.recovery(vchannel);
     } catch (DbException e) {
       trouble = e.getMessage(); // Dropped this moment: the release follows.
       return;
     }
-    ShardView next =
-        new ShardView(
+    DelegatorView next =
+        new DelegatorView(
             segments,
             replaced(),
             owner.partitions(),
@@ -374,7 +375,7 @@ final class ShardLoad {
             world.catalog.indexes(owner.id()),
             recovery.checkpoint().tick(),
             recovery.checkpoint().truncatedTo());
-    QueryView named = next.under(world.nextVersion(), readableFrom(next));
+    QueryView named = next.toQueryView(world.nextVersion(), readableFrom(next));
     leader = node;
     callDelegator(
         "watch " + vchannel,
@@ -398,39 +399,39 @@ final class ShardLoad {
         });
   }
 
-  private LoadMeta loadOf(ShardView next) {
+  private LoadMeta loadOf(DelegatorView next) {
     LoadMeta meta = owner.meta();
     return meta.withPartitions(next.wholeCollection(), List.copyOf(next.partitions()));
   }
 
   private <T> void callDelegator(
-      String what, Function<CallContext, CompletableFuture<T>> call, Consumer<T> answered) {
+      String description, Function<CallContext, CompletableFuture<T>> call, Consumer<T> answered) {
     calling = true;
-    world.work.call(
-        what,
+    world.loop.call(
+        description,
         world.config.channelTimeout(),
         call,
-        (Outcome<T> outcome) -> {
+        (CallOutcome<T> outcome) -> {
           calling = false;
           switch (outcome) {
-            case Outcome.Done<T>(var value) -> {
+            case CallOutcome.Success<T>(var value) -> {
               failures = 0;
               trouble = null;
               answered.accept(value);
             }
-            case Outcome.Failed<T>(var error) -> delegatorFailed(what, error);
+            case CallOutcome.Failure<T>(var error) -> delegatorFailed(description, error);
           }
           step();
         });
   }
 
-  private void delegatorFailed(String what, DbException error) {
+  private void delegatorFailed(String description, DbException error) {
     failures++;
     trouble = String.valueOf(error.getMessage());
-    notBeforeNanos = world.work.nanoTime() + world.backoff.delayAfterFailures(failures).toNanos();
+    notBeforeNanos = world.loop.nanoTime() + world.backoff.delayAfterFailures(failures).toNanos();
     if (Integer.bitCount(failures) == 1) {
       LOG.atWarn()
-          .addKeyValue("call", what)
+          .addKeyValue("call", description)
           .addKeyValue("failures", failures)
           .addKeyValue("reason", trouble)
           .log("delegator call failed, will try again");
@@ -451,13 +452,13 @@ final class ShardLoad {
   }
 
   private void tryUpdate(List<SegmentRecord> wanted) {
-    ShardView next = nextView(wanted);
+    DelegatorView next = nextView(wanted);
     HybridTs needed = neededServiceTime(next);
-    if (!forceUpdate && next.isServedBy(view) && !next.deltaTick().isAfter(view.deltaTick())) {
+    if (!forceUpdate && next.isSatisfiedBy(view) && !next.deltaTick().isAfter(view.deltaTick())) {
       if (!canTrim()) {
         return;
       }
-      needed = stored().storedTo(vchannel);
+      needed = stored().checkpointTick(vchannel);
     }
     NodeId node = leader;
     if (node == null) {
@@ -467,8 +468,8 @@ final class ShardLoad {
       awaitServiceTime(node, needed);
       return;
     }
-    QueryView named = next.under(world.nextVersion(), readableFrom(next));
-    sent = sent == null ? next : next.besides(sent);
+    QueryView named = next.toQueryView(world.nextVersion(), readableFrom(next));
+    sent = sent == null ? next : next.mergedWith(sent);
     callDelegator(
         "update view of " + vchannel,
         context ->
@@ -486,13 +487,13 @@ final class ShardLoad {
   }
 
   private void changedUse() {
-    world.work.post(() -> world.segments.useChanged(owner.id()));
+    world.loop.post(() -> world.dataCoord.onUsageChanged(owner.id()));
   }
 
-  private ShardView nextView(List<SegmentRecord> wanted) {
-    SortedSet<PartitionId> asked = owner.partitions();
-    SortedSet<PartitionId> whole = wholePartitions(wanted, asked);
-    Set<SegmentId> waiting = world.segments.waitingForImport();
+  private DelegatorView nextView(List<SegmentRecord> wanted) {
+    SortedSet<PartitionId> requested = owner.partitions();
+    SortedSet<PartitionId> whole = wholePartitions(wanted, requested);
+    Set<SegmentId> waiting = world.dataCoord.waitingForImport();
     TreeMap<SegmentId, SortedSet<NodeId>> next = new TreeMap<>();
     for (SegmentRecord record : wanted) {
       SegmentId id = record.id();
@@ -516,13 +517,13 @@ final class ShardLoad {
       if (before != null
           && record != null
           && !next.containsKey(id)
-          && staysInView(record, next, asked)) {
+          && staysInView(record, next, requested)) {
         SortedSet<NodeId> ready = readyCopies(record);
         next.put(id, ready.isEmpty() ? before : ready);
       }
     }
-    boolean all = owner.meta().wholeCollection() && whole.containsAll(asked);
-    return new ShardView(
+    boolean all = owner.meta().wholeCollection() && whole.containsAll(requested);
+    return new DelegatorView(
         next,
         replaced(next, partition -> all || whole.contains(partition)),
         whole,
@@ -557,7 +558,7 @@ final class ShardLoad {
   private HybridTs deltaTick() {
     HybridTs before =
         sent == null ? view.deltaTick() : HybridTs.max(view.deltaTick(), sent.deltaTick());
-    HybridTs storedTo = stored().storedTo(vchannel);
+    HybridTs storedTo = stored().checkpointTick(vchannel);
     return canTrim() && serviceTime.isAtLeast(storedTo) ? HybridTs.max(before, storedTo) : before;
   }
 
@@ -580,8 +581,8 @@ final class ShardLoad {
 
   /// Partitions that are served, or that have all their segments loaded now.
   private SortedSet<PartitionId> wholePartitions(
-      List<SegmentRecord> wanted, SortedSet<PartitionId> asked) {
-    SortedSet<PartitionId> whole = new TreeSet<>(asked);
+      List<SegmentRecord> wanted, SortedSet<PartitionId> requested) {
+    SortedSet<PartitionId> whole = new TreeSet<>(requested);
     for (SegmentRecord record : wanted) {
       PartitionId partition = record.meta().place().partitionId();
       if (!serves(partition) && !isReady(record)) {
@@ -599,9 +600,9 @@ final class ShardLoad {
   private boolean staysInView(
       SegmentRecord record,
       SortedMap<SegmentId, SortedSet<NodeId>> next,
-      SortedSet<PartitionId> asked) {
+      SortedSet<PartitionId> requested) {
     SegmentId id = record.id();
-    if (record.isDropped() || !asked.contains(record.meta().place().partitionId())) {
+    if (record.isDropped() || !requested.contains(record.meta().place().partitionId())) {
       return false;
     }
     // Of a segment and its successors in a view that may have been taken, the latter stay.
@@ -611,13 +612,13 @@ final class ShardLoad {
   /// Whether delta logs were stored since the view was made: a later delta tick lets the delegator
   /// forget their deletes.
   private boolean canTrim() {
-    return stored().storedTo(vchannel).isAfter(view.deltaTick())
+    return stored().checkpointTick(vchannel).isAfter(view.deltaTick())
         && stored().deltasOf(vchannel).stream()
             .anyMatch(delta -> delta.maxTs().isAfter(view.deltaTick()));
   }
 
   /// Up to when deleted rows are missing from the view's segments.
-  private HybridTs readableFrom(ShardView next) {
+  private HybridTs readableFrom(DelegatorView next) {
     HybridTs from = stored().readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored().record(id);
@@ -631,7 +632,7 @@ final class ShardLoad {
   /// A compacted segment lacks rows that were deleted up to some time: a shard that reads at an
   /// earlier time must not get it, or a row would be missing whose newer version it doesn't see
   /// yet.
-  private HybridTs neededServiceTime(ShardView next) {
+  private HybridTs neededServiceTime(DelegatorView next) {
     HybridTs needed = stored().readableFrom(vchannel);
     for (SegmentId id : next.segments().keySet()) {
       SegmentRecord record = stored().record(id);
@@ -642,7 +643,7 @@ final class ShardLoad {
     for (SegmentId id : placed()) {
       SegmentRecord record = stored().record(id);
       if (record != null && record.isReplaced() && stored().successors(id).isEmpty()) {
-        needed = HybridTs.max(needed, stored().storedTo(vchannel));
+        needed = HybridTs.max(needed, stored().checkpointTick(vchannel));
       }
     }
     return needed;
@@ -655,7 +656,7 @@ final class ShardLoad {
         (ShardStatus status) -> {
           serviceTime = status.serviceTime();
           if (needed.isAfter(serviceTime)) {
-            notBeforeNanos = world.work.nanoTime() + SERVICE_TIME_PAUSE.toNanos();
+            notBeforeNanos = world.loop.nanoTime() + SERVICE_TIME_PAUSE.toNanos();
           }
         });
   }
@@ -663,7 +664,7 @@ final class ShardLoad {
   /// Asks the delegator whether it still serves the shard and has memory, at most once a second.
   void probe() {
     NodeId node = leader;
-    long now = world.work.nanoTime();
+    long now = world.loop.nanoTime();
     if (!watched || calling || gone || node == null || now - probedNanos < PROBE_PAUSE.toNanos()) {
       return;
     }
@@ -678,7 +679,7 @@ final class ShardLoad {
   }
 
   /// Looks whether nodes that came or went change something.
-  boolean isDisturbed(List<NodeId> queryNodes) {
+  boolean isAffectedByNodeChange(List<NodeId> queryNodes) {
     if (gone || calling) {
       return false;
     }
@@ -700,20 +701,21 @@ final class ShardLoad {
         keep.contains(segment)
             && (!watched
                 || sent != null
-                || view.names(segment, node)
-                || loader.placesOf(segment).contains(node)));
+                || view.contains(segment, node)
+                || loader.targetNodes(segment).contains(node)));
   }
 
   /// `node` holds these segments of the shard. Those that nobody here asked for are released,
   /// unless the delegator may have an older view that names them: then a later call does it.
-  void found(NodeId node, List<SegmentId> held) {
+  void releaseStrays(NodeId node, List<SegmentId> held) {
     if (!owner.isReleasing() && (!watched || calling || unsure || forceUpdate)) {
       return;
     }
     SortedSet<SegmentId> strays = new TreeSet<>(held);
-    strays.removeIf(segment -> loader.state.isKnown(segment, node) || view.names(segment, node));
+    strays.removeIf(
+        segment -> loader.distribution.isKnown(segment, node) || view.contains(segment, node));
     for (SegmentRecord record : wanted()) {
-      if (loader.placesOf(record.id()).contains(node)) {
+      if (loader.targetNodes(record.id()).contains(node)) {
         strays.remove(record.id());
       }
     }
@@ -730,9 +732,9 @@ final class ShardLoad {
   /// Releases the copies that `keeps` refuses and that no call is about; false when there is none.
   private boolean release(BiPredicate<SegmentId, NodeId> keeps) {
     TreeMap<NodeId, List<SegmentId>> needless = new TreeMap<>();
-    for (SegmentId segment : loader.state.segments()) {
-      for (NodeId node : loader.state.of(segment).keySet()) {
-        if (!loader.state.isBusy(segment, node) && !keeps.test(segment, node)) {
+    for (SegmentId segment : loader.distribution.segments()) {
+      for (NodeId node : loader.distribution.copiesOf(segment).keySet()) {
+        if (!loader.distribution.isBusy(segment, node) && !keeps.test(segment, node)) {
           needless.computeIfAbsent(node, _ -> new ArrayList<>()).add(segment);
         }
       }
@@ -742,15 +744,15 @@ final class ShardLoad {
   }
 
   private void stepRelease() {
-    if (calling || loader.state.isBusy()) {
+    if (calling || loader.distribution.isBusy()) {
       return;
     }
     NodeId node = leader == null && unsure ? world.owners.owner(vchannel.pchannel()) : leader;
     boolean reachable = node != null && world.delegators.nodes().contains(node);
     if (reachable && node != null && (watched || unsure)) {
-      long wait = notBeforeNanos - world.work.nanoTime();
+      long wait = notBeforeNanos - world.loop.nanoTime();
       if (wait > 0) {
-        wakeIn(Duration.ofNanos(wait));
+        scheduleStep(Duration.ofNanos(wait));
         return;
       }
       callDelegator(
@@ -762,7 +764,7 @@ final class ShardLoad {
     forgetLeader();
     if (!release((_, _) -> false)) {
       close();
-      owner.shardGone();
+      owner.onShardReleased();
     }
   }
 
@@ -770,7 +772,7 @@ final class ShardLoad {
     watched = false;
     unsure = false;
     leader = null;
-    view = ShardView.EMPTY;
+    view = DelegatorView.EMPTY;
     sent = null;
   }
 
@@ -784,10 +786,10 @@ final class ShardLoad {
     for (PartitionId partition : partitions) {
       served &= serves(partition);
     }
-    for (SegmentRecord record : stored().of(vchannel)) {
+    for (SegmentRecord record : stored().recordsOf(vchannel)) {
       PartitionId partition = record.meta().place().partitionId();
       if (record.isLive() && partitions.contains(partition) && !isLoaded(partition)) {
-        CopyCount.Copies counted = copies.of(record);
+        ReplicaProgress.Copies counted = copies.of(record);
         done += counted.loaded();
         target += counted.target();
       }

@@ -151,15 +151,15 @@ public final class ResourceGroupManager implements ReplicaNodes {
   }
 
   @Override
-  public List<Share> of(LoadMeta load) {
+  public List<GroupAssignment> of(LoadMeta load) {
     Map<String, List<NodeId>> nodes = nodes();
     List<String> placed = load.groupsOfReplicas();
     return new TreeSet<>(placed)
         .stream().map(group -> share(group, placed, nodes.getOrDefault(group, List.of()))).toList();
   }
 
-  private static Share share(String group, List<String> placed, List<NodeId> nodes) {
-    return new Share(group, Collections.frequency(placed, group), nodes);
+  private static GroupAssignment share(String group, List<String> placed, List<NodeId> nodes) {
+    return new GroupAssignment(group, Collections.frequency(placed, group), nodes);
   }
 
   /// Loaded replicas by resource group and collection.

@@ -26,7 +26,7 @@ public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, Q
   /// One by name, or all when it is empty.
   public CompletableFuture<ResourceGroupList> find(String name) {
     return loads
-        .places()
+        .servingNodes()
         .thenApply(servingNodes -> {
           ResourceGroupManager.Membership membership = groups.refresh();
           List<ResourceGroupMeta> selected =

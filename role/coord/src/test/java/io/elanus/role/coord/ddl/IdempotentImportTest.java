@@ -17,7 +17,7 @@ import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.role.coord.imports.ImportConfig;
 import io.elanus.role.coord.load.LoadConfig;
-import io.elanus.role.coord.segments.SegmentsConfig;
+import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CallContext;
@@ -92,7 +92,7 @@ final class IdempotentImportTest {
         ConfigBinder.bind(
             ImportConfig.class, Settings.of(Map.of("dataCoord.import.maxImportJobNum", "1")));
     fixture.options =
-        new Coordinator.Options(SegmentsConfig.DEFAULT, LoadConfig.DEFAULT, singleJob);
+        new Coordinator.Options(DataCoordConfig.DEFAULT, LoadConfig.DEFAULT, singleJob);
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     DdlRequest shortTimeout =

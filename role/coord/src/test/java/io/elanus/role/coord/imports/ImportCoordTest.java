@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 class ImportCoordTest {
   private static final long JOB = 77;
 
-  private DataCoordFixture world = new DataCoordFixture(2);
+  private DataCoordFixture fixture = new DataCoordFixture(2);
 
   private Effect acked(PartitionId partition, Map<String, String> options, String... files) {
     Message.Import message = new Message.Import(JOB, ID, partition, units(files), options);
@@ -52,16 +52,16 @@ class ImportCoordTest {
             List.of(
                 new AckedBroadcast.Copy(
                     V0.pchannel().controlChannel(), new MessageId(1), new HybridTs(5))));
-    return world.imports.acked(message, acked);
+    return fixture.importCoord.onImportAcked(message, acked);
   }
 
   private void start(PartitionId partition, Map<String, String> options, String... files) {
     Effect effect = acked(partition, options, files);
     if (!effect.changes().build().puts().isEmpty()) {
-      world.await(world.store.commit(effect.changes()));
+      fixture.await(fixture.store.commit(effect.changes()));
     }
-    world.await(effect.afterDurable().get());
-    world.threads.pump();
+    fixture.await(effect.afterDurable().get());
+    fixture.threads.pump();
   }
 
   private void start(String... files) {
@@ -69,25 +69,25 @@ class ImportCoordTest {
   }
 
   private ImportStatus status() {
-    return world.await(world.imports.list(new FindImports(JOB, null))).imports().getFirst();
+    return fixture.await(fixture.importCoord.list(new FindImports(JOB, null))).imports().getFirst();
   }
 
   private long liveRows() {
-    return world.live().stream().mapToLong(segment -> segment.stats().rows()).sum();
+    return fixture.live().stream().mapToLong(segment -> segment.stats().rows()).sum();
   }
 
   private void finishOne() {
-    if (!world.dataNode.checks.isEmpty()) {
-      world.dataNode.finish(world.dataNode.checks.getFirst());
-    } else if (!world.dataNode.writes.isEmpty()) {
-      world.dataNode.finish(world.dataNode.writes.getFirst());
+    if (!fixture.dataNode.checks.isEmpty()) {
+      fixture.dataNode.finish(fixture.dataNode.checks.getFirst());
+    } else if (!fixture.dataNode.writes.isEmpty()) {
+      fixture.dataNode.finish(fixture.dataNode.writes.getFirst());
     }
-    world.threads.pump();
+    fixture.threads.pump();
   }
 
   @Test
   void rowsBecomeLiveTogetherOnceEveryFileIsWritten() {
-    world.dataNode.auto = false;
+    fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
     finishOne();
@@ -104,23 +104,23 @@ class ImportCoordTest {
     assertThat(liveRows()).isEqualTo(200);
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(status().progress()).isEqualTo(100);
-    assertThat(world.live().stream().map(s -> s.stats().minTs()).distinct()).hasSize(1);
+    assertThat(fixture.live().stream().map(s -> s.stats().minTs()).distinct()).hasSize(1);
   }
 
   @Test
-  void aRestartAfterAnyStepGoesOnAndBringsEachRowOnce() {
+  void resumesAfterRestartAtAnyStepAndImportsEachRowOnce() {
     for (int steps = 0; steps <= 4; steps++) {
-      world = new DataCoordFixture(2);
-      world.dataNode.auto = false;
+      fixture = new DataCoordFixture(2);
+      fixture.dataNode.autoComplete = false;
       start("import/a.json", "import/b.json");
       for (int i = 0; i < steps; i++) {
         finishOne();
       }
 
-      world.restart();
+      fixture.restart();
       finishOne(); // Answers a coordinator that is gone, or a step that is done once more.
-      world.dataNode.auto = true;
-      world.restart();
+      fixture.dataNode.autoComplete = true;
+      fixture.restart();
 
       assertThat(status().phase()).as("after %d steps", steps).isEqualTo(ImportPhase.COMPLETED);
       assertThat(liveRows()).as("after %d steps", steps).isEqualTo(200);
@@ -130,16 +130,16 @@ class ImportCoordTest {
   /// The coordinator ends while a node has a file, which may be why.
   private void interrupt(int times) {
     for (int i = 0; i < times; i++) {
-      assertThat(world.dataNode.checks.size() + world.dataNode.writes.size()).isEqualTo(1);
-      world.dataNode.checks.clear();
-      world.dataNode.writes.clear();
-      world.restart();
+      assertThat(fixture.dataNode.checks.size() + fixture.dataNode.writes.size()).isEqualTo(1);
+      fixture.dataNode.checks.clear();
+      fixture.dataNode.writes.clear();
+      fixture.restart();
     }
   }
 
   @Test
-  void aFileInWhoseMiddleServersKeepStoppingFailsItsJob() {
-    world.dataNode.auto = false;
+  void failsJobWhenFileIsRepeatedlyInterrupted() {
+    fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
     interrupt(ImportRun.MAX_INTERRUPTED - 1);
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
@@ -151,12 +151,12 @@ class ImportCoordTest {
         .isEqualTo(
             "file import/a.json was given up: the server stopped 5 times while it was being"
                 + " imported");
-    assertThat(world.dataNode.checks).isEmpty();
+    assertThat(fixture.dataNode.checks).isEmpty();
   }
 
   @Test
-  void aFileThatGetsOnBetweenStopsOfTheServerIsNotGivenUp() {
-    world.dataNode.auto = false;
+  void resetsInterruptionCountWhenFileMakesProgress() {
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
 
     interrupt(ImportRun.MAX_INTERRUPTED - 1);
@@ -169,33 +169,33 @@ class ImportCoordTest {
   }
 
   /// As far as the broadcast's own transaction.
-  private Effect store(boolean commit) {
-    Effect effect = world.imports.ended(new Message.EndImport(JOB, ID, commit));
-    world.await(world.store.commit(effect.changes()));
+  private Effect persistEnd(boolean commit) {
+    Effect effect = fixture.importCoord.onEndImportAcked(new Message.EndImport(JOB, ID, commit));
+    fixture.await(fixture.store.commit(effect.changes()));
     return effect;
   }
 
   private void end(boolean commit) {
-    world.await(store(commit).afterDurable().get());
-    world.threads.pump();
+    fixture.await(persistEnd(commit).afterDurable().get());
+    fixture.threads.pump();
   }
 
   @Test
-  void theClientsWordOutlivesACoordinatorThatEndsWithTheBroadcast() {
+  void commitAndAbortSurviveCrashRightAfterBroadcast() {
     startManual();
-    store(true);
-    world.restart();
+    persistEnd(true);
+    fixture.restart();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
 
-    world = new DataCoordFixture(2);
+    fixture = new DataCoordFixture(2);
     startManual();
-    store(false);
-    world.restart();
+    persistEnd(false);
+    fixture.restart();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
-    assertThat(world.await(world.imports.ending(JOB, false))).isEmpty();
+    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, false))).isEmpty();
     assertThat(liveRows()).isZero();
   }
 
@@ -204,17 +204,17 @@ class ImportCoordTest {
   }
 
   @Test
-  void aManualJobWaitsForItsCommitAndTakesItsTimestamp() {
+  void manualJobWaitsForCommitAndUsesCommitTimestamp() {
     startManual();
     assertThat(status().phase()).isEqualTo(ImportPhase.UNCOMMITTED);
     assertThat(status().importedRows()).isEqualTo(100);
     assertThat(liveRows()).isZero();
-    world.restart();
+    fixture.restart();
     assertThat(status().phase()).isEqualTo(ImportPhase.UNCOMMITTED);
     HybridTs before =
-        world
+        fixture
             .await(
-                world.tso.allocTimestamp(
+                fixture.tso.allocTimestamp(
                     CallContext.background("test"), new AllocTimestamp(1, null)))
             .first();
 
@@ -223,14 +223,14 @@ class ImportCoordTest {
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
-    assertThat(world.live()).allMatch(segment -> segment.stats().minTs().isAfter(before));
-    assertThat(world.await(world.imports.ending(JOB, true))).isEmpty();
-    assertThatThrownBy(() -> world.await(world.imports.ending(JOB, false)))
+    assertThat(fixture.live()).allMatch(segment -> segment.stats().minTs().isAfter(before));
+    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, true))).isEmpty();
+    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, false)))
         .hasMessageContaining("terminal/committed state Completed, abort not allowed");
   }
 
   @Test
-  void anAbortedJobLeavesNothing() {
+  void abortedJobImportsNothing() {
     startManual();
 
     end(false);
@@ -238,107 +238,108 @@ class ImportCoordTest {
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(liveRows()).isZero();
-    assertThat(world.await(world.imports.ending(JOB, false))).isEmpty();
-    assertThatThrownBy(() -> world.await(world.imports.ending(JOB, true)))
+    assertThat(fixture.await(fixture.importCoord.validateEnd(JOB, false))).isEmpty();
+    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, true)))
         .hasMessageContaining("expected Uncommitted");
   }
 
   @Test
-  void aJobThatCommitsByItselfTakesNoWord() {
-    world.dataNode.auto = false;
+  void rejectsEndOfAutoCommitOrUnknownJob() {
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
 
-    assertThatThrownBy(() -> world.await(world.imports.ending(JOB, false)))
+    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB, false)))
         .hasMessageContaining("is auto-commit");
-    assertThatThrownBy(() -> world.await(world.imports.ending(JOB + 1, true)))
+    assertThatThrownBy(() -> fixture.await(fixture.importCoord.validateEnd(JOB + 1, true)))
         .hasMessageContaining("job 78 not found");
   }
 
   @Test
-  void aCallbackThatRunsAgainLeavesTheJobWhereItIs() {
+  void ackCallbackIsIdempotent() {
     start("import/a.json");
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
 
     start("import/a.json");
-    world.restart();
+    fixture.restart();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(liveRows()).isEqualTo(100);
   }
 
   @Test
-  void aWrongRowFailsTheWholeAndLeavesNothing() {
-    world.dataNode.auto = false;
+  void invalidRowFailsJobAndRemovesItsSegments() {
+    fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
     finishOne();
     finishOne();
-    HybridTs ts = world.dataNode.writes.getFirst().request().output().ts();
+    HybridTs ts = fixture.dataNode.writes.getFirst().request().output().ts();
     finishOne();
-    world.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "row 7 is odd");
+    fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "row 7 is odd");
     finishOne();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().reason()).contains("row 7 is odd");
-    assertThat(world.dataNode.stopped).containsExactly(ts);
-    assertThat(world.live()).isEmpty();
-    world.threads.advance(Duration.ofMinutes(2));
-    assertThat(world.objects.list("segments/")).isEmpty();
+    assertThat(fixture.dataNode.stopped).containsExactly(ts);
+    assertThat(fixture.live()).isEmpty();
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(fixture.objects.list("segments/")).isEmpty();
   }
 
   @Test
-  void aNodesTroubleIsNotTheFiles() {
-    world.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
+  void retriesFileAfterNodeError() {
+    fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     start("import/a.json");
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
 
-    world.dataNode.failure = null;
-    world.threads.advance(Duration.ofSeconds(2));
+    fixture.dataNode.failure = null;
+    fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
   }
 
   private int deltas() {
-    return world
+    return fixture
         .await(
-            world.segments.channelRecovery(DataCoordFixture.CONTEXT, new FindChannelRecovery(V0)))
+            fixture.dataCoord.channelRecovery(
+                DataCoordFixture.CONTEXT, new FindChannelRecovery(V0)))
         .deltas()
         .size();
   }
 
   @Test
-  void deletesMadeMeanwhileAreKeptForRowsThatAreStillToCome() {
-    world.dataNode.auto = false;
+  void retainsConcurrentDeletesForPendingRows() {
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
     long later = 10_000_000_000L;
-    world.delta(1, V0, 3, 10, 20);
-    world.delta(2, V0, 3, later, later + 5);
-    world.checkpoint(V0, later + 10);
+    fixture.delta(1, V0, 3, 10, 20);
+    fixture.delta(2, V0, 3, later, later + 5);
+    fixture.checkpoint(V0, later + 10);
     assertThat(deltas()).as("only the later one can hit an imported row").isEqualTo(1);
 
     finishOne();
     finishOne();
 
-    SegmentMeta segment = world.live().getFirst();
+    SegmentMeta segment = fixture.live().getFirst();
     assertThat(segment.stats().minTs().isAfter(new HybridTs(20))).isTrue();
     assertThat(deltas()).isEqualTo(1);
   }
 
   @Test
-  void aJobThatWaitsForItsCommitKeepsNoDeletes() {
+  void uncommittedJobRetainsNoDeltaLogs() {
     startManual();
-    world.delta(2, V0, 3, 10_000_000_000L, 10_000_000_005L);
-    world.checkpoint(V0, 10_000_000_010L);
+    fixture.delta(2, V0, 3, 10_000_000_000L, 10_000_000_005L);
+    fixture.checkpoint(V0, 10_000_000_010L);
 
     assertThat(deltas()).isZero();
   }
 
   @Test
-  void aFailedImportLetsDeletesGo() {
-    world.dataNode.auto = false;
+  void failedJobReleasesDeltaLogs() {
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
-    world.delta(2, V0, 3, 10_000_000_000L, 10_000_000_005L);
-    world.checkpoint(V0, 10_000_000_010L);
-    world.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "odd");
+    fixture.delta(2, V0, 3, 10_000_000_000L, 10_000_000_005L);
+    fixture.checkpoint(V0, 10_000_000_010L);
+    fixture.dataNode.failure = DbException.of(ErrorCode.IMPORT_FAILED, "odd");
 
     finishOne();
 
@@ -346,184 +347,185 @@ class ImportCoordTest {
   }
 
   @Test
-  void theEndOfItsCollectionOrPartitionEndsTheJob() {
-    world.dataNode.auto = false;
+  void failsJobWhenPartitionIsDropped() {
+    fixture.dataNode.autoComplete = false;
     start(P2, Map.of(), "import/a.json");
-    var collection = world.collection();
+    var collection = fixture.collection();
     var rest = collection.withPartitions(List.of(collection.partitions().getFirst()));
-    world.catalog.collections.put(ID, rest);
-    world.imports.partitionDropped(rest, collection.partitions().getLast());
-    world.threads.pump();
+    fixture.catalog.collections.put(ID, rest);
+    fixture.importCoord.partitionDropped(rest, collection.partitions().getLast());
+    fixture.threads.pump();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().reason()).isEqualTo("the partition was dropped");
   }
 
   @Test
-  void theTimeoutCountsFromTheRequest() {
-    world.dataNode.auto = false;
+  void timeoutStartsAtRequest() {
+    fixture.dataNode.autoComplete = false;
     start(P1, Map.of("timeout", "1m30s"), "import/a.json");
-    world.threads.advance(Duration.ofSeconds(89));
+    fixture.threads.advance(Duration.ofSeconds(89));
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
 
-    world.threads.advance(Duration.ofSeconds(2));
+    fixture.threads.advance(Duration.ofSeconds(2));
 
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().reason()).isEqualTo("import timeout");
   }
 
   @Test
-  void moreSegmentsThanATransactionTakesBecomeLiveOnceEach() {
-    world.dataNode.segmentsPerShard = ImportRun.REGISTERED_AT_ONCE;
-    world.dataNode.fileRows = 20 * ImportRun.REGISTERED_AT_ONCE;
+  void registersEachSegmentOnceAcrossTransactions() {
+    fixture.dataNode.segmentsPerShard = ImportRun.MAX_SEGMENTS_PER_TXN;
+    fixture.dataNode.fileRows = 20 * ImportRun.MAX_SEGMENTS_PER_TXN;
 
     start("import/a.json");
 
-    assertThat(liveRows()).isEqualTo(20L * ImportRun.REGISTERED_AT_ONCE);
+    assertThat(liveRows()).isEqualTo(20L * ImportRun.MAX_SEGMENTS_PER_TXN);
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
   }
 
   @Test
-  void aJobOfALoadedCollectionIsCompleteWhenReadsFindItsRows() {
-    world.createIndex(3, VECTOR, "HNSW");
-    world.load();
-    world.dataNode.fileRows = 10_000;
-    world.dataNode.auto = false;
+  void completesOnLoadedCollectionWhenRowsAreServed() {
+    fixture.createIndex(3, VECTOR, "HNSW");
+    fixture.load();
+    fixture.dataNode.fileRows = 10_000;
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
     finishOne();
     finishOne();
     assertThat(status().phase()).isEqualTo(ImportPhase.INDEX_BUILDING);
-    assertThat(world.view(V0)).isEmpty();
+    assertThat(fixture.view(V0)).isEmpty();
 
-    world.dataNode.finish(world.dataNode.builds.getFirst());
-    world.threads.advance(Duration.ofSeconds(1));
-    assertThat(world.view(V0)).as("waits for the other shard").isEmpty();
-    assertThat(world.view(V1)).isEmpty();
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(fixture.view(V0)).as("waits for the other shard").isEmpty();
+    assertThat(fixture.view(V1)).isEmpty();
 
-    while (!world.dataNode.builds.isEmpty()) {
-      world.dataNode.finish(world.dataNode.builds.getFirst());
-      world.threads.pump();
+    while (!fixture.dataNode.builds.isEmpty()) {
+      fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+      fixture.threads.pump();
     }
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.threads.advance(Duration.ofSeconds(1));
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
-    assertThat(world.view(V0)).hasSize(1);
-    assertThat(world.view(V1)).hasSize(1);
+    assertThat(fixture.view(V0)).hasSize(1);
+    assertThat(fixture.view(V1)).hasSize(1);
   }
 
-  /// Finishes index builds until there are only those of `but`.
-  private void build(@Nullable SegmentMeta but) {
-    Predicate<Build> other = build -> !build.request().segment().equals(but);
-    while (world.dataNode.builds.stream().anyMatch(other)) {
-      world.dataNode.finish(world.dataNode.builds.stream().filter(other).findFirst().orElseThrow());
-      world.threads.advance(Duration.ofSeconds(1));
+  /// Finishes index builds until there are only those of `except`.
+  private void finishBuildsExcept(@Nullable SegmentMeta except) {
+    Predicate<Build> other = build -> !build.request().segment().equals(except);
+    while (fixture.dataNode.builds.stream().anyMatch(other)) {
+      fixture.dataNode.finish(
+          fixture.dataNode.builds.stream().filter(other).findFirst().orElseThrow());
+      fixture.threads.advance(Duration.ofSeconds(1));
     }
   }
 
   @Test
-  void segmentsAreNotCompactedBeforeAllShardsCanHaveTheRows() {
-    world.createIndex(3, VECTOR, "HNSW");
-    world.load();
-    world.dataNode.fileRows = 80_000;
-    world.dataNode.segmentsPerShard = 4;
-    world.dataNode.auto = false;
+  void defersCompactionUntilAllShardsAreReady() {
+    fixture.createIndex(3, VECTOR, "HNSW");
+    fixture.load();
+    fixture.dataNode.fileRows = 80_000;
+    fixture.dataNode.segmentsPerShard = 4;
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
     finishOne();
     finishOne();
-    world.threads.advance(Duration.ofMinutes(1));
-    build(world.live().getLast());
+    fixture.threads.advance(Duration.ofMinutes(1));
+    finishBuildsExcept(fixture.live().getLast());
 
-    assertThat(world.dataNode.merges).as("would be in the view at once").isEmpty();
-    assertThat(world.view(V0)).isEmpty();
-    assertThat(world.view(V1)).isEmpty();
+    assertThat(fixture.dataNode.merges).as("would be in the view at once").isEmpty();
+    assertThat(fixture.view(V0)).isEmpty();
+    assertThat(fixture.view(V1)).isEmpty();
 
-    build(null);
+    finishBuildsExcept(null);
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
-    assertThat(world.view(V0)).hasSize(4);
-    world.threads.advance(Duration.ofMinutes(1));
-    assertThat(world.dataNode.merges).isNotEmpty();
+    assertThat(fixture.view(V0)).hasSize(4);
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.dataNode.merges).isNotEmpty();
   }
 
   @Test
-  void aJobMadeWhileTheCoordinatorStartsGetsOneTimestamp() {
-    int before = world.tso.timestampsGranted;
+  void jobCreatedDuringStartupGetsOneTimestamp() {
+    int before = fixture.tso.timestampsGranted;
     CompletableFuture<Void> gate = new CompletableFuture<>();
-    world.tso.timestampsAfter = gate;
+    fixture.tso.timestampsAfter = gate;
     CompletableFuture<Void> created = acked(P1, Map.of(), "import/a.json").afterDurable().get();
-    world.threads.pump();
-    CompletableFuture<Void> started = world.imports.start();
-    world.threads.pump();
+    fixture.threads.pump();
+    CompletableFuture<Void> started = fixture.importCoord.start();
+    fixture.threads.pump();
 
     gate.complete(null);
-    world.await(created);
-    world.await(started);
+    fixture.await(created);
+    fixture.await(started);
 
-    assertThat(world.tso.timestampsGranted - before).isEqualTo(1);
+    assertThat(fixture.tso.timestampsGranted - before).isEqualTo(1);
   }
 
   @Test
-  void finishedJobsOutliveTheTombstonesThatAnswerWithThem() {
+  void finishedJobsOutliveTheirIdempotencyTombstones() {
     CoordConfig.Broadcasts broadcasts = CoordConfig.DEFAULT.broadcasts();
-    Duration kept = ImportConfig.DEFAULT.keptFor(broadcasts);
+    Duration kept = ImportConfig.DEFAULT.effectiveRetention(broadcasts);
     assertThat(kept)
         .isGreaterThan(broadcasts.tombstoneMaxLifetime().plus(broadcasts.tombstoneCheckInterval()));
     start("import/a.json");
 
-    world.threads.advance(kept.minusMinutes(1));
+    fixture.threads.advance(kept.minusMinutes(1));
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
-    world.restart();
-    world.threads.advance(kept.minusMinutes(1));
+    fixture.restart();
+    fixture.threads.advance(kept.minusMinutes(1));
     assertThat(status().phase()).as("the age starts anew").isEqualTo(ImportPhase.COMPLETED);
 
-    world.threads.advance(Duration.ofMinutes(2));
-    assertThat(world.await(world.imports.list(new FindImports(0, ID))).imports()).isEmpty();
-    world.restart();
-    assertThat(world.await(world.imports.list(new FindImports(0, ID))).imports()).isEmpty();
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, ID))).imports()).isEmpty();
+    fixture.restart();
+    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, ID))).imports()).isEmpty();
   }
 
   @Test
-  void refusesWhatIsNotThereByName() {
-    assertRefused(Map.of(), "unexpected file type", "import/a.txt");
-    assertRefused(Map.of("backup", "true"), "option backup are not supported", "import/a.json");
-    assertRefused(Map.of("timeout", "soon"), "parse timeout failed", "import/a.json");
-    assertRefused(Map.of(), "import request is empty");
+  void rejectsUnsupportedFilesAndOptions() {
+    assertRejected(Map.of(), "unexpected file type", "import/a.txt");
+    assertRejected(Map.of("backup", "true"), "option backup are not supported", "import/a.json");
+    assertRejected(Map.of("timeout", "soon"), "parse timeout failed", "import/a.json");
+    assertRejected(Map.of(), "import request is empty");
     String[] many = IntStream.range(0, 3).mapToObj(i -> i + ".json").toArray(String[]::new);
-    assertRefused(Map.of(), "should not exceed 2, but got 3", many);
+    assertRejected(Map.of(), "should not exceed 2, but got 3", many);
   }
 
   private static List<List<String>> units(String... files) {
     return Stream.of(files).map(List::of).toList();
   }
 
-  private static void assertRefused(Map<String, String> options, String why, String... files) {
-    assertThatThrownBy(() -> ImportRules.check(units(files), options, 2))
+  private static void assertRejected(Map<String, String> options, String reason, String... files) {
+    assertThatThrownBy(() -> ImportRequestValidator.validate(units(files), options, 2))
         .isInstanceOf(DbException.class)
-        .hasMessageContaining(why);
+        .hasMessageContaining(reason);
   }
 
   @Test
   void droppingTheCollectionCancelsTheFileInProgress() {
-    world.dataNode.auto = false;
+    fixture.dataNode.autoComplete = false;
     start("import/a.json");
-    var collection = world.collection();
-    assertThat(world.dataNode.cancellations.getLast().isCancelled()).isFalse();
+    var collection = fixture.collection();
+    assertThat(fixture.dataNode.cancellations.getLast().isCancelled()).isFalse();
 
-    world.catalog.collections.clear();
-    world.imports.collectionDropped(collection);
-    world.threads.pump();
+    fixture.catalog.collections.clear();
+    fixture.importCoord.collectionDropped(collection);
+    fixture.threads.pump();
 
-    assertThat(world.dataNode.cancellations.getLast().isCancelled()).isTrue();
+    assertThat(fixture.dataNode.cancellations.getLast().isCancelled()).isTrue();
   }
 
   @Test
-  void anImportWaitsForBusyMemoryButFailsIfItCanNeverFit() {
-    world.dataNode.failure = DbException.of(ErrorCode.RATE_LIMIT);
+  void waitsForBusyMemoryButFailsAboveBudget() {
+    fixture.dataNode.failure = DbException.of(ErrorCode.RATE_LIMIT);
     start("import/a.json");
-    world.threads.advance(Duration.ofMinutes(30));
+    fixture.threads.advance(Duration.ofMinutes(30));
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
 
-    world.dataNode.failure = DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
-    world.threads.advance(Duration.ofMinutes(1));
+    fixture.dataNode.failure = DbException.of(ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.threads.advance(Duration.ofMinutes(1));
     assertThat(status().reason()).contains("memory limit exceeded");
   }
 }

@@ -40,15 +40,15 @@ class RestoreTest {
   private static final VChannel W0 = new VChannel("by-dev-rootcoord-dml_2_2v0");
   private static final VChannel W1 = new VChannel("by-dev-rootcoord-dml_3_2v1");
 
-  private final DataCoordFixture world = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(2);
 
   private void snapshot(SegmentMeta... segments) {
-    world.catalog.snapshots.add(
+    fixture.catalog.snapshots.add(
         new SnapshotMeta(
             SNAPSHOT,
             "s",
             "",
-            world.collection(),
+            fixture.collection(),
             List.of(),
             new SnapshotMeta.Contents(new HybridTs(500), List.of(segments), List.of()),
             List.of()));
@@ -56,7 +56,7 @@ class RestoreTest {
 
   /// Into a collection without the second partition, which was dropped at once.
   private void restore() {
-    CollectionMeta from = world.collection();
+    CollectionMeta from = fixture.collection();
     CollectionMeta copy =
         new CollectionMeta(
             new CollectionMeta.Owner(from.owner().databaseId(), "default", COPY),
@@ -68,24 +68,28 @@ class RestoreTest {
             HybridTs.ZERO);
     Txn.Builder txn = Txn.builder();
     Supplier<CompletableFuture<Void>> applied =
-        world.imports.begin(copy, new Restore(JOB, ID, SNAPSHOT, "s", List.of(), null), txn);
-    world.await(world.store.commit(txn));
-    world.catalog.collections.put(COPY, copy);
-    world.await(applied.get());
-    world.threads.pump();
+        fixture.importCoord.begin(copy, new Restore(JOB, ID, SNAPSHOT, "s", List.of(), null), txn);
+    fixture.await(fixture.store.commit(txn));
+    fixture.catalog.collections.put(COPY, copy);
+    fixture.await(applied.get());
+    fixture.threads.pump();
   }
 
   private RestoreStatus status() {
-    return world.await(world.imports.restores(new FindImports(JOB, null))).restores().getFirst();
+    return fixture
+        .await(fixture.importCoord.restores(new FindImports(JOB, null)))
+        .restores()
+        .getFirst();
   }
 
   private List<SegmentMeta> restored() {
-    return world.await(world.segments.segments(CONTEXT, new ListSegments(COPY))).segments();
+    return fixture.await(fixture.dataCoord.segments(CONTEXT, new ListSegments(COPY))).segments();
   }
 
   @Test
-  void rowsComeToTheSameShardAndThePartitionOfTheSameName() {
-    snapshot(world.flush(1, P1, V0, 10), world.flush(2, P1, V1, 20), world.flush(3, P2, V1, 40));
+  void mapsShardsByIndexAndPartitionsByName() {
+    snapshot(
+        fixture.flush(1, P1, V0, 10), fixture.flush(2, P1, V1, 20), fixture.flush(3, P2, V1, 40));
 
     restore();
 
@@ -96,38 +100,39 @@ class RestoreTest {
         .extracting(SegmentMeta::place)
         .containsExactly(new SegmentMeta.Place(COPY, C1, W0), new SegmentMeta.Place(COPY, C1, W1));
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
-    assertThat(world.imports.isRestoring(SNAPSHOT)).isFalse();
-    assertThat(world.await(world.imports.list(new FindImports(0, null))).imports()).isEmpty();
-    assertThatThrownBy(() -> world.await(world.imports.list(new FindImports(JOB, null))))
+    assertThat(fixture.importCoord.isRestoring(SNAPSHOT)).isFalse();
+    assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, null))).imports())
+        .isEmpty();
+    assertThatThrownBy(() -> fixture.await(fixture.importCoord.list(new FindImports(JOB, null))))
         .isInstanceOf(DbException.class)
         .extracting("code")
         .isEqualTo(ErrorCode.IMPORT_SYSTEM_FAILED);
   }
 
   @Test
-  void aRestartGoesOnAndBringsEachRowOnce() {
-    snapshot(world.flush(1, P1, V0, 10), world.flush(2, P1, V1, 20));
-    world.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
+  void resumesAfterRestartAndRestoresEachRowOnce() {
+    snapshot(fixture.flush(1, P1, V0, 10), fixture.flush(2, P1, V1, 20));
+    fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     restore();
     assertThat(status().job().phase()).isEqualTo(ImportPhase.IMPORTING);
-    assertThat(world.imports.isRestoring(SNAPSHOT)).isTrue();
-    world.dataNode.failure = null;
+    assertThat(fixture.importCoord.isRestoring(SNAPSHOT)).isTrue();
+    fixture.dataNode.failure = null;
 
-    world.restart();
-    world.restart();
+    fixture.restart();
+    fixture.restart();
 
     assertThat(status().job().phase()).isEqualTo(ImportPhase.COMPLETED);
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
   }
 
   @Test
-  void aSnapshotThatGoesWithItsCollectionFailsTheJob() {
-    snapshot(world.flush(1, P1, V0, 10));
-    world.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
+  void failsJobWhenSnapshotIsDropped() {
+    snapshot(fixture.flush(1, P1, V0, 10));
+    fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
     restore();
-    world.catalog.snapshots.clear();
+    fixture.catalog.snapshots.clear();
 
-    world.threads.advance(Duration.ofMinutes(1));
+    fixture.threads.advance(Duration.ofMinutes(1));
 
     assertThat(status().job().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().job().reason()).isEqualTo("the snapshot was dropped");

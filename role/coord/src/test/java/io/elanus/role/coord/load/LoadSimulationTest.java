@@ -56,11 +56,11 @@ class LoadSimulationTest {
   private static final int STEPS = 250;
 
   /// Parts of a segment that compactions may separate.
-  private static final int SHARES = 8;
+  private static final int SLICES = 8;
 
   @Test
-  void everyRowIsServedOnceWhateverHappens() {
-    Seeds.forEach("load simulation", 40, rng -> new Run(rng).go());
+  void servesEveryRowExactlyOnceUnderRandomFaults() {
+    Seeds.forEach("load simulation", 40, rng -> new Run(rng).run());
   }
 
   /// A flushed segment before any compaction.
@@ -71,73 +71,73 @@ class LoadSimulationTest {
   }
 
   /// Some rows of a flushed segment.
-  private record Share(SegmentId original, int number) implements Comparable<Share> {
+  private record RowSlice(SegmentId original, int number) implements Comparable<RowSlice> {
     @Override
-    public int compareTo(Share other) {
-      return Comparator.comparingInt(Share::number)
-          .thenComparing(Share::original)
+    public int compareTo(RowSlice other) {
+      return Comparator.comparingInt(RowSlice::number)
+          .thenComparing(RowSlice::original)
           .compare(this, other);
     }
 
-    static List<Share> of(SegmentId original) {
-      return IntStream.range(0, SHARES).mapToObj(i -> new Share(original, i)).toList();
+    static List<RowSlice> of(SegmentId original) {
+      return IntStream.range(0, SLICES).mapToObj(i -> new RowSlice(original, i)).toList();
     }
   }
 
   private static final class Run {
     private final Rng rng;
-    private final DataCoordFixture world;
+    private final DataCoordFixture fixture;
     private final SimDelegator delegator = new SimDelegator();
     private final TreeMap<SegmentId, Original> originals = new TreeMap<>();
     private final TreeSet<SegmentId> acked = new TreeSet<>();
 
     /// What is in the segments that compactions wrote.
-    private final TreeMap<SegmentId, List<Share>> compacted = new TreeMap<>();
+    private final TreeMap<SegmentId, List<RowSlice>> compacted = new TreeMap<>();
 
     private final FakeQueryNode second;
     private long nextId = 1;
     private long nextDelta = 1;
-    private boolean calm;
+    private boolean faultsDisabled;
 
     Run(Rng rng) {
       this.rng = rng;
-      this.world = new DataCoordFixture(2, new TestThreads(rng.split("threads")));
-      world.delegators.up(STREAMING, delegator);
-      world.dataNode.auto = false;
-      world.queryNode.auto = false;
-      second = world.addQueryNode(9);
-      second.auto = false;
-      world.createIndex(1, VECTOR, "HNSW");
-      world.clusterBy(3000);
+      this.fixture = new DataCoordFixture(2, new TestThreads(rng.split("threads")));
+      fixture.delegators.up(STREAMING, delegator);
+      fixture.dataNode.autoComplete = false;
+      fixture.queryNode.autoComplete = false;
+      second = fixture.addQueryNode(9);
+      second.autoComplete = false;
+      fixture.createIndex(1, VECTOR, "HNSW");
+      fixture.clusterBy(3000);
     }
 
-    void go() {
+    void run() {
       for (int i = 0; i < STEPS; i++) {
-        act();
+        applyRandomAction();
         for (int s = rng.nextInt(12); s > 0; s--) {
-          world.threads.step();
+          fixture.threads.step();
         }
       }
       settle();
     }
 
-    private void act() {
+    private void applyRandomAction() {
       switch (rng.nextInt(25)) {
         case 0, 1, 2 -> flush();
-        case 3, 4, 5, 6 -> endLoad();
-        case 7, 8 -> endBuild();
-        case 9, 10 -> endMerge();
+        case 3, 4, 5, 6 -> finishLoad();
+        case 7, 8 -> finishBuild();
+        case 9, 10 -> finishMerge();
         case 11 -> checkpoint(rng.nextInt(2) == 0 ? V0 : V1);
         case 12 -> delta(rng.nextInt(2) == 0 ? V0 : V1);
         case 13, 14 -> load();
         case 15 -> {
           if (Seeds.oneIn(rng, 3)) {
-            world.release();
+            fixture.release();
           }
         }
         case 16 -> report();
-        case 17 -> world.threads.advance(Duration.ofMillis(rng.nextInt(8000)));
-        case 18 -> world.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
+        case 17 -> fixture.threads.advance(Duration.ofMillis(rng.nextInt(8000)));
+        case 18 -> fixture.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
         case 19 -> restart();
         case 20 -> toggleSecond();
         case 21 -> delegator.shards.clear();
@@ -147,7 +147,7 @@ class LoadSimulationTest {
           }
         }
         case 23 -> {
-          var _ = world.segments.compact(CONTEXT, new CompactCollection(ID, true));
+          var _ = fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true));
         }
         case 24 -> regroup();
         default -> throw new AssertionError();
@@ -158,12 +158,12 @@ class LoadSimulationTest {
     private void regroup() {
       List<NodeId> first = List.of(QUERY);
       List<NodeId> both = List.of(QUERY, new NodeId(9));
-      world.replicaNodes =
+      fixture.replicaNodes =
           switch (rng.nextInt(5)) {
-            case 0 -> List.of(new ReplicaNodes.Share("g", 1, first));
-            case 1 -> List.of(new ReplicaNodes.Share("g", 1, List.of(new NodeId(9))));
-            case 2 -> List.of(new ReplicaNodes.Share("g", 2, both));
-            case 3 -> List.of(new ReplicaNodes.Share("g", 1, List.of()));
+            case 0 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, first));
+            case 1 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, List.of(new NodeId(9))));
+            case 2 -> List.of(new ReplicaNodes.GroupAssignment("g", 2, both));
+            case 3 -> List.of(new ReplicaNodes.GroupAssignment("g", 1, List.of()));
             default -> List.of();
           };
     }
@@ -173,7 +173,7 @@ class LoadSimulationTest {
       PartitionId partition = rng.nextInt(2) == 0 ? P1 : P2;
       VChannel vchannel = rng.nextInt(2) == 0 ? V0 : V1;
       String path = "segments/" + ID + "/" + partition + "/" + id;
-      world.objects.put(path + "/manifest", new byte[] {1});
+      fixture.objects.put(path + "/manifest", new byte[] {1});
       int rows = rng.nextInt(2) == 0 ? 100 : 2000;
       SegmentMeta meta =
           SegmentMeta.written(
@@ -187,7 +187,7 @@ class LoadSimulationTest {
     }
 
     private void report(SegmentMeta meta) {
-      world.segments.reportFlushed(CONTEXT, meta).thenAccept(_ -> acked.add(meta.id()));
+      fixture.dataCoord.reportFlushed(CONTEXT, meta).thenAccept(_ -> acked.add(meta.id()));
     }
 
     private void report() {
@@ -198,11 +198,11 @@ class LoadSimulationTest {
       }
     }
 
-    private void endLoad() {
-      FakeQueryNode node = rng.nextInt(2) == 0 ? world.queryNode : second;
+    private void finishLoad() {
+      FakeQueryNode node = rng.nextInt(2) == 0 ? fixture.queryNode : second;
       if (!node.loading.isEmpty()) {
         FakeQueryNode.Loading load = node.loading.get(rng.nextInt(node.loading.size()));
-        if (!calm && Seeds.oneIn(rng, 4)) {
+        if (!faultsDisabled && Seeds.oneIn(rng, 4)) {
           node.fail(load);
         } else {
           node.finish(load);
@@ -210,29 +210,29 @@ class LoadSimulationTest {
       }
     }
 
-    private void endBuild() {
-      List<FakeDataNode.Build> builds = world.dataNode.builds;
+    private void finishBuild() {
+      List<FakeDataNode.Build> builds = fixture.dataNode.builds;
       if (!builds.isEmpty()) {
-        trouble(4);
-        world.dataNode.finish(builds.get(rng.nextInt(builds.size())));
-        world.dataNode.failure = null;
+        maybeInjectFailure(4);
+        fixture.dataNode.finish(builds.get(rng.nextInt(builds.size())));
+        fixture.dataNode.failure = null;
       }
     }
 
-    private void trouble(int oneIn) {
-      if (!calm && Seeds.oneIn(rng, oneIn)) {
-        world.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
+    private void maybeInjectFailure(int oneIn) {
+      if (!faultsDisabled && Seeds.oneIn(rng, oneIn)) {
+        fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
       }
     }
 
-    private void endMerge() {
-      List<FakeDataNode.Merge> merges = world.dataNode.merges;
+    private void finishMerge() {
+      List<FakeDataNode.Merge> merges = fixture.dataNode.merges;
       if (!merges.isEmpty()) {
-        trouble(4);
+        maybeInjectFailure(4);
         FakeDataNode.Merge merge = merges.get(rng.nextInt(merges.size()));
-        List<Share> rows =
+        List<RowSlice> rows =
             merge.request().inputs().stream()
-                .flatMap(input -> sharesOf(input.id()).stream())
+                .flatMap(input -> slicesOf(input.id()).stream())
                 .sorted()
                 .toList();
         int outputs = merge.request().outputs().size();
@@ -241,8 +241,8 @@ class LoadSimulationTest {
               merge.request().outputs().get(i).id(),
               rows.subList(rows.size() * i / outputs, rows.size() * (i + 1) / outputs));
         }
-        world.dataNode.finish(merge);
-        world.dataNode.failure = null;
+        fixture.dataNode.finish(merge);
+        fixture.dataNode.failure = null;
       }
     }
 
@@ -255,7 +255,7 @@ class LoadSimulationTest {
         }
       }
       var _ =
-          world.segments.reportCheckpoint(
+          fixture.dataCoord.reportCheckpoint(
               CONTEXT,
               new ChannelCheckpoint(
                   vchannel, new io.elanus.base.id.MessageId(tick), new HybridTs(tick)));
@@ -263,8 +263,8 @@ class LoadSimulationTest {
 
     private void delta(VChannel vchannel) {
       long id = 100_000 + nextDelta++;
-      delegator.stored(id);
-      world.delta(id, vchannel, 200, nextId * 10, nextId * 10 + 5);
+      delegator.onDeltaPersisted(id);
+      fixture.delta(id, vchannel, 200, nextId * 10, nextId * 10 + 5);
       nextId++;
     }
 
@@ -273,7 +273,7 @@ class LoadSimulationTest {
       long tick = nextId++ * 10;
       delegator.truncate(vchannel, new HybridTs(tick));
       originals.values().removeIf(original -> original.vchannel().equals(vchannel));
-      world.truncate(vchannel, tick);
+      fixture.truncate(vchannel, tick);
     }
 
     private void load() {
@@ -286,74 +286,74 @@ class LoadSimulationTest {
           };
       LoadMeta load =
           new LoadMeta(ID, partitions.isEmpty(), partitions, List.of(), 1, new HybridTs(1));
-      world.catalog.loads.put(ID, load);
-      world.loads.loadChanged(load);
+      fixture.catalog.loads.put(ID, load);
+      fixture.queryCoord.loadChanged(load);
     }
 
     private void restart() {
       if (Seeds.oneIn(rng, 2)) {
         // Some tasks end where nobody hears of it, some are lost.
-        world.dataNode.builds.clear();
-        world.queryNode.loading.clear();
+        fixture.dataNode.builds.clear();
+        fixture.queryNode.loading.clear();
         second.loading.clear();
-        world.restart();
+        fixture.restart();
       }
     }
 
     private void toggleSecond() {
       NodeId id = new NodeId(9);
-      if (world.queryNodes.nodes().contains(id)) {
-        world.queryNodes.down(id);
+      if (fixture.queryNodes.nodes().contains(id)) {
+        fixture.queryNodes.down(id);
         second.loaded.clear();
         second.loading.clear();
       } else if (Seeds.oneIn(rng, 3)) {
-        world.queryNodes.up(id, second);
+        fixture.queryNodes.up(id, second);
       }
     }
 
     private void settle() {
-      calm = true;
-      world.queryNode.auto = true;
-      second.auto = true;
-      if (world.queryNodes.nodes().size() == 1) {
-        world.queryNodes.up(new NodeId(9), second);
+      faultsDisabled = true;
+      fixture.queryNode.autoComplete = true;
+      second.autoComplete = true;
+      if (fixture.queryNodes.nodes().size() == 1) {
+        fixture.queryNodes.up(new NodeId(9), second);
       }
       regroup();
-      if (world.replicaNodes.stream().allMatch(share -> share.nodes().isEmpty())) {
-        world.replicaNodes = List.of();
+      if (fixture.replicaNodes.stream().allMatch(assignment -> assignment.nodes().isEmpty())) {
+        fixture.replicaNodes = List.of();
       }
       load();
       for (int i = 0; i < 40; i++) {
         report();
         checkpoint(V0);
         checkpoint(V1);
-        while (!world.queryNode.loading.isEmpty() || !second.loading.isEmpty()) {
-          endLoad();
+        while (!fixture.queryNode.loading.isEmpty() || !second.loading.isEmpty()) {
+          finishLoad();
         }
-        while (!world.dataNode.builds.isEmpty()) {
-          endBuild();
+        while (!fixture.dataNode.builds.isEmpty()) {
+          finishBuild();
         }
-        while (!world.dataNode.merges.isEmpty()) {
-          endMerge();
+        while (!fixture.dataNode.merges.isEmpty()) {
+          finishMerge();
         }
-        world.threads.advance(Duration.ofSeconds(30));
+        fixture.threads.advance(Duration.ofSeconds(30));
       }
-      world.threads.advance(Duration.ofMinutes(5));
-      var loads = world.loads;
-      if (world.status().state() == LoadState.LOADED) {
-        world.await(
+      fixture.threads.advance(Duration.ofMinutes(5));
+      var loads = fixture.queryCoord;
+      if (fixture.status().state() == LoadState.LOADED) {
+        fixture.await(
             loads.shards(CONTEXT, new io.elanus.wire.service.QueryCoordService.FindShards(ID)));
-        world.threads.advance(Duration.ofMinutes(1)); // A delegator that forgot is found.
+        fixture.threads.advance(Duration.ofMinutes(1)); // A delegator that forgot is found.
       }
-      assertAtRest();
+      assertConverged();
     }
 
-    private void assertAtRest() {
-      assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-      LoadMeta load = Objects.requireNonNull(world.catalog.loads.get(ID));
+    private void assertConverged() {
+      assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+      LoadMeta load = Objects.requireNonNull(fixture.catalog.loads.get(ID));
       TreeSet<SegmentId> expected = new TreeSet<>();
       long rows = 0;
-      for (SegmentMeta segment : world.live()) {
+      for (SegmentMeta segment : fixture.live()) {
         rows += segment.stats().rows();
         if (load.wholeCollection() || load.partitions().contains(segment.place().partitionId())) {
           expected.add(segment.id());
@@ -364,15 +364,15 @@ class LoadSimulationTest {
       TreeSet<SegmentId> viewed = new TreeSet<>();
       delegator.shards.values().forEach(shard -> viewed.addAll(shard.viewed()));
       assertThat(viewed).as("views of %s", delegator.shards).isEqualTo(expected);
-      delegator.shards.values().forEach(this::assertPlaces);
-      assertThat(world.queryNode.loaded.keySet()).isEqualTo(named(QUERY));
-      assertThat(second.loaded.keySet()).isEqualTo(named(new NodeId(9)));
+      delegator.shards.values().forEach(this::assertPlacement);
+      assertThat(fixture.queryNode.loaded.keySet()).isEqualTo(viewedOn(QUERY));
+      assertThat(second.loaded.keySet()).isEqualTo(viewedOn(new NodeId(9)));
       delegator.shards.values().forEach(shard -> assertThat(servedGrowing(shard)).isEmpty());
-      assertThat(world.indexStatus().state()).isEqualTo(3);
+      assertThat(fixture.indexStatus().state()).isEqualTo(3);
     }
 
     /// What views say of a node.
-    private Set<SegmentId> named(NodeId node) {
+    private Set<SegmentId> viewedOn(NodeId node) {
       return delegator.shards.values().stream()
           .flatMap(shard -> shard.view().segments().stream())
           .filter(copy -> copy.node().equals(node))
@@ -380,16 +380,16 @@ class LoadSimulationTest {
           .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    private void assertPlaces(Shard shard) {
-      List<ReplicaNodes.Share> shares =
-          world.replicaNodes.isEmpty()
-              ? List.of(new ReplicaNodes.Share("g", 1, world.queryNodes.nodes()))
-              : world.replicaNodes;
+    private void assertPlacement(Shard shard) {
+      List<ReplicaNodes.GroupAssignment> assignments =
+          fixture.replicaNodes.isEmpty()
+              ? List.of(new ReplicaNodes.GroupAssignment("g", 1, fixture.queryNodes.nodes()))
+              : fixture.replicaNodes;
       for (SegmentId segment : shard.viewed()) {
         assertThat(shard.view().segments())
             .filteredOn(copy -> copy.segment().equals(segment))
             .extracting(DelegatorService.ViewSegment::node)
-            .containsExactlyInAnyOrderElementsOf(Placement.of(segment, shares));
+            .containsExactlyInAnyOrderElementsOf(SegmentPlacement.of(segment, assignments));
       }
     }
 
@@ -404,8 +404,8 @@ class LoadSimulationTest {
           .toList();
     }
 
-    private List<Share> sharesOf(SegmentId segment) {
-      return compacted.getOrDefault(segment, Share.of(segment));
+    private List<RowSlice> slicesOf(SegmentId segment) {
+      return compacted.getOrDefault(segment, RowSlice.of(segment));
     }
 
     private record Shard(
@@ -426,7 +426,8 @@ class LoadSimulationTest {
       /// watch, the checkpoint.
       final TreeMap<VChannel, HybridTs> deltaLimits = new TreeMap<>();
 
-      private final TreeMap<Long, Set<DelegatorService.ViewSegment>> readWith = new TreeMap<>();
+      private final TreeMap<Long, Set<DelegatorService.ViewSegment>> copiesByDelta =
+          new TreeMap<>();
 
       void grow(SegmentMeta meta) {
         Shard shard = shards.get(meta.place().vchannel());
@@ -444,7 +445,7 @@ class LoadSimulationTest {
       }
 
       private CompletableFuture<Done> maybeLost() {
-        return !calm && Seeds.oneIn(rng, 5)
+        return !faultsDisabled && Seeds.oneIn(rng, 5)
             ? CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED))
             : CompletableFuture.completedFuture(Done.INSTANCE);
       }
@@ -452,7 +453,7 @@ class LoadSimulationTest {
       @Override
       public CompletableFuture<Done> watch(CallContext context, WatchShard request) {
         ChannelCheckpoint from = request.recovery().checkpoint();
-        if (!calm && Seeds.oneIn(rng, 6)) {
+        if (!faultsDisabled && Seeds.oneIn(rng, 6)) {
           return CompletableFuture.failedFuture(DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE));
         }
         deltaLimits.merge(from.vchannel(), from.tick(), HybridTs::max);
@@ -508,16 +509,17 @@ class LoadSimulationTest {
       private void checkDeletes(
           DelegatorService.QueryView before, DelegatorService.QueryView next) {
         for (DelegatorService.ViewSegment copy : next.segments()) {
-          FakeQueryNode node = copy.node().equals(QUERY) ? world.queryNode : second;
+          FakeQueryNode node = copy.node().equals(QUERY) ? fixture.queryNode : second;
           var loaded = node.loaded.get(copy.segment());
           if (loaded == null || before.segments().contains(copy)) {
             continue;
           }
-          for (DeltaLogMeta delta : world.segments.stored().of(ID).deltasFor(loaded.segment())) {
+          for (DeltaLogMeta delta :
+              fixture.dataCoord.segmentCatalog().of(ID).deltasFor(loaded.segment())) {
             assertThat(
                     loaded.deltas().contains(delta)
                         || delta.maxTs().isAfter(before.deltaTick())
-                        || readWith.getOrDefault(delta.id(), Set.of()).contains(copy))
+                        || copiesByDelta.getOrDefault(delta.id(), Set.of()).contains(copy))
                 .as("%s has %s", copy, delta)
                 .isTrue();
           }
@@ -525,10 +527,10 @@ class LoadSimulationTest {
       }
 
       /// A delta log was stored: its deletes reached every copy that is read.
-      void stored(long delta) {
+      void onDeltaPersisted(long delta) {
         Set<DelegatorService.ViewSegment> copies = new HashSet<>();
         shards.values().forEach(shard -> copies.addAll(shard.view().segments()));
-        readWith.put(delta, copies);
+        copiesByDelta.put(delta, copies);
       }
 
       private void check(VChannel vchannel) {
@@ -536,21 +538,21 @@ class LoadSimulationTest {
         if (shard == null) {
           return;
         }
-        TreeMap<Share, Integer> copies = new TreeMap<>();
+        TreeMap<RowSlice, Integer> copies = new TreeMap<>();
         for (SegmentId segment : shard.viewed()) {
-          sharesOf(segment).forEach(share -> copies.merge(share, 1, Integer::sum));
+          slicesOf(segment).forEach(slice -> copies.merge(slice, 1, Integer::sum));
         }
         shard.growing().stream()
-            .flatMap(segment -> Share.of(segment).stream())
-            .forEach(share -> copies.merge(share, 1, Integer::sum));
+            .flatMap(segment -> RowSlice.of(segment).stream())
+            .forEach(slice -> copies.merge(slice, 1, Integer::sum));
         for (Original original : originals.values()) {
           boolean served =
               shard.load().wholeCollection()
                   || shard.load().partitions().contains(original.meta().place().partitionId());
           if (original.vchannel().equals(vchannel) && served) {
-            assertThat(Share.of(original.meta().id()))
+            assertThat(RowSlice.of(original.meta().id()))
                 .as("copies of %s in %s", original.meta().id(), shard)
-                .allMatch(share -> copies.getOrDefault(share, 0) == 1);
+                .allMatch(slice -> copies.getOrDefault(slice, 0) == 1);
           }
         }
       }
@@ -563,7 +565,7 @@ class LoadSimulationTest {
       @Override
       public CompletableFuture<ShardStatus> status(CallContext context, FindShardStatus request) {
         Shard shard = shards.get(request.vchannel());
-        HybridTs read = new HybridTs(nextId * 10 - (calm ? 0 : rng.nextInt(100)));
+        HybridTs read = new HybridTs(nextId * 10 - (faultsDisabled ? 0 : rng.nextInt(100)));
         if (shard != null) {
           deltaLimits.merge(request.vchannel(), read, HybridTs::max);
         }

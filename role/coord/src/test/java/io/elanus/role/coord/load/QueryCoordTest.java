@@ -38,10 +38,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class QueryCoordTest {
-  private final DataCoordFixture world = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(2);
 
-  private void assertRefused(ErrorCode code, String text) {
-    assertThatThrownBy(world::shards)
+  private void assertRejected(ErrorCode code, String text) {
+    assertThatThrownBy(fixture::shards)
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
@@ -51,7 +51,7 @@ class QueryCoordTest {
   }
 
   private List<String> indexPaths(long segment) {
-    var request = world.queryNode.loaded.get(new SegmentId(segment));
+    var request = fixture.queryNode.loaded.get(new SegmentId(segment));
     return request == null
         ? List.of()
         : request.segment().indexes().stream()
@@ -62,13 +62,13 @@ class QueryCoordTest {
 
   @Test
   void emptyCollectionIsLoadedWithoutAnyTimePassing() {
-    assertThat(world.status()).isEqualTo(new LoadStatus(LoadState.NOT_LOADED, 0, List.of()));
-    assertRefused(ErrorCode.COLLECTION_NOT_LOADED, "collection not loaded[collection=1]");
+    assertThat(fixture.status()).isEqualTo(new LoadStatus(LoadState.NOT_LOADED, 0, List.of()));
+    assertRejected(ErrorCode.COLLECTION_NOT_LOADED, "collection not loaded[collection=1]");
 
-    world.load();
+    fixture.load();
 
-    assertThat(world.status()).isEqualTo(new LoadStatus(LoadState.LOADED, 100, List.of(P1, P2)));
-    assertThat(world.shards())
+    assertThat(fixture.status()).isEqualTo(new LoadStatus(LoadState.LOADED, 100, List.of(P1, P2)));
+    assertThat(fixture.shards())
         .isEqualTo(
             new ShardList(
                 List.of(new Shard(V0, STREAMING), new Shard(V1, STREAMING)),
@@ -78,270 +78,271 @@ class QueryCoordTest {
 
   /// The delegator may start to read behind a message whose change the catalog doesn't have yet.
   @Test
-  void aShardIsWatchedOnceNoChangeOfItsCollectionIsUnderWay() {
-    world.changing.add(ID);
-    world.load();
-    world.threads.advance(Duration.ofSeconds(2));
-    assertThat(world.delegator.shards).isEmpty();
+  void defersWatchWhileCollectionIsBeingAltered() {
+    fixture.changing.add(ID);
+    fixture.load();
+    fixture.threads.advance(Duration.ofSeconds(2));
+    assertThat(fixture.delegator.shards).isEmpty();
 
-    world.changing.clear();
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.changing.clear();
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.delegator.shards).containsKeys(V0, V1);
+    assertThat(fixture.delegator.shards).containsKeys(V0, V1);
   }
 
   @Test
   void progressCountsSegmentsAndChannels() {
-    world.flush(1, P1, V0, 10);
-    world.flush(2, P1, V0, 10);
-    world.queryNode.auto = false;
+    fixture.flush(1, P1, V0, 10);
+    fixture.flush(2, P1, V0, 10);
+    fixture.queryNode.autoComplete = false;
 
-    world.load();
+    fixture.load();
 
-    assertThat(world.status()).isEqualTo(new LoadStatus(LoadState.LOADING, 25, List.of(P1, P2)));
-    assertRefused(
+    assertThat(fixture.status()).isEqualTo(new LoadStatus(LoadState.LOADING, 25, List.of(P1, P2)));
+    assertRejected(
         ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection not fully loaded[collection=1]");
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
-    assertThat(world.status().progress()).isEqualTo(50);
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(world.view(V0)).containsExactly(1L, 2L);
-    assertThat(world.view(V1)).isEmpty();
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.status().progress()).isEqualTo(50);
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L);
+    assertThat(fixture.view(V1)).isEmpty();
   }
 
   @Test
-  void aLoadThatDoesNotFitSaysSoUntilItDoes() {
-    world.flush(1, P1, V0, 10);
-    world.queryNode.auto = false;
-    world.load();
-    assertThat(world.status().refusal()).isNull();
+  void reportsMemoryRejectionUntilLoadSucceeds() {
+    fixture.flush(1, P1, V0, 10);
+    fixture.queryNode.autoComplete = false;
+    fixture.load();
+    assertThat(fixture.status().refusal()).isNull();
 
-    world.queryNode.fail(world.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
-    world.threads.pump();
-    assertThat(world.status().refusal()).isEqualTo("memory limit exceeded");
+    fixture.queryNode.fail(fixture.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.threads.pump();
+    assertThat(fixture.status().refusal()).isEqualTo("memory limit exceeded");
 
-    world.queryNode.auto = true;
-    world.threads.advance(Duration.ofMinutes(1));
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(world.status().refusal()).isNull();
+    fixture.queryNode.autoComplete = true;
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.status().refusal()).isNull();
   }
 
   @Test
-  void stateOfAFreshLoadIsAnsweredWhenItEndsOrAfterAMoment() {
-    world.flush(1, P1, V0, 10);
-    world.queryNode.auto = false;
-    world.load();
+  void statusOfNewLoadWaitsBrieflyForCompletion() {
+    fixture.flush(1, P1, V0, 10);
+    fixture.queryNode.autoComplete = false;
+    fixture.load();
 
-    var first = world.loads.loadStatus(CONTEXT, new FindLoad(ID, List.of()));
-    world.threads.advance(Duration.ofMillis(49));
+    var first = fixture.queryCoord.loadStatus(CONTEXT, new FindLoad(ID, List.of()));
+    fixture.threads.advance(Duration.ofMillis(49));
     assertThat(first).isNotDone();
-    world.threads.advance(Duration.ofMillis(1));
+    fixture.threads.advance(Duration.ofMillis(1));
     assertThat(first.join().state()).isEqualTo(LoadState.LOADING);
 
-    var second = world.loads.loadStatus(CONTEXT, new FindLoad(ID, List.of()));
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
+    var second = fixture.queryCoord.loadStatus(CONTEXT, new FindLoad(ID, List.of()));
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
     assertThat(second.join().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
   void segmentsThatAreNotIndexedAreLoadedRawAndAgainWithTheirIndex() {
-    world.dataNode.auto = false;
-    world.createIndex(1, VECTOR, "HNSW");
-    world.flush(1, 2000);
+    fixture.dataNode.autoComplete = false;
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
 
-    world.load();
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    fixture.load();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
     assertThat(indexPaths(1)).isEmpty();
-    long version = world.served().version();
-    world.dataNode.finish(world.dataNode.builds.getFirst());
-    world.threads.pump();
+    long version = fixture.servedView().version();
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
 
     assertThat(indexPaths(1)).hasSize(1);
-    assertThat(world.served().version()).isEqualTo(version);
+    assertThat(fixture.servedView().version()).isEqualTo(version);
   }
 
   @Test
   void flushedSegmentJoinsTheViewOnceIndexed() {
-    world.createIndex(1, VECTOR, "HNSW");
-    world.load();
-    world.dataNode.auto = false;
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.load();
+    fixture.dataNode.autoComplete = false;
 
-    world.flush(1, 2000);
-    world.flush(2, 100);
+    fixture.flush(1, 2000);
+    fixture.flush(2, 100);
 
-    assertThat(world.view(V0)).containsExactly(2L);
-    world.dataNode.finish(world.dataNode.builds.getFirst());
-    world.threads.pump();
-    assertThat(world.view(V0)).containsExactly(1L, 2L);
+    assertThat(fixture.view(V0)).containsExactly(2L);
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L);
     assertThat(indexPaths(1)).hasSize(1);
   }
 
   @Test
-  void flushedSegmentsJoinRawWhenMemoryWouldHoldTooManyUntilTheyHaveTheirIndex() {
-    world.createIndex(1, VECTOR, "HNSW");
-    world.load();
-    world.dataNode.auto = false;
-    SegmentMeta.Place place = new SegmentMeta.Place(ID, P1, V0);
+  void loadsUnindexedSegmentsUnderMemoryPressure() {
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.load();
+    fixture.dataNode.autoComplete = false;
+    SegmentMeta.Place location = new SegmentMeta.Place(ID, P1, V0);
     for (long id = 1; id <= 3; id++) {
       SegmentStats small = DataCoordFixture.stats(id, 2000);
-      world.flush(
+      fixture.flush(
           id,
-          place,
+          location,
           new SegmentStats(2000, 400L << 20, small.minTs(), small.maxTs(), 1, List.of()));
     }
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.view(V0)).isEmpty();
+    assertThat(fixture.view(V0)).isEmpty();
 
-    world.delegator.shortOfMemory = true;
-    world.threads.advance(Duration.ofSeconds(2));
-    assertThat(world.view(V0)).containsExactly(1L, 2L, 3L);
+    fixture.delegator.shortOfMemory = true;
+    fixture.threads.advance(Duration.ofSeconds(2));
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L);
   }
 
   /// A loaded shard whose segments are being compacted before their indexes are built.
   private void compactFourWithoutIndexes() {
-    world.createIndex(1, VECTOR, "HNSW");
-    world.load();
-    world.dataNode.auto = false;
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.load();
+    fixture.dataNode.autoComplete = false;
     for (int i = 1; i <= 4; i++) {
-      world.flush(i, 1500);
+      fixture.flush(i, 1500);
     }
-    world.checkpoint(V0, 100);
-    world.threads.advance(Duration.ofSeconds(10));
+    fixture.checkpoint(V0, 100);
+    fixture.threads.advance(Duration.ofSeconds(10));
   }
 
   @Test
-  void compactedSegmentsCountAsLongAsTheirRowsGrow() {
+  void loadsUnindexedCompactionOutputUnderMemoryPressure() {
     compactFourWithoutIndexes();
-    world.dataNode.finish(world.dataNode.merges.getFirst());
-    world.threads.pump();
-    world.delegator.shortOfMemory = true;
-    world.threads.advance(Duration.ofSeconds(10));
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+    fixture.delegator.shortOfMemory = true;
+    fixture.threads.advance(Duration.ofSeconds(10));
 
-    assertThat(world.view(V0)).isEqualTo(world.liveIds()).hasSize(1);
+    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds()).hasSize(1);
   }
 
   @Test
-  void aLoadedCollectionGetsNewSegmentsMappedWhenMemoryIsFull() {
-    world.load();
-    world.queryNode.auto = false;
-    world.flush(1, 100);
+  void mapsNewSegmentsOfLoadedCollectionWhenMemoryIsFull() {
+    fixture.load();
+    fixture.queryNode.autoComplete = false;
+    fixture.flush(1, 100);
 
-    world.queryNode.fail(world.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.queryNode.fail(fixture.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.queryNode.loading.getFirst().request().modes().of(VECTOR).isMapped()).isTrue();
+    assertThat(fixture.queryNode.loading.getFirst().request().modes().of(VECTOR).isMapped())
+        .isTrue();
   }
 
   @Test
   void flushedSegmentWhoseIndexFailsJoinsRaw() {
-    world.createIndex(1, VECTOR, "HNSW");
-    world.load();
-    world.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.load();
+    fixture.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
 
-    world.flush(1, 2000);
+    fixture.flush(1, 2000);
 
-    assertThat(world.view(V0)).containsExactly(1L);
+    assertThat(fixture.view(V0)).containsExactly(1L);
     assertThat(indexPaths(1)).isEmpty();
   }
 
   @Test
   void segmentJoinsWithEveryDeltaLogLoaded() {
-    world.load();
-    world.queryNode.auto = false;
-    world.flush(1, 100);
-    world.delta(5, V0, 3, 50, 60);
-    world.checkpoint(V0, 70);
+    fixture.load();
+    fixture.queryNode.autoComplete = false;
+    fixture.flush(1, 100);
+    fixture.delta(5, V0, 3, 50, 60);
+    fixture.checkpoint(V0, 70);
 
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
-    assertThat(world.view(V0)).isEmpty(); // It was asked for before the delta log came.
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.view(V0)).isEmpty(); // It was asked for before the delta log came.
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
 
-    assertThat(world.view(V0)).containsExactly(1L);
-    assertThat(world.loadedWith(1).deltas()).hasSize(1);
-    assertThat(world.served().deltaTick()).isEqualTo(new HybridTs(70));
+    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.loadRequestOf(1).deltas()).hasSize(1);
+    assertThat(fixture.servedView().deltaTick()).isEqualTo(new HybridTs(70));
   }
 
   @Test
   void laterDeltaLogsOnlyRaiseTheDeltaTick() {
-    world.flush(1, 100);
-    world.load();
-    int loads = world.queryNode.loads;
+    fixture.flush(1, 100);
+    fixture.load();
+    int loads = fixture.queryNode.loads;
 
-    world.delta(5, V0, 3, 50, 60);
-    world.checkpoint(V0, 70);
+    fixture.delta(5, V0, 3, 50, 60);
+    fixture.checkpoint(V0, 70);
 
-    assertThat(world.queryNode.loads).isEqualTo(loads);
-    assertThat(world.served().deltaTick()).isEqualTo(new HybridTs(70));
+    assertThat(fixture.queryNode.loads).isEqualTo(loads);
+    assertThat(fixture.servedView().deltaTick()).isEqualTo(new HybridTs(70));
   }
 
   @Test
-  void damagedIndexIsBuiltAgainWhileTheSegmentIsServedRaw() {
-    world.createIndex(1, VECTOR, "HNSW");
-    world.flush(1, 2000);
-    String path = world.live().getFirst().indexes().getFirst().path();
-    world.objects.put(path, new byte[] {0});
-    world.dataNode.auto = false;
+  void rebuildsCorruptIndexWhileServingSegmentWithoutIt() {
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    String path = fixture.live().getFirst().indexes().getFirst().path();
+    fixture.objects.put(path, new byte[] {0});
+    fixture.dataNode.autoComplete = false;
 
-    world.load();
+    fixture.load();
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(world.indexStatus().indexedRows()).isZero();
-    world.dataNode.finish(world.dataNode.builds.getFirst());
-    world.threads.pump();
-    SegmentMeta loaded = world.loadedWith(1).segment();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.indexStatus().indexedRows()).isZero();
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
+    SegmentMeta loaded = fixture.loadRequestOf(1).segment();
     assertThat(loaded.indexes()).hasSize(1);
     assertThat(loaded.indexes().getFirst().path()).isNotEmpty().isNotEqualTo(path);
   }
 
   @Test
-  void onlyTheDamagedIndexOfASegmentIsDroppedAndBuiltAgain() {
-    world.createIndex(1, VECTOR, "HNSW");
-    world.createIndex(2, VECTOR, "HNSW");
-    world.flush(1, 2000);
-    List<String> paths = indexPaths(world.live().getFirst());
+  void rebuildsOnlyCorruptIndexOfSegment() {
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.createIndex(2, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    List<String> paths = indexPaths(fixture.live().getFirst());
     assertThat(paths).hasSize(2).doesNotContain("");
-    world.objects.put(paths.get(1), new byte[] {0});
-    world.dataNode.auto = false;
+    fixture.objects.put(paths.get(1), new byte[] {0});
+    fixture.dataNode.autoComplete = false;
 
-    world.load();
+    fixture.load();
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(indexPaths(world.loadedWith(1).segment())).containsExactly(paths.get(0));
-    assertThat(world.dataNode.builds).hasSize(1);
-    assertThat(world.dataNode.builds.getFirst().request().index().id()).isEqualTo(new IndexId(2));
-    world.dataNode.finish(world.dataNode.builds.getFirst());
-    world.threads.pump();
-    assertThat(indexPaths(world.loadedWith(1).segment()))
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(indexPaths(fixture.loadRequestOf(1).segment())).containsExactly(paths.get(0));
+    assertThat(fixture.dataNode.builds).hasSize(1);
+    assertThat(fixture.dataNode.builds.getFirst().request().index().id()).isEqualTo(new IndexId(2));
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
+    assertThat(indexPaths(fixture.loadRequestOf(1).segment()))
         .hasSize(2)
         .contains(paths.get(0))
         .doesNotContain(paths.get(1), "");
   }
 
   @Test
-  void dataThatCouldNotBeReadForAMomentCostsNoIndex() {
-    world.createIndex(1, VECTOR, "HNSW");
-    SegmentMeta segment = world.flush(1, 2000);
-    List<String> paths = indexPaths(world.live().getFirst());
-    world.objects.put(segment.path() + "/manifest", new byte[] {0});
-    world.queryNode.auto = false;
-    world.load();
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.objects.put(segment.path() + "/manifest", new byte[] {1});
-    world.queryNode.auto = true;
+  void keepsIndexAfterTransientDataReadError() {
+    fixture.createIndex(1, VECTOR, "HNSW");
+    SegmentMeta segment = fixture.flush(1, 2000);
+    List<String> paths = indexPaths(fixture.live().getFirst());
+    fixture.objects.put(segment.path() + "/manifest", new byte[] {0});
+    fixture.queryNode.autoComplete = false;
+    fixture.load();
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.objects.put(segment.path() + "/manifest", new byte[] {1});
+    fixture.queryNode.autoComplete = true;
 
-    world.threads.pump();
-    List.copyOf(world.queryNode.loading).forEach(world.queryNode::finish);
-    world.threads.advance(Duration.ofMinutes(1));
+    fixture.threads.pump();
+    List.copyOf(fixture.queryNode.loading).forEach(fixture.queryNode::finish);
+    fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(indexPaths(world.loadedWith(1).segment())).isEqualTo(paths);
-    assertThat(indexPaths(world.live().getFirst())).isEqualTo(paths);
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(indexPaths(fixture.loadRequestOf(1).segment())).isEqualTo(paths);
+    assertThat(indexPaths(fixture.live().getFirst())).isEqualTo(paths);
   }
 
   private static List<String> indexPaths(SegmentMeta segment) {
@@ -349,292 +350,294 @@ class QueryCoordTest {
   }
 
   @Test
-  void damagedDataKeepsTheCollectionFromBeingLoadedAndSaysWhy() {
-    SegmentMeta segment = world.flush(1, 100);
+  void corruptDataBlocksLoadAndIsReported() {
+    SegmentMeta segment = fixture.flush(1, 100);
     String key = segment.path() + "/manifest";
-    world.objects.put(key, new byte[] {0});
+    fixture.objects.put(key, new byte[] {0});
 
-    world.load();
-    world.threads.advance(Duration.ofMinutes(1));
+    fixture.load();
+    fixture.threads.advance(Duration.ofMinutes(1));
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADING);
-    assertRefused(ErrorCode.COLLECTION_NOT_FULLY_LOADED, key);
-    assertThatThrownBy(world::shards)
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    assertRejected(ErrorCode.COLLECTION_NOT_FULLY_LOADED, key);
+    assertThatThrownBy(fixture::shards)
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isFalse());
-    world.objects.put(key, new byte[] {1}); // Restored from a copy.
-    world.threads.advance(Duration.ofMinutes(1));
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    fixture.objects.put(key, new byte[] {1}); // Restored from a copy.
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
-  void partitionsAreAddedAndTakenAway() {
-    world.flush(1, P1, V0, 100);
-    world.flush(2, P2, V0, 100);
-    world.load(P1);
-    assertThat(world.view(V0)).containsExactly(1L);
-    assertThat(world.status(P2).state()).isEqualTo(LoadState.NOT_LOADED);
-    assertThat(world.shards().loadedPartitions()).containsExactly(P1);
+  void loadsAndReleasesPartitions() {
+    fixture.flush(1, P1, V0, 100);
+    fixture.flush(2, P2, V0, 100);
+    fixture.load(P1);
+    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.status(P2).state()).isEqualTo(LoadState.NOT_LOADED);
+    assertThat(fixture.shards().loadedPartitions()).containsExactly(P1);
 
-    world.queryNode.auto = false;
-    world.load(P1, P2);
-    assertThat(world.status(P2).state()).isEqualTo(LoadState.LOADING);
-    assertThat(world.status(P1).state()).isEqualTo(LoadState.LOADED);
-    assertThat(world.shards().loadedPartitions()).containsExactly(P1);
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
-    assertThat(world.view(V0)).containsExactly(1L, 2L);
-    assertThat(world.shards().loadedPartitions()).containsExactly(P1, P2);
+    fixture.queryNode.autoComplete = false;
+    fixture.load(P1, P2);
+    assertThat(fixture.status(P2).state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.status(P1).state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.shards().loadedPartitions()).containsExactly(P1);
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L);
+    assertThat(fixture.shards().loadedPartitions()).containsExactly(P1, P2);
 
-    world.load(P2);
-    assertThat(world.view(V0)).containsExactly(2L);
-    assertThat(world.loadedIds()).containsExactly(2L);
+    fixture.load(P2);
+    assertThat(fixture.view(V0)).containsExactly(2L);
+    assertThat(fixture.loadedIds()).containsExactly(2L);
   }
 
   @Test
   void releaseStopsShardsAndFreesSegments() {
-    world.flush(1, 100);
-    world.load();
+    fixture.flush(1, 100);
+    fixture.load();
 
-    world.release();
+    fixture.release();
 
-    assertThat(world.delegator.shards).isEmpty();
-    assertThat(world.queryNode.loaded).isEmpty();
-    assertThat(world.status().state()).isEqualTo(LoadState.NOT_LOADED);
+    assertThat(fixture.delegator.shards).isEmpty();
+    assertThat(fixture.queryNode.loaded).isEmpty();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.NOT_LOADED);
   }
 
   @Test
   void releaseDuringALoadAndLoadDuringARelease() {
-    world.flush(1, 100);
-    world.queryNode.auto = false;
-    world.load();
+    fixture.flush(1, 100);
+    fixture.queryNode.autoComplete = false;
+    fixture.load();
 
-    world.release();
-    assertThat(world.status().state()).isEqualTo(LoadState.NOT_LOADED);
-    world.load();
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADING);
-    world.queryNode.auto = true;
-    world.queryNode.finish(world.queryNode.loading.getFirst());
-    world.threads.pump();
+    fixture.release();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.NOT_LOADED);
+    fixture.load();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    fixture.queryNode.autoComplete = true;
+    fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
+    fixture.threads.pump();
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(world.view(V0)).containsExactly(1L);
-    assertThat(world.loadedIds()).containsExactly(1L);
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.view(V0)).containsExactly(1L);
+    assertThat(fixture.loadedIds()).containsExactly(1L);
   }
 
   @Test
-  void compactedSegmentTakesThePlaceOfItsInputsInOneView() {
-    world.createIndex(1, VECTOR, "HNSW");
+  void compactionOutputReplacesInputsInOneView() {
+    fixture.createIndex(1, VECTOR, "HNSW");
     for (int i = 1; i <= 4; i++) {
-      world.flush(i, 500);
+      fixture.flush(i, 500);
     }
-    world.checkpoint(V0, 100);
-    world.load();
-    world.threads.advance(Duration.ofSeconds(1));
-    int views = world.delegator.history.size();
-    world.dataNode.auto = false;
-    world.threads.advance(Duration.ofSeconds(10));
-    world.dataNode.finish(world.dataNode.merges.getFirst());
-    world.threads.pump();
+    fixture.checkpoint(V0, 100);
+    fixture.load();
+    fixture.threads.advance(Duration.ofSeconds(1));
+    int views = fixture.delegator.history.size();
+    fixture.dataNode.autoComplete = false;
+    fixture.threads.advance(Duration.ofSeconds(10));
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
 
-    assertThat(world.view(V0)).containsExactly(1L, 2L, 3L, 4L); // Its index is not built yet.
-    world.threads.advance(Duration.ofMinutes(5));
-    assertThat(world.objects.list("segments/1/11/1/")).isNotEmpty();
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L, 4L); // Its index is not built yet.
+    fixture.threads.advance(Duration.ofMinutes(5));
+    assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
 
-    world.dataNode.finish(world.dataNode.builds.getFirst());
-    world.threads.pump();
-    long output = world.liveIds().getFirst();
-    assertThat(world.view(V0)).containsExactly(output);
-    assertThat(world.delegator.history).hasSize(views + 1);
-    assertThat(world.served().replaced().stream().map(SegmentId::value))
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
+    long output = fixture.liveIds().getFirst();
+    assertThat(fixture.view(V0)).containsExactly(output);
+    assertThat(fixture.delegator.history).hasSize(views + 1);
+    assertThat(fixture.servedView().replaced().stream().map(SegmentId::value))
         .containsExactly(1L, 2L, 3L, 4L);
-    assertThat(world.loadedIds()).containsExactly(output);
-    world.threads.advance(Duration.ofMinutes(5));
-    assertThat(world.objects.list("segments/1/11/1/")).isEmpty();
+    assertThat(fixture.loadedIds()).containsExactly(output);
+    fixture.threads.advance(Duration.ofMinutes(5));
+    assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
   }
 
   @Test
   void segmentsOfOneCompactionJoinTheViewTogether() {
-    world.clusterBy(1500);
-    world.createIndex(1, VECTOR, "HNSW");
-    world.flush(1, 2000);
-    world.flush(2, 2000);
-    world.checkpoint(V0, 100);
-    world.load();
-    world.threads.advance(Duration.ofSeconds(1));
-    world.dataNode.auto = false;
-    world.await(world.segments.compact(CONTEXT, new CompactCollection(ID, true)));
-    world.threads.pump();
-    world.dataNode.finish(world.dataNode.merges.getFirst());
-    world.threads.pump();
-    assertThat(world.liveIds()).hasSize(3);
+    fixture.clusterBy(1500);
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    fixture.flush(2, 2000);
+    fixture.checkpoint(V0, 100);
+    fixture.load();
+    fixture.threads.advance(Duration.ofSeconds(1));
+    fixture.dataNode.autoComplete = false;
+    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true)));
+    fixture.threads.pump();
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.liveIds()).hasSize(3);
 
-    while (!world.dataNode.builds.isEmpty()) {
-      assertThat(world.view(V0)).containsExactly(1L, 2L);
-      world.dataNode.finish(world.dataNode.builds.getFirst());
-      world.threads.pump();
+    while (!fixture.dataNode.builds.isEmpty()) {
+      assertThat(fixture.view(V0)).containsExactly(1L, 2L);
+      fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+      fixture.threads.pump();
     }
 
-    assertThat(world.view(V0)).isEqualTo(world.liveIds());
+    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds());
   }
 
   @Test
-  void growingCopiesOfCompactedSegmentsGoHoweverLongTheIndexTakes() {
+  void dropsGrowingCopiesOfCompactedSegmentsAfterSlowIndexBuild() {
     compactFourWithoutIndexes();
-    world.dataNode.finish(world.dataNode.merges.getFirst());
-    world.threads.advance(Duration.ofMinutes(10));
-    assertThat(world.view(V0)).isEmpty();
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.advance(Duration.ofMinutes(10));
+    assertThat(fixture.view(V0)).isEmpty();
 
-    while (!world.dataNode.builds.isEmpty()) {
-      world.dataNode.finish(world.dataNode.builds.getFirst());
-      world.threads.pump();
+    while (!fixture.dataNode.builds.isEmpty()) {
+      fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+      fixture.threads.pump();
     }
 
-    assertThat(world.view(V0)).isEqualTo(world.liveIds()).hasSize(1);
-    assertThat(world.served().replaced().stream().map(SegmentId::value))
+    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds()).hasSize(1);
+    assertThat(fixture.servedView().replaced().stream().map(SegmentId::value))
         .containsExactly(1L, 2L, 3L, 4L);
   }
 
   @Test
-  void compactedSegmentWaitsUntilTheShardReadsBehindItsDeletes() {
-    world.flush(1, 2000);
-    world.load();
-    world.delegator.serviceTime = new HybridTs(99);
-    world.delta(1, V0, 1500, 50, 90);
-    world.checkpoint(V0, 100);
-    world.delta(2, V0, 1, 91, 92);
-    world.dataNode.compactedRows = 500;
-    world.threads.advance(Duration.ofSeconds(20));
-    assertThat(world.live().getFirst().stats().rows()).isEqualTo(500);
-    assertThat(world.view(V0)).containsExactly(1L);
+  void compactionOutputWaitsForServiceTimeToPassItsDeletes() {
+    fixture.flush(1, 2000);
+    fixture.load();
+    fixture.delegator.serviceTime = new HybridTs(99);
+    fixture.delta(1, V0, 1500, 50, 90);
+    fixture.checkpoint(V0, 100);
+    fixture.delta(2, V0, 1, 91, 92);
+    fixture.dataNode.compactedRows = 500;
+    fixture.threads.advance(Duration.ofSeconds(20));
+    assertThat(fixture.live().getFirst().stats().rows()).isEqualTo(500);
+    assertThat(fixture.view(V0)).containsExactly(1L);
 
-    world.delegator.serviceTime = new HybridTs(100);
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.delegator.serviceTime = new HybridTs(100);
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.view(V0)).isEqualTo(world.liveIds());
+    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds());
   }
 
   @Test
-  void vanishedSegmentLeavesTheView() {
-    world.flush(1, 2000);
-    world.load();
-    world.delta(1, V0, 2000, 50, 90);
-    world.checkpoint(V0, 100);
-    world.delta(2, V0, 1, 91, 92);
-    world.dataNode.compactedRows = 0;
+  void fullyDeletedSegmentLeavesView() {
+    fixture.flush(1, 2000);
+    fixture.load();
+    fixture.delta(1, V0, 2000, 50, 90);
+    fixture.checkpoint(V0, 100);
+    fixture.delta(2, V0, 1, 91, 92);
+    fixture.dataNode.compactedRows = 0;
 
-    world.threads.advance(Duration.ofMinutes(3));
+    fixture.threads.advance(Duration.ofMinutes(3));
 
-    assertThat(world.view(V0)).isEmpty();
-    assertThat(world.queryNode.loaded).isEmpty();
-    assertThat(world.objects.list("segments/")).isEmpty();
+    assertThat(fixture.view(V0)).isEmpty();
+    assertThat(fixture.queryNode.loaded).isEmpty();
+    assertThat(fixture.objects.list("segments/")).isEmpty();
   }
 
   @Test
-  void restartTakesOverWhatIsServed() {
-    world.flush(1, 100);
-    world.load();
-    world.delegator.keepsOldViewOnWatch = true;
-    long before = world.served().version();
+  void takesOverServedShardsAfterRestart() {
+    fixture.flush(1, 100);
+    fixture.load();
+    fixture.delegator.keepsOldViewOnWatch = true;
+    long before = fixture.servedView().version();
 
-    world.restart();
+    fixture.restart();
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(world.served().version()).isGreaterThan(before);
-    assertThat(world.view(V0)).containsExactly(1L);
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.servedView().version()).isGreaterThan(before);
+    assertThat(fixture.view(V0)).containsExactly(1L);
   }
 
   @Test
   void restartBetweenSwapAndViewChangeEndsWithTheOutputAlone() {
     for (int i = 1; i <= 4; i++) {
-      world.flush(i, 500);
+      fixture.flush(i, 500);
     }
-    world.checkpoint(V0, 100);
-    world.load();
-    world.queryNode.auto = false; // The output's load never ends.
-    world.delegator.keepsOldViewOnWatch = true;
-    world.threads.advance(Duration.ofSeconds(10));
-    assertThat(world.live()).hasSize(1);
-    assertThat(world.view(V0)).containsExactly(1L, 2L, 3L, 4L);
-    world.queryNode.loading.clear();
-    world.queryNode.auto = true;
+    fixture.checkpoint(V0, 100);
+    fixture.load();
+    fixture.queryNode.autoComplete = false; // The output's load never ends.
+    fixture.delegator.keepsOldViewOnWatch = true;
+    fixture.threads.advance(Duration.ofSeconds(10));
+    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L, 4L);
+    fixture.queryNode.loading.clear();
+    fixture.queryNode.autoComplete = true;
 
-    world.restart();
-    world.threads.advance(Duration.ofMinutes(5));
+    fixture.restart();
+    fixture.threads.advance(Duration.ofMinutes(5));
 
-    assertThat(world.view(V0)).isEqualTo(world.liveIds());
-    assertThat(world.objects.list("segments/1/11/1/")).isEmpty();
+    assertThat(fixture.view(V0)).isEqualTo(fixture.liveIds());
+    assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
   }
 
   @Test
-  void segmentsOfALostNodeMoveAndStayInTheViewMeanwhile() {
-    FakeQueryNode second = world.addQueryNode(9);
+  void segmentsOfLostNodeStayInViewWhileMoving() {
+    FakeQueryNode second = fixture.addQueryNode(9);
     for (int i = 1; i <= 20; i++) {
-      world.flush(i, P1, i % 2 == 0 ? V0 : V1, 600_000); // Too large to be merged.
+      fixture.flush(i, P1, i % 2 == 0 ? V0 : V1, 600_000); // Too large to be merged.
     }
-    world.load();
-    int kept = world.queryNode.loaded.size();
+    fixture.load();
+    int kept = fixture.queryNode.loaded.size();
     assertThat(kept).isBetween(1, 19);
     assertThat(second.loaded).hasSize(20 - kept);
 
-    world.queryNode.auto = false;
-    world.queryNodes.down(new NodeId(9));
-    world.threads.advance(Duration.ofSeconds(1));
-    assertThat(world.view(V0)).hasSize(10);
-    world.queryNode.auto = true;
-    List.copyOf(world.queryNode.loading).forEach(world.queryNode::finish);
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.queryNode.autoComplete = false;
+    fixture.queryNodes.down(new NodeId(9));
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(fixture.view(V0)).hasSize(10);
+    fixture.queryNode.autoComplete = true;
+    List.copyOf(fixture.queryNode.loading).forEach(fixture.queryNode::finish);
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.queryNode.loaded).hasSize(20);
-    assertThat(world.served().segments()).hasSize(10).allMatch(s -> s.node().equals(QUERY));
+    assertThat(fixture.queryNode.loaded).hasSize(20);
+    assertThat(fixture.servedView().segments()).hasSize(10).allMatch(s -> s.node().equals(QUERY));
   }
 
   @Test
-  void shardIsWatchedWhereItsChannelMoves() {
-    world.flush(1, 100);
-    world.load();
+  void watchesShardOnNewChannelOwner() {
+    fixture.flush(1, 100);
+    fixture.load();
     FakeDelegator other = new FakeDelegator(_ -> {});
-    world.delegators.up(new NodeId(8), other);
+    fixture.delegators.up(new NodeId(8), other);
 
-    world.owner = new NodeId(8);
-    world.loads.ownersChanged();
-    world.threads.pump();
+    fixture.owner = new NodeId(8);
+    fixture.queryCoord.ownersChanged();
+    fixture.threads.pump();
 
     assertThat(other.shards).containsOnlyKeys(V0, V1);
-    assertThat(world.shards().shards().getFirst().leader()).isEqualTo(new NodeId(8));
+    assertThat(fixture.shards().shards().getFirst().leader()).isEqualTo(new NodeId(8));
   }
 
   @Test
-  void shardThatItsDelegatorForgotIsFoundByAskingForRoutes() {
-    world.load();
-    world.delegator.shards.clear();
-    world.threads.advance(Duration.ofSeconds(2));
+  void routeRequestDetectsLostWatch() {
+    fixture.load();
+    fixture.delegator.shards.clear();
+    fixture.threads.advance(Duration.ofSeconds(2));
 
-    world.shards();
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.shards();
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.delegator.shards).containsOnlyKeys(V0, V1);
+    assertThat(fixture.delegator.shards).containsOnlyKeys(V0, V1);
   }
 
   @Test
-  void watchIsRepeatedUntilItWorks() {
-    world.delegator.failure = DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE);
-    world.load();
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADING);
-    assertRefused(ErrorCode.COLLECTION_NOT_FULLY_LOADED, "channel not available");
+  void retriesFailedWatch() {
+    fixture.delegator.failure = DbException.of(ErrorCode.CHANNEL_NOT_AVAILABLE);
+    fixture.load();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    assertRejected(ErrorCode.COLLECTION_NOT_FULLY_LOADED, "channel not available");
 
-    world.delegator.failure = null;
-    world.threads.advance(Duration.ofSeconds(1));
+    fixture.delegator.failure = null;
+    fixture.threads.advance(Duration.ofSeconds(1));
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
-  void loadedSegmentsSayWhere() {
-    world.flush(1, 100);
-    world.load();
+  void listsLoadedSegmentsWithTheirNode() {
+    fixture.flush(1, 100);
+    fixture.load();
 
     var segments =
-        world.await(world.loads.loadedSegments(CONTEXT, new ListLoadedSegments(ID))).segments();
+        fixture
+            .await(fixture.queryCoord.loadedSegments(CONTEXT, new ListLoadedSegments(ID)))
+            .segments();
 
     assertThat(segments)
         .singleElement()

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.id.NodeId;
 import io.elanus.role.coord.fixture.DataCoordFixture;
 import io.elanus.role.coord.fixture.FakeQueryNode;
-import io.elanus.role.coord.load.ReplicaNodes.Share;
+import io.elanus.role.coord.load.ReplicaNodes.GroupAssignment;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.QueryCoordService.Replica;
 import java.time.Duration;
@@ -19,219 +19,222 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 class ReplicaLoadTest {
-  private final DataCoordFixture world = new DataCoordFixture(2);
+  private final DataCoordFixture fixture = new DataCoordFixture(2);
 
-  private Map<Long, List<Long>> places() {
-    TreeMap<Long, List<Long>> places = new TreeMap<>();
-    world
-        .served()
+  private Map<Long, List<Long>> nodesBySegment() {
+    TreeMap<Long, List<Long>> nodes = new TreeMap<>();
+    fixture
+        .servedView()
         .segments()
         .forEach(copy ->
-            places
+            nodes
                 .computeIfAbsent(copy.segment().value(), _ -> new ArrayList<>())
                 .add(copy.node().value()));
-    return places;
+    return nodes;
   }
 
   @Test
   void eachReplicaHasEverySegmentOnANodeOfItsGroup() {
-    world.addQueryNode(7);
-    world.addQueryNode(8);
-    world.replicaNodes =
+    fixture.addQueryNode(7);
+    fixture.addQueryNode(8);
+    fixture.replicaNodes =
         List.of(
-            new Share("g", 1, List.of(QUERY)),
-            new Share("g", 1, List.of(new NodeId(7), new NodeId(8))));
+            new GroupAssignment("g", 1, List.of(QUERY)),
+            new GroupAssignment("g", 1, List.of(new NodeId(7), new NodeId(8))));
     for (int i = 1; i <= 20; i++) {
-      world.flush(i, 10);
+      fixture.flush(i, 10);
     }
 
-    world.load();
+    fixture.load();
 
-    assertThat(places()).hasSize(20);
-    assertThat(places().values())
+    assertThat(nodesBySegment()).hasSize(20);
+    assertThat(nodesBySegment().values())
         .allSatisfy(nodes -> assertThat(nodes).hasSize(2).contains(QUERY.value()))
         .anySatisfy(nodes -> assertThat(nodes).contains(7L))
         .anySatisfy(nodes -> assertThat(nodes).contains(8L));
-    assertThat(world.shards().replicas())
+    assertThat(fixture.shards().replicas())
         .containsExactly(
             new Replica("g", List.of(QUERY)),
             new Replica("g", List.of(new NodeId(7), new NodeId(8))));
   }
 
   @Test
-  void aLoadHasEndedWhenEachReplicaHasItsCopies() {
+  void loadCompletesWhenEachReplicaHasItsCopies() {
     NodeId other = new NodeId(7);
-    FakeQueryNode second = world.addQueryNode(other.value());
-    second.auto = false;
-    world.replicaNodes = List.of(new Share("g", 3, List.of(QUERY, other)));
-    world.flush(1, 10);
+    FakeQueryNode second = fixture.addQueryNode(other.value());
+    second.autoComplete = false;
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 3, List.of(QUERY, other)));
+    fixture.flush(1, 10);
 
-    world.load();
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADING);
-    assertThat(world.status().progress()).isBetween(1, 99);
+    fixture.load();
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADING);
+    assertThat(fixture.status().progress()).isBetween(1, 99);
     second.finish(second.loading.getFirst());
-    world.threads.pump();
+    fixture.threads.pump();
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED); // There is no third node.
-    world.addQueryNode(8).auto = false;
-    world.replicaNodes = List.of(new Share("g", 3, List.of(QUERY, other, new NodeId(8))));
-    world.threads.advance(Duration.ofSeconds(2));
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED); // There is no third node.
+    fixture.addQueryNode(8).autoComplete = false;
+    fixture.replicaNodes =
+        List.of(new GroupAssignment("g", 3, List.of(QUERY, other, new NodeId(8))));
+    fixture.threads.advance(Duration.ofSeconds(2));
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
-  void aLoadEndsWithoutTheCopyOfANodeThatIsGone() {
+  void loadCompletesWithoutCopyOnLostNode() {
     NodeId other = new NodeId(7);
-    world.addQueryNode(other.value()).auto = false;
-    world.replicaNodes = List.of(new Share("g", 2, List.of(QUERY, other)));
-    world.flush(1, 10);
-    world.load();
+    fixture.addQueryNode(other.value()).autoComplete = false;
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY, other)));
+    fixture.flush(1, 10);
+    fixture.load();
 
-    world.queryNodes.down(other);
-    world.replicaNodes = List.of(new Share("g", 2, List.of(QUERY)));
-    world.threads.advance(Duration.ofSeconds(2));
+    fixture.queryNodes.down(other);
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY)));
+    fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
-  void aNodeThatCantLoadASegmentKeepsItFromNoOther() {
+  void loadFailureOnOneNodeDoesNotDelayOthers() {
     NodeId bad = new NodeId(7);
-    FakeQueryNode failing = world.addQueryNode(bad.value());
-    failing.auto = false;
-    world.replicaNodes = List.of(new Share("g", 1, List.of(bad)));
-    world.flush(1, 10);
-    world.load();
+    FakeQueryNode failing = fixture.addQueryNode(bad.value());
+    failing.autoComplete = false;
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(bad)));
+    fixture.flush(1, 10);
+    fixture.load();
     for (int i = 0; i < 10; i++) {
       List.copyOf(failing.loading).forEach(failing::fail);
-      world.threads.advance(Duration.ofSeconds(10));
+      fixture.threads.advance(Duration.ofSeconds(10));
     }
     List.copyOf(failing.loading).forEach(failing::fail);
 
-    world.replicaNodes = List.of(new Share("g", 2, List.of(QUERY, bad)));
-    world.threads.advance(Duration.ofSeconds(2));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY, bad)));
+    fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
   }
 
   /// A coordinator placed a segment on one node and ended; the next one wants it on another.
-  private FakeQueryNode placedBefore(NodeId first) {
-    FakeQueryNode node = world.addQueryNode(first.value());
-    world.replicaNodes = List.of(new Share("g", 1, List.of(first)));
-    world.flush(1, 10);
-    world.load();
+  private FakeQueryNode loadThenReassign(NodeId first) {
+    FakeQueryNode node = fixture.addQueryNode(first.value());
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(first)));
+    fixture.flush(1, 10);
+    fixture.load();
     assertThat(node.loaded).hasSize(1);
-    world.replicaNodes = List.of(new Share("g", 1, List.of(QUERY)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY)));
     return node;
   }
 
   @Test
-  void copiesThatACoordinatorBeforePlacedElsewhereAreReleased() {
-    FakeQueryNode before = placedBefore(new NodeId(7));
+  void releasesStrayCopiesOfPreviousCoordinator() {
+    FakeQueryNode previousNode = loadThenReassign(new NodeId(7));
 
-    world.restart();
-    world.threads.advance(Duration.ofSeconds(20));
+    fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(20));
 
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
-    assertThat(before.loaded).isEmpty();
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(previousNode.loaded).isEmpty();
   }
 
   @Test
-  void aReleaseThatACoordinatorBeforeBeganIsEnded() {
-    FakeQueryNode before = placedBefore(new NodeId(7));
+  void finishesReleaseOfPreviousCoordinator() {
+    FakeQueryNode previousNode = loadThenReassign(new NodeId(7));
 
-    world.catalog.loads.remove(ID);
-    world.restart();
-    world.threads.advance(Duration.ofSeconds(20));
+    fixture.catalog.loads.remove(ID);
+    fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(20));
 
-    assertThat(before.loaded).isEmpty();
-    assertThat(world.delegator.shards).isEmpty();
-    world.load();
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(previousNode.loaded).isEmpty();
+    assertThat(fixture.delegator.shards).isEmpty();
+    fixture.load();
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
 
   @Test
   void segmentsOfADroppedCollectionAreReleased() {
-    FakeQueryNode before = placedBefore(new NodeId(7));
+    FakeQueryNode previousNode = loadThenReassign(new NodeId(7));
 
-    world.catalog.loads.remove(ID);
-    world.catalog.collections.remove(ID);
-    world.restart();
-    world.threads.advance(Duration.ofSeconds(20));
+    fixture.catalog.loads.remove(ID);
+    fixture.catalog.collections.remove(ID);
+    fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(20));
 
-    assertThat(before.loaded).isEmpty();
+    assertThat(previousNode.loaded).isEmpty();
   }
 
   @Test
-  void whoMayHaveASuccessorReleasesNothingOfIts() {
-    FakeQueryNode before = placedBefore(new NodeId(7));
+  void releasesNoStraysWithoutLeadership() {
+    FakeQueryNode previousNode = loadThenReassign(new NodeId(7));
 
-    world.leads = false;
-    world.restart();
-    world.threads.advance(Duration.ofSeconds(20));
+    fixture.isLeader = false;
+    fixture.restart();
+    fixture.threads.advance(Duration.ofSeconds(20));
 
-    assertThat(before.loaded).hasSize(1);
+    assertThat(previousNode.loaded).hasSize(1);
   }
 
   @Test
-  void segmentsMoveWithTheirGroupAndAreServedMeanwhile() {
+  void servesSegmentsWhileTheyMoveWithTheirGroup() {
     NodeId other = new NodeId(7);
-    FakeQueryNode target = world.addQueryNode(other.value());
-    target.auto = false;
-    world.replicaNodes = List.of(new Share("g", 1, List.of(QUERY)));
-    world.flush(1, 10);
-    world.load();
+    FakeQueryNode target = fixture.addQueryNode(other.value());
+    target.autoComplete = false;
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY)));
+    fixture.flush(1, 10);
+    fixture.load();
 
-    world.replicaNodes = List.of(new Share("g", 1, List.of(other)));
-    world.threads.advance(Duration.ofSeconds(2));
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
-    assertThat(world.await(world.loads.places())).isEqualTo(Map.of(ID, Set.of(QUERY)));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(other)));
+    fixture.threads.advance(Duration.ofSeconds(2));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(fixture.await(fixture.queryCoord.servingNodes()))
+        .isEqualTo(Map.of(ID, Set.of(QUERY)));
     target.finish(target.loading.getFirst());
-    world.threads.pump();
+    fixture.threads.pump();
 
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(other.value())));
-    assertThat(world.loadedIds()).isEmpty();
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(other.value())));
+    assertThat(fixture.loadedIds()).isEmpty();
     assertThat(target.loaded).hasSize(1);
   }
 
   @Test
-  void aReplicaWhoseGroupHasNoNodesStaysWhereItIs() {
-    world.replicaNodes = List.of(new Share("g", 1, List.of(QUERY)));
-    world.flush(1, 10);
-    world.load();
+  void keepsReplicaWhenGroupLosesAllNodes() {
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(QUERY)));
+    fixture.flush(1, 10);
+    fixture.load();
 
-    world.replicaNodes = List.of(new Share("g", 1, List.of()));
-    world.threads.advance(Duration.ofSeconds(2));
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of()));
+    fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
   }
 
   @Test
-  void whatIsLoadedIsReadThoughItsGroupsHaveNoNodes() {
-    world.replicaNodes = List.of(new Share("g", 1, List.of()));
-    world.flush(1, 10);
-    world.load();
-    world.flush(2, 10);
-    world.threads.advance(Duration.ofSeconds(2));
+  void fallsBackToAnyNodeWhenGroupsAreEmpty() {
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of()));
+    fixture.flush(1, 10);
+    fixture.load();
+    fixture.flush(2, 10);
+    fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value()), 2L, List.of(QUERY.value())));
+    assertThat(nodesBySegment())
+        .isEqualTo(Map.of(1L, List.of(QUERY.value()), 2L, List.of(QUERY.value())));
   }
 
   @Test
-  void aLostNodeLeavesTheCopiesOfTheOthers() {
+  void keepsRemainingCopiesWhenNodeIsLost() {
     NodeId other = new NodeId(7);
-    world.addQueryNode(other.value());
-    world.replicaNodes = List.of(new Share("g", 2, List.of(QUERY, other)));
-    world.flush(1, 10);
-    world.load();
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(QUERY.value(), other.value())));
+    fixture.addQueryNode(other.value());
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(QUERY, other)));
+    fixture.flush(1, 10);
+    fixture.load();
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value(), other.value())));
 
-    world.queryNodes.down(QUERY);
-    world.replicaNodes = List.of(new Share("g", 2, List.of(other)));
-    world.threads.advance(Duration.ofSeconds(2));
+    fixture.queryNodes.down(QUERY);
+    fixture.replicaNodes = List.of(new GroupAssignment("g", 2, List.of(other)));
+    fixture.threads.advance(Duration.ofSeconds(2));
 
-    assertThat(places()).isEqualTo(Map.of(1L, List.of(other.value())));
-    assertThat(world.status().state()).isEqualTo(LoadState.LOADED);
+    assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(other.value())));
+    assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
 }

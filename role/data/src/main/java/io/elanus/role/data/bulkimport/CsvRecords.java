@@ -29,7 +29,7 @@ final class CsvRecords implements AutoCloseable {
     this.separator = separator;
   }
 
-  /// The values of the next record; null at the end. Throws [MalformedFile].
+  /// The values of the next record; null at the end. Throws [MalformedFileException].
   @Nullable List<String> next() {
     int first = read();
     while (first == '\n') {
@@ -58,7 +58,7 @@ final class CsvRecords implements AutoCloseable {
     int next = first;
     while (!ends(next)) {
       if (next == '"') {
-        throw new MalformedFile("a quote stands within a value that has none around it");
+        throw new MalformedFileException("a quote stands within a value that has none around it");
       }
       value.append((char) next);
       next = read();
@@ -70,7 +70,7 @@ final class CsvRecords implements AutoCloseable {
     while (true) {
       int next = read(true);
       if (next == END) {
-        throw new MalformedFile("a quoted value has no end");
+        throw new MalformedFileException("a quoted value has no end");
       }
       if (next == '"') {
         next = read();
@@ -78,7 +78,7 @@ final class CsvRecords implements AutoCloseable {
           return next;
         }
         if (next != '"') {
-          throw new MalformedFile("a quoted value goes on behind its last quote");
+          throw new MalformedFileException("a quoted value goes on behind its last quote");
         }
       }
       value.append((char) next);

@@ -20,55 +20,55 @@ final class NpyColumn {
   private final int rowBytes;
   private final BatchMemory memory;
 
-  /// Throws [MalformedFile] for an array that is no column of the field.
+  /// Throws [MalformedFileException] for an array that is no column of the field.
   NpyColumn(ImportFiles files, String path, FieldSchema field, BatchMemory memory) {
     this.memory = memory;
     this.files = files;
     this.path = path;
     this.field = field;
     long size = files.sizeBytes(path);
-    byte[] begin = files.range(path, 0, (int) Math.min(size, NpyHeader.MAX_BYTES));
+    byte[] prefix = files.range(path, 0, (int) Math.min(size, NpyHeader.MAX_BYTES));
     try {
-      this.header = NpyHeader.read(begin);
+      this.header = NpyHeader.read(prefix);
       check();
       this.rowBytes = Math.toIntExact(Math.multiplyExact(header.width(), header.itemBytes()));
-      long needed = Math.addExact(header.dataFrom(), Math.multiplyExact(header.rows(), rowBytes));
+      long needed = Math.addExact(header.dataOffset(), Math.multiplyExact(header.rows(), rowBytes));
       if (size < needed) {
-        throw new MalformedFile("has " + size + " bytes of " + needed);
+        throw new MalformedFileException("has " + size + " bytes of " + needed);
       }
-    } catch (MalformedFile e) {
-      throw named(e.getOriginalMessage(), e);
+    } catch (MalformedFileException e) {
+      throw malformed(e.getOriginalMessage(), e);
     } catch (ArithmeticException | NumberFormatException e) {
-      throw named("has a shape out of range", e);
+      throw malformed("has a shape out of range", e);
     }
   }
 
-  private MalformedFile named(String why, RuntimeException cause) {
-    return new MalformedFile("file " + path + ": " + why, cause);
+  private MalformedFileException malformed(String reason, RuntimeException cause) {
+    return new MalformedFileException("file " + path + ": " + reason, cause);
   }
 
   private void check() {
     DataType type = field.type();
-    int wanted = type.isVector() ? 2 : 1;
-    if (!takes(type)) {
-      throw new MalformedFile(
+    int expectedRank = type.isVector() ? 2 : 1;
+    if (!accepts(type)) {
+      throw new MalformedFileException(
           "expected element type '%s' for field '%s', got type '%s'"
               .formatted(type.wireName(), field.name(), header.elementType()));
     }
-    if (header.shape().size() != wanted) {
-      throw new MalformedFile(
+    if (header.shape().size() != expectedRank) {
+      throw new MalformedFileException(
           "expected shape '%d' for %s field '%s', got shape '%d'"
-              .formatted(wanted, type.wireName(), field.name(), header.shape().size()));
+              .formatted(expectedRank, type.wireName(), field.name(), header.shape().size()));
     }
     long dim = dim();
     if (type.isVector() && dim != field.dim()) {
-      throw new MalformedFile(
+      throw new MalformedFileException(
           "expected dim '%d' for %s field '%s', got dim '%d'"
               .formatted(field.dim(), type.wireName(), field.name(), dim));
     }
   }
 
-  private boolean takes(DataType type) {
+  private boolean accepts(DataType type) {
     char kind = header.kind();
     int bytes = header.itemBytes();
     return switch (type) {
@@ -79,7 +79,7 @@ final class NpyColumn {
       case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR -> kind == 'u' && bytes == 1;
       case INT8_VECTOR -> kind == 'i' && bytes == 1;
       case ARRAY, SPARSE_FLOAT_VECTOR, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
-          throw new MalformedFile(
+          throw new MalformedFileException(
               "unsupported importing numpy files for collection with data type: "
                   + type.wireName());
     };
@@ -111,7 +111,7 @@ final class NpyColumn {
     byte[] rows =
         header.columnMajor()
             ? transpose(from, count)
-            : files.range(path, header.dataFrom() + from * rowBytes, count * rowBytes);
+            : files.range(path, header.dataOffset() + from * rowBytes, count * rowBytes);
     return ByteBuffer.wrap(rows).order(header.order());
   }
 
@@ -120,7 +120,7 @@ final class NpyColumn {
     byte[] rows = new byte[count * rowBytes];
     for (int element = 0; element < rowBytes / itemBytes; element++) {
       memory.workspace().check();
-      long offset = header.dataFrom() + (element * header.rows() + from) * itemBytes;
+      long offset = header.dataOffset() + (element * header.rows() + from) * itemBytes;
       byte[] items = files.range(path, offset, count * itemBytes);
       for (int row = 0; row < count; row++) {
         System.arraycopy(
@@ -132,66 +132,68 @@ final class NpyColumn {
 
   /// The `i`-th of the rows that were read.
   JsonNode value(ByteBuffer rows, int i) {
-    int at = i * rowBytes;
+    int offset = i * rowBytes;
     return switch (field.type()) {
-      case FLOAT_VECTOR -> NODES.binaryNode(floats(rows, at));
+      case FLOAT_VECTOR -> NODES.binaryNode(floats(rows, offset));
       case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, INT8_VECTOR -> {
         byte[] vector = new byte[rowBytes];
-        rows.get(at, vector);
+        rows.get(offset, vector);
         yield NODES.binaryNode(vector);
       }
-      default -> scalar(rows, at);
+      default -> scalar(rows, offset);
     };
   }
 
-  private byte[] floats(ByteBuffer rows, int at) {
+  private byte[] floats(ByteBuffer rows, int offset) {
     int dim = (int) header.width();
     ByteBuffer vector = ByteBuffer.allocate(4 * dim).order(ByteOrder.LITTLE_ENDIAN);
     for (int i = 0; i < dim; i++) {
-      vector.putFloat((float) real(rows, at + i * header.itemBytes()));
+      vector.putFloat((float) floatingPoint(rows, offset + i * header.itemBytes()));
     }
     return vector.array();
   }
 
-  private double real(ByteBuffer rows, int at) {
-    return header.itemBytes() == 4 ? rows.getFloat(at) : rows.getDouble(at);
+  private double floatingPoint(ByteBuffer rows, int offset) {
+    return header.itemBytes() == 4 ? rows.getFloat(offset) : rows.getDouble(offset);
   }
 
-  private JsonNode scalar(ByteBuffer rows, int at) {
+  private JsonNode scalar(ByteBuffer rows, int offset) {
     return switch (header.kind()) {
-      case 'b' -> NODES.booleanNode(rows.get(at) != 0);
+      case 'b' -> NODES.booleanNode(rows.get(offset) != 0);
       case 'i' ->
           NODES.numberNode(
               switch (header.itemBytes()) {
-                case 1 -> rows.get(at);
-                case 2 -> rows.getShort(at);
-                case 4 -> rows.getInt(at);
-                default -> rows.getLong(at);
+                case 1 -> rows.get(offset);
+                case 2 -> rows.getShort(offset);
+                case 4 -> rows.getInt(offset);
+                default -> rows.getLong(offset);
               });
-      case 'f' -> NODES.numberNode(real(rows, at));
-      default -> TextCell.reserving(field.name(), field, text(rows, at), memory);
+      case 'f' -> NODES.numberNode(floatingPoint(rows, offset));
+      default -> CellParser.reserveAndParse(field.name(), field, string(rows, offset), memory);
     };
   }
 
   /// Shorter texts are filled up with zeros.
-  private String text(ByteBuffer rows, int at) {
+  private String string(ByteBuffer rows, int offset) {
     int bytes = header.kind() == 'U' ? 4 : 1;
     int length = rowBytes / bytes;
     while (length > 0
-        && (bytes == 4 ? rows.getInt(at + 4 * length - 4) : rows.get(at + length - 1)) == 0) {
+        && (bytes == 4 ? rows.getInt(offset + 4 * length - 4) : rows.get(offset + length - 1))
+            == 0) {
       length--;
     }
     if (bytes == 1) {
       byte[] text = new byte[length];
-      rows.get(at, text);
-      return TextCell.decode(field.name(), text);
+      rows.get(offset, text);
+      return CellParser.decode(field.name(), text);
     }
     StringBuilder characters = new StringBuilder();
     for (int i = 0; i < length; i++) {
-      int codePoint = rows.getInt(at + 4 * i);
+      int codePoint = rows.getInt(offset + 4 * i);
       if (!Character.isValidCodePoint(codePoint)
           || Character.getType(codePoint) == Character.SURROGATE) {
-        throw new MalformedFile("column '" + field.name() + "' holds what is no character");
+        throw new MalformedFileException(
+            "column '" + field.name() + "' holds what is no character");
       }
       characters.appendCodePoint(codePoint);
     }

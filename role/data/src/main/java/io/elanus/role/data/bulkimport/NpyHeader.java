@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /// What a NumPy array file says of itself (NEP 1). `kind` and `itemBytes` are those of its
 /// elements: `b` booleans, `i` and `u` integers, `f` floats, `U` and `S` texts. The elements follow
-/// from byte `dataFrom` on, row by row unless `columnMajor` (Fortran order).
+/// from byte `dataOffset` on, row by row unless `columnMajor` (Fortran order).
 ///
 /// | bytes | what |
 /// | --- | --- |
@@ -25,7 +25,7 @@ record NpyHeader(
     ByteOrder order,
     List<Long> shape,
     boolean columnMajor,
-    int dataFrom) {
+    int dataOffset) {
   private static final String MAGIC = "\u0093NUMPY";
   private static final Pattern ELEMENT =
       Pattern.compile("'descr':\\s*'([<>|=]?)([a-zA-Z])(\\d{1,9})'");
@@ -39,27 +39,27 @@ record NpyHeader(
     shape = List.copyOf(shape);
   }
 
-  /// Throws [MalformedFile].
-  static NpyHeader read(byte[] begin) {
-    String text = new String(begin, StandardCharsets.ISO_8859_1);
-    if (!text.startsWith(MAGIC) || begin.length < 12) {
-      throw new MalformedFile("is no NumPy file");
+  /// Throws [MalformedFileException].
+  static NpyHeader read(byte[] prefix) {
+    String text = new String(prefix, StandardCharsets.ISO_8859_1);
+    if (!text.startsWith(MAGIC) || prefix.length < 12) {
+      throw new MalformedFileException("is no NumPy file");
     }
-    boolean old = begin[6] == 1;
-    int from = old ? 10 : 12;
+    boolean isVersion1 = prefix[6] == 1;
+    int from = isVersion1 ? 10 : 12;
     long length = text.charAt(8) | text.charAt(9) << 8;
-    if (!old) {
+    if (!isVersion1) {
       length |= (long) text.charAt(10) << 16 | (long) text.charAt(11) << 24;
     }
-    if (from + length > begin.length) {
-      throw new MalformedFile("has a header of " + length + " bytes");
+    if (from + length > prefix.length) {
+      throw new MalformedFileException("has a header of " + length + " bytes");
     }
-    int dataFrom = (int) (from + length);
-    String header = text.substring(from, dataFrom);
+    int dataOffset = (int) (from + length);
+    String header = text.substring(from, dataOffset);
     Matcher element = ELEMENT.matcher(header);
     Matcher shape = SHAPE.matcher(header);
     if (!element.find() || !shape.find()) {
-      throw new MalformedFile("has a header that is not understood: " + header.strip());
+      throw new MalformedFileException("has a header that is not understood: " + header.strip());
     }
     List<Long> sizes = sizes(shape.group(1));
 
@@ -67,7 +67,7 @@ record NpyHeader(
         Math.multiplyExact(
             Integer.parseInt(element.group(3)), element.group(2).equals("U") ? 4 : 1);
     if (itemBytes == 0) { // Then a file of no size could have any number of rows.
-      throw new MalformedFile("has elements of 0 bytes");
+      throw new MalformedFileException("has elements of 0 bytes");
     }
     return new NpyHeader(
         element.group(2).charAt(0),
@@ -75,7 +75,7 @@ record NpyHeader(
         element.group(1).equals(">") ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN,
         sizes,
         sizes.size() > 1 && COLUMN_MAJOR.matcher(header).find(),
-        dataFrom);
+        dataOffset);
   }
 
   private static List<Long> sizes(String tuple) {

@@ -2,8 +2,8 @@ package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.data.parquet.LeafType;
 import io.elanus.role.data.parquet.SchemaNode;
-import io.elanus.role.data.parquet.ValueType;
 import java.util.Locale;
 import java.util.UUID;
 
@@ -14,9 +14,9 @@ import java.util.UUID;
 final class ParquetTypes {
   private ParquetTypes() {}
 
-  /// Throws [MalformedFile] if `field` cannot hold the values of `column`.
+  /// Throws [MalformedFileException] if `field` cannot hold the values of `column`.
   static void check(FieldSchema field, SchemaNode column) {
-    ValueType type = column.type();
+    LeafType type = column.type();
     boolean sparse = field.type() == DataType.SPARSE_FLOAT_VECTOR;
     if (column.isList()) {
       require(
@@ -25,7 +25,7 @@ final class ParquetTypes {
       require(sparse, field, "struct");
     } else {
       boolean plain =
-          type.logical() == ValueType.Logical.NONE || type.logical() == ValueType.Logical.STRING;
+          type.logical() == LeafType.Logical.NONE || type.logical() == LeafType.Logical.STRING;
       require(
           accepts(field, type),
           field,
@@ -35,13 +35,13 @@ final class ParquetTypes {
 
   private static void require(boolean accepted, FieldSchema field, String actual) {
     if (!accepted) {
-      throw new MalformedFile(
+      throw new MalformedFileException(
           "expect '%s' type for field '%s', but got '%s' type"
               .formatted(field.type().wireName(), field.name(), actual.toLowerCase(Locale.ROOT)));
     }
   }
 
-  private static boolean accepts(FieldSchema field, ValueType column) {
+  private static boolean accepts(FieldSchema field, LeafType column) {
     DataType type = field.type();
     boolean numeric = type.isInteger() || type.isFloating();
     return switch (column.logical()) {

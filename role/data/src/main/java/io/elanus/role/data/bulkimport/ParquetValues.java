@@ -17,7 +17,7 @@ record ParquetValues(CollectionSchema schema, BatchMemory memory) {
   JsonNode convert(String column, JsonNode value) {
     FieldSchema field = schema.field(column);
     if (value.isString()) {
-      return TextCell.reserving(column, field, value.stringValue(), memory);
+      return CellParser.reserveAndParse(column, field, value.stringValue(), memory);
     }
     if (field == null) {
       return value;
@@ -40,7 +40,7 @@ record ParquetValues(CollectionSchema schema, BatchMemory memory) {
 
   private static JsonNode string(String column, JsonNode value) {
     return value.isBinary()
-        ? NODES.stringNode(TextCell.decode(column, value.binaryValue()))
+        ? NODES.stringNode(CellParser.decode(column, value.binaryValue()))
         : value;
   }
 
@@ -50,7 +50,7 @@ record ParquetValues(CollectionSchema schema, BatchMemory memory) {
     if (VectorValues.isRounded(field.type())
         && value.path(0).isIntegralNumber()
         && value.size() != 2 * field.dim()) {
-      throw new MalformedFile(
+      throw new MalformedFileException(
           "column '%s': expected %d bytes for dim %d, got %d"
               .formatted(field.name(), 2 * field.dim(), field.dim(), value.size()));
     }

@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 interface RowSource extends AutoCloseable {
 
   /// The next rows; empty at the end. Throws [tools.jackson.core.JacksonException], most often a
-  /// [MalformedFile], for a file that has another form than its name says.
+  /// [MalformedFileException], for a file that has another form than its name says.
   List<JsonNode> next();
 
   /// How many rows were read, those of a call that failed too.

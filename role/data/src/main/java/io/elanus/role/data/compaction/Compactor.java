@@ -30,7 +30,7 @@ public final class Compactor {
     try {
       return request.sortedBy() == null
           ? merge(request)
-          : new Clustering(store, request, request.sortedBy(), workspace).run();
+          : new ClusteringCompactor(store, request, request.sortedBy(), workspace).run();
     } catch (RuntimeException e) {
       request.outputs().forEach(output -> removeLeftovers(output.path(), e));
       throw e;
@@ -50,10 +50,10 @@ public final class Compactor {
     if (request.inputs().isEmpty() || request.outputs().isEmpty()) {
       throw DbException.invalid("compaction without inputs or outputs");
     }
-    SegmentMeta.Place place = request.inputs().getFirst().place();
+    SegmentMeta.Place location = request.inputs().getFirst().place();
     for (SegmentMeta input : request.inputs()) {
-      if (!input.place().equals(place)) {
-        throw DbException.invalid("compaction of one place", place, input.place());
+      if (!input.place().equals(location)) {
+        throw DbException.invalid("compaction of one place", location, input.place());
       }
     }
   }
@@ -62,14 +62,14 @@ public final class Compactor {
     Compact.Output output = request.outputs().getFirst();
     CollectionSchema schema = request.collection().schema();
     SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
-    try (Inputs inputs = new Inputs(store, workspace)) {
+    try (InputSegments inputs = new InputSegments(store, workspace)) {
       List<LiveRows> live = inputs.live(request.inputs(), DeadRowFilter.of(request));
       inputs.verify();
       for (LiveRows input : live) {
         input.segment().follow(schema);
         boolean isWhole = input.rows().length == input.segment().rows();
         writer.add(
-            isWhole ? input.segment().columns() : new RowGather(workspace).take(schema, input),
+            isWhole ? input.segment().columns() : new RowGatherer(workspace).take(schema, input),
             input.timestamps());
       }
       return writer.rows() == 0 ? List.of() : List.of(finish(request, output, writer, workspace));
@@ -79,8 +79,8 @@ public final class Compactor {
   /// Writes the files of one output.
   static SegmentMeta finish(
       Compact request, Compact.Output output, SegmentWriter writer, Workspace workspace) {
-    SegmentMeta.Place place = request.inputs().getFirst().place();
-    return SegmentMeta.written(output.id(), place, output.path(), writer.finish(workspace))
+    SegmentMeta.Place location = request.inputs().getFirst().place();
+    return SegmentMeta.written(output.id(), location, output.path(), writer.finish(workspace))
         .withDeletesApplied(output.readTs());
   }
 }

@@ -38,7 +38,7 @@ record DeadRowFilter(
       List<SealedSegment> segments, PartitionId partition, ObjectStore store, Workspace workspace) {
     for (DeltaLogMeta meta : deltas) {
       try (Workspace phase = workspace.phase()) {
-        Deletes log = Deletes.read(store, meta, readTs, phase);
+        DeltaLogEntries log = DeltaLogEntries.read(store, meta, readTs, phase);
         for (SealedSegment segment : segments) {
           phase.check();
           log.applyTo(segment, partition);
@@ -52,7 +52,7 @@ record DeadRowFilter(
     if (ttlMs > 0 && new HybridTs(segment.rowTsAt(row)).physicalMs() + ttlMs <= now) {
       return true;
     }
-    Column own = expiryField == null ? null : segment.column(expiryField.id());
-    return own != null && !own.isNull(row) && own.longAt(row) <= now * 1000;
+    Column expiryTimes = expiryField == null ? null : segment.column(expiryField.id());
+    return expiryTimes != null && !expiryTimes.isNull(row) && expiryTimes.longAt(row) <= now * 1000;
   }
 }

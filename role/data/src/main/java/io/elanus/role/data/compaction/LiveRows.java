@@ -5,28 +5,28 @@ import io.elanus.engine.segment.SealedSegment;
 import java.util.stream.IntStream;
 
 /// The rows of a stored segment that no delete covers and that have not expired, ascending. Valid
-/// while its [Inputs] are open.
+/// while its [InputSegments] are open.
 ///
 /// Confined to the caller.
 record LiveRows(SealedSegment segment, int[] rows) {
   /// Returns the rows that were written at or before `ts`.
   LiveRows asOf(HybridTs ts) {
-    return only(
+    return withRows(
         IntStream.of(rows)
             .filter(row -> ts.isAtLeast(new HybridTs(segment.rowTsAt(row))))
             .toArray());
   }
 
   /// Returns some rows of the same segment.
-  LiveRows only(int[] some) {
-    return new LiveRows(segment, some);
+  LiveRows withRows(int[] subset) {
+    return new LiveRows(segment, subset);
   }
 
   long[] timestamps() {
-    long[] stamps = new long[rows.length];
+    long[] timestamps = new long[rows.length];
     for (int i = 0; i < rows.length; i++) {
-      stamps[i] = segment.rowTsAt(rows[i]);
+      timestamps[i] = segment.rowTsAt(rows[i]);
     }
-    return stamps;
+    return timestamps;
   }
 }

@@ -8,7 +8,7 @@ import java.util.function.LongSupplier;
 ///
 /// Confined to the caller.
 final class DeltaDecoder implements LongSupplier {
-  private final Cursor in;
+  private final ByteCursor in;
   private final int miniblocks;
   private final int miniblockValues;
   private final int total;
@@ -21,7 +21,7 @@ final class DeltaDecoder implements LongSupplier {
   private int returned;
 
   DeltaDecoder(MemorySegment encoded) {
-    in = new Cursor(encoded);
+    in = new ByteCursor(encoded);
     int blockValues = in.count();
     miniblocks = in.count();
     ParquetException.check(
@@ -49,7 +49,7 @@ final class DeltaDecoder implements LongSupplier {
       if (index == 0) {
         nextMiniblock();
       }
-      value += minDelta + Cursor.unpack(packed, index, width);
+      value += minDelta + ByteCursor.unpack(packed, index, width);
     }
     returned++;
     return value;

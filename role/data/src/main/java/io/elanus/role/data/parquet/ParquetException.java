@@ -12,9 +12,9 @@ public final class ParquetException extends RuntimeException {
     super(message, cause);
   }
 
-  static void check(boolean condition, String otherwise) {
+  static void check(boolean condition, String message) {
     if (!condition) {
-      throw new ParquetException(otherwise);
+      throw new ParquetException(message);
     }
   }
 }

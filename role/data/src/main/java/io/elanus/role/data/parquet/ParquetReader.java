@@ -54,7 +54,7 @@ public final class ParquetReader implements AutoCloseable {
   private final SchemaNode root;
   private final Iterator<ThriftStruct> rowGroups;
   private final List<SchemaNode> selected = new ArrayList<>();
-  private final @Nullable ColumnReader[] leaves;
+  private final @Nullable ColumnChunkReader[] leaves;
   private long leftInGroup;
 
   /// Reads the footer.
@@ -71,7 +71,7 @@ public final class ParquetReader implements AutoCloseable {
       ThriftStruct footer = footer(buffers.newBuffer(), sizeBytes);
       this.root = SchemaNode.root(footer.structs(SCHEMA), workspace);
       this.rowGroups = footer.structs(ROW_GROUPS);
-      this.leaves = new @Nullable ColumnReader[root.endLeaf];
+      this.leaves = new @Nullable ColumnChunkReader[root.endLeaf];
     } catch (RuntimeException e) {
       buffers.close();
       throw inContext("footer", e);
@@ -80,13 +80,13 @@ public final class ParquetReader implements AutoCloseable {
 
   private static ThriftStruct footer(FileBuffers.Buffer buffer, long sizeBytes) {
     ParquetException.check(sizeBytes > TAIL_BYTES, "the file is too short");
-    Cursor tail = new Cursor(buffer.read(sizeBytes - TAIL_BYTES, TAIL_BYTES));
+    ByteCursor tail = new ByteCursor(buffer.read(sizeBytes - TAIL_BYTES, TAIL_BYTES));
     int length = tail.i32();
     int magic = tail.i32();
     ParquetException.check(magic != ENCRYPTED_MAGIC, "encryption is not supported");
     ParquetException.check(magic == MAGIC, "the file does not end with PAR1");
     ParquetException.check(length <= MAX_FOOTER_BYTES, "it is larger than 128 MB");
-    return new ThriftStruct(new Cursor(buffer.read(sizeBytes - TAIL_BYTES - length, length)));
+    return new ThriftStruct(new ByteCursor(buffer.read(sizeBytes - TAIL_BYTES - length, length)));
   }
 
   private static RuntimeException inContext(String where, RuntimeException error) {
@@ -111,11 +111,11 @@ public final class ParquetReader implements AutoCloseable {
 
   private void addReaders(SchemaNode node) {
     ParquetException.check(node.firstLeaf < node.endLeaf, "a group has no columns");
-    ValueType type = node.type();
+    LeafType type = node.type();
     if (type != null) {
       workspace.reserveHeap(READER_BYTES);
       leaves[node.firstLeaf] =
-          new ColumnReader(
+          new ColumnChunkReader(
               node, new ValueDecoder(type, buffers, reserve), buffers, scratch, workspace);
     }
     node.children().forEach(this::addReaders);
@@ -153,7 +153,7 @@ public final class ParquetReader implements AutoCloseable {
       return; // The offsets of an empty group point nowhere.
     }
     Iterator<ThriftStruct> chunks = group.structs(GROUP_CHUNKS);
-    for (ColumnReader leaf : leaves) {
+    for (ColumnChunkReader leaf : leaves) {
       ParquetException.check(chunks.hasNext(), "a column chunk is missing");
       ThriftStruct chunk = chunks.next();
       if (leaf != null) {
@@ -174,13 +174,13 @@ public final class ParquetReader implements AutoCloseable {
     }
   }
 
-  private ColumnReader leaf(int index) {
+  private ColumnChunkReader leaf(int index) {
     return Objects.requireNonNull(leaves[index]);
   }
 
   /// All leaves below a node agree on its shape, so the levels of the first one decide.
   private JsonNode read(SchemaNode node) {
-    ColumnReader first = leaf(node.firstLeaf);
+    ColumnChunkReader first = leaf(node.firstLeaf);
     if (first.definition() < node.definitionLevel) {
       reserve.accept(VALUE_BYTES);
       for (int i = node.firstLeaf; i < node.endLeaf; i++) {

@@ -35,7 +35,7 @@ public final class SchemaNode {
   private final boolean repeated;
   private final boolean annotatedList;
   private final boolean wrapper;
-  private final @Nullable ValueType type;
+  private final @Nullable LeafType type;
   private final List<SchemaNode> children;
 
   /// An entry with a lower definition level has no value for this node.
@@ -74,7 +74,7 @@ public final class SchemaNode {
         parent == null ? 0 : parent.definitionLevel + (repetition == Repetition.REQUIRED ? 0 : 1);
     repetitionLevel = parent == null ? 0 : parent.repetitionLevel + (repeated ? 1 : 0);
     int count = element.has(NUM_CHILDREN) ? element.count(NUM_CHILDREN) : 0;
-    type = count == 0 && element.has(TYPE) ? ValueType.of(element) : null;
+    type = count == 0 && element.has(TYPE) ? LeafType.of(element) : null;
     annotatedList = count == 1 && isAnnotatedList(element);
     this.firstLeaf = firstLeaf;
     List<SchemaNode> nodes = new ArrayList<>();
@@ -97,9 +97,9 @@ public final class SchemaNode {
   }
 
   private static boolean isAnnotatedList(ThriftStruct element) {
-    return element.has(ValueType.LOGICAL_TYPE)
-        ? element.struct(ValueType.LOGICAL_TYPE).has(LIST)
-        : element.has(ValueType.CONVERTED_TYPE) && element.count(ValueType.CONVERTED_TYPE) == LIST;
+    return element.has(LeafType.LOGICAL_TYPE)
+        ? element.struct(LeafType.LOGICAL_TYPE).has(LIST)
+        : element.has(LeafType.CONVERTED_TYPE) && element.count(LeafType.CONVERTED_TYPE) == LIST;
   }
 
   public String name() {
@@ -107,7 +107,7 @@ public final class SchemaNode {
   }
 
   /// Returns the type of the values, or null if this is not a leaf.
-  public @Nullable ValueType type() {
+  public @Nullable LeafType type() {
     return type;
   }
 

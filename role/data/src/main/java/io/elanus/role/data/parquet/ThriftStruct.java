@@ -32,11 +32,11 @@ final class ThriftStruct {
   private final int[] offsets = new int[FIELD_IDS];
 
   /// Consumes the struct at the position of `in`.
-  ThriftStruct(Cursor in) {
+  ThriftStruct(ByteCursor in) {
     this(in, 0);
   }
 
-  private ThriftStruct(Cursor in, int depth) {
+  private ThriftStruct(ByteCursor in, int depth) {
     bytes = in.rest();
     long start = in.position();
     int id = 0;
@@ -53,7 +53,7 @@ final class ThriftStruct {
     }
   }
 
-  private static void skip(Cursor in, int type, int depth) {
+  private static void skip(ByteCursor in, int type, int depth) {
     ParquetException.check(depth <= MAX_DEPTH, "the metadata is nested too deeply");
     switch (type) {
       case TRUE, FALSE, BYTE -> in.u8();
@@ -81,13 +81,13 @@ final class ThriftStruct {
     }
   }
 
-  private static int listSize(int header, Cursor in) {
+  private static int listSize(int header, ByteCursor in) {
     return header >> 4 == 0xF ? in.count() : header >> 4;
   }
 
-  private Cursor field(int id, int type) {
+  private ByteCursor field(int id, int type) {
     ParquetException.check(types[id] == type, "the metadata lacks a required field");
-    return new Cursor(bytes.asSlice(offsets[id]));
+    return new ByteCursor(bytes.asSlice(offsets[id]));
   }
 
   boolean has(int id) {
@@ -115,16 +115,16 @@ final class ThriftStruct {
   }
 
   /// Returns the one of `values` at the index that the field holds.
-  <E> E constant(int id, E[] values, String what) {
+  <E> E constant(int id, E[] values, String description) {
     int index = count(id);
     if (index >= values.length) {
-      throw new ParquetException(what + " " + index + " is not supported");
+      throw new ParquetException(description + " " + index + " is not supported");
     }
     return values[index];
   }
 
   MemorySegment binary(int id) {
-    Cursor in = field(id, BINARY);
+    ByteCursor in = field(id, BINARY);
     return in.take(in.count());
   }
 
@@ -133,7 +133,7 @@ final class ThriftStruct {
   }
 
   Iterator<ThriftStruct> structs(int id) {
-    Cursor in = field(id, LIST);
+    ByteCursor in = field(id, LIST);
     return IntStream.range(0, listSize(in.u8(), in)).mapToObj(_ -> new ThriftStruct(in)).iterator();
   }
 }

@@ -12,7 +12,7 @@ import tools.jackson.databind.JsonNode;
 ///
 /// Confined to the caller.
 final class ValueDecoder {
-  private final ValueType type;
+  private final LeafType type;
   private final LongConsumer reserve;
   private final FileBuffers.Buffer offsetBuffer;
   private final FileBuffers.Buffer previousBuffer;
@@ -20,13 +20,13 @@ final class ValueDecoder {
   private MemorySegment dictionaryOffsets = MemorySegment.NULL;
   private int dictionarySize;
 
-  private Encoding encoding = Encoding.PLAIN;
+  private ParquetEncoding encoding = ParquetEncoding.PLAIN;
   private MemorySegment page = MemorySegment.NULL;
   private @Nullable Supplier<JsonNode> values;
   private MemorySegment previous = MemorySegment.NULL;
   private long index;
 
-  ValueDecoder(ValueType type, FileBuffers buffers, LongConsumer reserve) {
+  ValueDecoder(LeafType type, FileBuffers buffers, LongConsumer reserve) {
     this.type = type;
     this.reserve = reserve;
     this.offsetBuffer = buffers.newBuffer();
@@ -37,10 +37,10 @@ final class ValueDecoder {
   void setDictionary(MemorySegment entries, int size) {
     dictionary = entries;
     dictionarySize = size;
-    if (type.physical() == ValueType.Physical.BYTE_ARRAY) {
+    if (type.physical() == LeafType.Physical.BYTE_ARRAY) {
       ParquetException.check(4L * size <= entries.byteSize(), "a dictionary is truncated");
       dictionaryOffsets = offsetBuffer.resize(4L * size);
-      Cursor in = new Cursor(entries);
+      ByteCursor in = new ByteCursor(entries);
       for (int i = 0; i < size; i++) {
         dictionaryOffsets.setAtIndex(ValueLayout.JAVA_INT, i, (int) in.position());
         in.take(in.i32());
@@ -48,7 +48,7 @@ final class ValueDecoder {
     }
   }
 
-  void setPage(Encoding pageEncoding, MemorySegment encoded) {
+  void setPage(ParquetEncoding pageEncoding, MemorySegment encoded) {
     encoding = pageEncoding;
     page = encoded;
     values = null; // Opened on demand: a page of nulls may lack even the header of its encoding.
@@ -57,28 +57,28 @@ final class ValueDecoder {
 
   JsonNode next() {
     if (values == null) {
-      values = open(new Cursor(page));
+      values = open(new ByteCursor(page));
     }
     return values.get();
   }
 
-  private Supplier<JsonNode> open(Cursor in) {
-    boolean bool = type.physical() == ValueType.Physical.BOOLEAN;
+  private Supplier<JsonNode> open(ByteCursor in) {
+    boolean bool = type.physical() == LeafType.Physical.BOOLEAN;
     return switch (encoding) {
-      case PLAIN -> bool ? numbers(() -> Cursor.unpack(page, index++, 1)) : () -> plain(in);
+      case PLAIN -> bool ? numbers(() -> ByteCursor.unpack(page, index++, 1)) : () -> plain(in);
       case PLAIN_DICTIONARY, RLE_DICTIONARY -> {
         int width = in.u8();
-        RunDecoder indexes = new RunDecoder(in.rest(), width);
+        RleHybridDecoder indexes = new RleHybridDecoder(in.rest(), width);
         yield () -> lookUp(indexes.getAsLong());
       }
       case RLE -> {
         require(bool);
-        yield numbers(new RunDecoder(in.take(in.i32()), 1));
+        yield numbers(new RleHybridDecoder(in.take(in.i32()), 1));
       }
       case DELTA_BINARY_PACKED -> {
         require(
-            type.physical() == ValueType.Physical.INT32
-                || type.physical() == ValueType.Physical.INT64);
+            type.physical() == LeafType.Physical.INT32
+                || type.physical() == LeafType.Physical.INT64);
         yield numbers(new DeltaDecoder(page));
       }
       case DELTA_LENGTH_BYTE_ARRAY -> {
@@ -112,7 +112,7 @@ final class ValueDecoder {
     return () -> type.toJson(bits.getAsLong());
   }
 
-  private JsonNode plain(Cursor in) {
+  private JsonNode plain(ByteCursor in) {
     return switch (type.physical()) {
       case INT32, FLOAT -> type.toJson(in.i32());
       case INT64, DOUBLE -> type.toJson(in.i64());
@@ -125,12 +125,12 @@ final class ValueDecoder {
   private JsonNode lookUp(long entry) {
     ParquetException.check(entry < dictionarySize, "a dictionary index is out of range");
     return switch (type.physical()) {
-      case BOOLEAN -> type.toJson(Cursor.unpack(dictionary, entry, 1));
+      case BOOLEAN -> type.toJson(ByteCursor.unpack(dictionary, entry, 1));
       case BYTE_ARRAY ->
           plain(
-              new Cursor(
+              new ByteCursor(
                   dictionary.asSlice(dictionaryOffsets.getAtIndex(ValueLayout.JAVA_INT, entry))));
-      default -> plain(new Cursor(dictionary.asSlice(entry * type.widthBytes())));
+      default -> plain(new ByteCursor(dictionary.asSlice(entry * type.widthBytes())));
     };
   }
 
@@ -142,7 +142,7 @@ final class ValueDecoder {
   private Supplier<MemorySegment> lengthPrefixed(MemorySegment encoded) {
     require(type.isBinary());
     DeltaDecoder lengths = new DeltaDecoder(encoded);
-    Cursor data = new Cursor(DeltaDecoder.after(encoded));
+    ByteCursor data = new ByteCursor(DeltaDecoder.after(encoded));
     return () -> {
       int length = (int) lengths.getAsLong();
       return data.take(length);
@@ -168,6 +168,6 @@ final class ValueDecoder {
       value[i] = page.get(ValueLayout.JAVA_BYTE, i * count + index);
     }
     index++;
-    return plain(new Cursor(MemorySegment.ofArray(value)));
+    return plain(new ByteCursor(MemorySegment.ofArray(value)));
   }
 }

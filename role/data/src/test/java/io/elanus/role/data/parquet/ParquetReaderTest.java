@@ -146,7 +146,7 @@ class ParquetReaderTest {
     byte[] lists = new byte[100_000];
     Arrays.fill(lists, (byte) 0x19);
 
-    assertThatThrownBy(() -> new ThriftStruct(new Cursor(MemorySegment.ofArray(lists))))
+    assertThatThrownBy(() -> new ThriftStruct(new ByteCursor(MemorySegment.ofArray(lists))))
         .hasMessageContaining("nested too deeply");
   }
 }

@@ -1,0 +1,74 @@
+package io.elanus.role.coord.compaction;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.SegmentId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/// A compaction that a client asked for, as it is kept in the metadata store until all is done.
+/// With `sortedBy` it puts rows in the order of that field.
+///
+/// Immutable.
+record CompactionJob(
+    long id, CollectionId collectionId, List<Step> steps, @Nullable FieldId sortedBy) {
+  enum State {
+    EXECUTING,
+    DONE,
+    FAILED
+  }
+
+  /// There are no inputs until the step is planned, and no `target` until it is done.
+  record Step(
+      List<SegmentId> inputs,
+      List<SegmentId> target,
+      State state,
+      @JsonInclude(JsonInclude.Include.NON_NULL) @Nullable String reason) {
+    static final Step UNPLANNED = new Step(List.of(), List.of(), State.EXECUTING, null);
+
+    Step {
+      inputs = List.copyOf(inputs);
+      target = List.copyOf(target);
+    }
+  }
+
+  CompactionJob {
+    steps = List.copyOf(steps);
+  }
+
+  CompactionJob with(List<CompactionPlan> plans) {
+    List<Step> planned =
+        plans.stream().map(p -> new Step(p.inputs(), List.of(), State.EXECUTING, null)).toList();
+    return new CompactionJob(id, collectionId, planned, sortedBy);
+  }
+
+  CompactionJob with(int step, List<SegmentId> target, State state) {
+    return replace(step, new Step(steps.get(step).inputs(), target, state, null));
+  }
+
+  CompactionJob failed(int step, String reason) {
+    return replace(step, new Step(steps.get(step).inputs(), List.of(), State.FAILED, reason));
+  }
+
+  /// Returns the reason of the first failed step, or an empty string.
+  String failReason() {
+    return steps.stream().map(Step::reason).filter(Objects::nonNull).findFirst().orElse("");
+  }
+
+  private CompactionJob replace(int index, Step step) {
+    List<Step> changed = new ArrayList<>(steps);
+    changed.set(index, step);
+    return new CompactionJob(id, collectionId, changed, sortedBy);
+  }
+
+  boolean isPlanned() {
+    return steps.stream().noneMatch(step -> step.inputs().isEmpty());
+  }
+
+  int count(State state) {
+    return (int) steps.stream().filter(s -> s.state() == state).count();
+  }
+}

@@ -1,0 +1,271 @@
+package io.elanus.role.coord.compaction;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.RangeResult;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentChange;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.IdPool;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.service.DataCoordService.CompactionStarted;
+import io.elanus.wire.service.DataCoordService.CompactionStatus;
+import io.elanus.wire.service.DataCoordService.MergedSegments;
+import java.util.Collections;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Compactions that clients asked for and ask after. A job is stored before it is answered; its
+/// steps change in the transactions of their swaps, and those that a restart finds unfinished run
+/// again.
+///
+/// Owned by: the coordinator's data loop.
+public final class CompactionJobs {
+  private static final String KEY_PREFIX = "segments/compaction/";
+  private static final int MAX_FINISHED = 1000;
+  private static final CompactionStarted NOTHING_TO_DO = new CompactionStarted(-1, 0);
+
+  private final FencedStore store;
+  private final DataLoop loop;
+  private final SegmentCatalog segments;
+  private final CompactionScheduler scheduler;
+  private final IdPool ids;
+  private final TreeMap<Long, CompactionJob> jobs = new TreeMap<>();
+
+  public CompactionJobs(
+      FencedStore store,
+      DataLoop loop,
+      SegmentCatalog segments,
+      CompactionScheduler scheduler,
+      IdPool ids) {
+    this.store = store;
+    this.loop = loop;
+    this.segments = segments;
+    this.scheduler = scheduler;
+    this.ids = ids;
+  }
+
+  /// Reads the jobs; [#resume] goes on with them.
+  public CompletableFuture<Void> open() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    loop.whenComplete(
+        store.prefix(KEY_PREFIX),
+        outcome -> {
+          switch (outcome) {
+            case CallOutcome.Failure<RangeResult>(var error) -> done.completeExceptionally(error);
+            case CallOutcome.Success<RangeResult>(var range) -> {
+              for (KeyValue entry : range.entries()) {
+                CompactionJob job = WireJson.read(entry.value(), CompactionJob.class);
+                jobs.put(job.id(), job);
+              }
+              done.complete(null);
+            }
+          }
+        });
+    return done;
+  }
+
+  /// Runs unfinished steps again. A step whose inputs are not all live was overtaken: their rows
+  /// are compacted or dropped.
+  public void resume() {
+    for (CompactionJob job : List.copyOf(jobs.values())) {
+      CollectionSegments state = segments.of(job.collectionId());
+      if (!job.isPlanned()) {
+        scheduler.whenIdle(job.collectionId(), () -> planClustering(job));
+        continue;
+      }
+      for (int i = 0; i < job.steps().size(); i++) {
+        CompactionJob.Step step = job.steps().get(i);
+        if (step.state() != CompactionJob.State.EXECUTING) {
+          continue;
+        }
+        SegmentRecord first = state.record(step.inputs().getFirst());
+        boolean live =
+            first != null
+                && step.inputs().stream()
+                    .map(state::record)
+                    .allMatch(record -> record != null && record.isLive());
+        if (live && first != null) {
+          CompactionPlan plan =
+              new CompactionPlan(
+                  first.meta().place(),
+                  step.inputs(),
+                  state.checkpointTick(first.meta().place().vchannel()),
+                  job.sortedBy());
+          scheduler.resume(plan, new StepHook(job.id(), i));
+        } else {
+          CompactionJob current = jobs.getOrDefault(job.id(), job);
+          save(current.failed(i, "its segments were compacted or dropped"));
+        }
+      }
+    }
+  }
+
+  public CompletableFuture<CompactionStarted> start(CollectionId collection) {
+    CompletableFuture<CompactionStarted> reply = new CompletableFuture<>();
+    if (scheduler.manualPlans(collection, null).isEmpty()) {
+      reply.complete(NOTHING_TO_DO);
+      return reply;
+    }
+    ids.next(id -> persistNew(id, collection, reply), reply::completeExceptionally);
+    return reply;
+  }
+
+  private void persistNew(
+      long id, CollectionId collection, CompletableFuture<CompactionStarted> reply) {
+    List<CompactionPlan> plans = scheduler.manualPlans(collection, null);
+    if (plans.isEmpty()) {
+      reply.complete(NOTHING_TO_DO);
+      return;
+    }
+    CompactionJob job = new CompactionJob(id, collection, List.of(), null).with(plans);
+    persistNew(job, reply, () -> submit(job, plans));
+  }
+
+  private void persistNew(
+      CompactionJob job, CompletableFuture<CompactionStarted> reply, Runnable callback) {
+    // Taken before the job is stored, so that a second request doesn't plan the same segments.
+    jobs.put(job.id(), job);
+    loop.whenComplete(
+        segments.change(
+            job.collectionId(), (_, change) -> change.put(keyOf(job), WireJson.write(job)) != null),
+        outcome -> {
+          if (outcome instanceof CallOutcome.Failure<Boolean>(var error)) {
+            jobs.remove(job.id());
+            reply.completeExceptionally(error);
+            return;
+          }
+          callback.run();
+          prune();
+          reply.complete(new CompactionStarted(job.id(), job.steps().size()));
+        });
+  }
+
+  private void submit(CompactionJob job, List<CompactionPlan> plans) {
+    for (int i = 0; i < plans.size(); i++) {
+      scheduler.submitRequested(plans.get(i), new StepHook(job.id(), i));
+    }
+  }
+
+  /// Puts the rows of each shard and partition in the order of a field. Compactions that are under
+  /// way end first, so that none of their segments is left out; a request while another one like it
+  /// runs answers that one.
+  public CompletableFuture<CompactionStarted> startClustering(
+      CollectionId collection, FieldId clusteringKey) {
+    for (CompactionJob job : jobs.values()) {
+      if (job.collectionId().equals(collection)
+          && job.sortedBy() != null
+          && job.count(CompactionJob.State.EXECUTING) > 0) {
+        return CompletableFuture.completedFuture(
+            new CompactionStarted(job.id(), job.steps().size()));
+      }
+    }
+    long groups =
+        segments.of(collection).live().stream().map(r -> r.meta().place()).distinct().count();
+    if (groups == 0) {
+      return CompletableFuture.completedFuture(NOTHING_TO_DO);
+    }
+    CompletableFuture<CompactionStarted> reply = new CompletableFuture<>();
+    ids.next(
+        id -> {
+          List<CompactionJob.Step> steps =
+              Collections.nCopies((int) groups, CompactionJob.Step.UNPLANNED);
+          CompactionJob job = new CompactionJob(id, collection, steps, clusteringKey);
+          persistNew(job, reply, () -> scheduler.whenIdle(collection, () -> planClustering(job)));
+        },
+        reply::completeExceptionally);
+    return reply;
+  }
+
+  private void planClustering(CompactionJob job) {
+    List<CompactionPlan> plans = scheduler.manualPlans(job.collectionId(), job.sortedBy());
+    CompactionJob planned = job.with(plans);
+    save(planned);
+    submit(planned, plans);
+  }
+
+  private void prune() {
+    for (CompactionJob job : List.copyOf(jobs.values())) {
+      if (jobs.size() <= MAX_FINISHED) {
+        return;
+      }
+      if (job.count(CompactionJob.State.EXECUTING) == 0) {
+        jobs.remove(job.id());
+        store.delete(keyOf(job));
+      }
+    }
+  }
+
+  private static String keyOf(CompactionJob job) {
+    return KEY_PREFIX + FencedStore.idInKey(job.id());
+  }
+
+  private void save(CompactionJob job) {
+    jobs.put(job.id(), job);
+    // A lost write only makes a restart look at the step again.
+    store.put(keyOf(job), WireJson.write(job));
+  }
+
+  /// An id that is not known (any more) has nothing left to execute: completed, as Milvus answers.
+  public CompactionStatus status(long id) {
+    CompactionJob job = jobs.get(id);
+    if (job == null) {
+      return new CompactionStatus(null, true, 0, 0, 0, List.of(), "");
+    }
+    int executing = job.count(CompactionJob.State.EXECUTING);
+    List<MergedSegments> merges =
+        job.steps().stream()
+            .filter(step -> step.state() == CompactionJob.State.DONE)
+            .map(step -> new MergedSegments(step.inputs(), step.target()))
+            .toList();
+    return new CompactionStatus(
+        job.collectionId(),
+        executing == 0,
+        executing,
+        job.count(CompactionJob.State.FAILED),
+        merges.size(),
+        merges,
+        job.failReason());
+  }
+
+  /// A step's part in the swap.
+  private final class StepHook implements CompactionScheduler.CompletionHook {
+    private final long id;
+    private final int step;
+
+    StepHook(long id, int step) {
+      this.id = id;
+      this.step = step;
+    }
+
+    @Override
+    public void prepare(SegmentChange change, List<SegmentId> outputs) {
+      CompactionJob job = jobs.get(id);
+      if (job != null) {
+        CompactionJob changed = job.with(step, outputs, CompactionJob.State.DONE);
+        // Another step may have ended while this is stored.
+        change
+            .put(keyOf(changed), WireJson.write(changed))
+            .afterCommit(() ->
+                jobs.computeIfPresent(
+                    id, (_, current) -> current.with(step, outputs, CompactionJob.State.DONE)));
+      }
+    }
+
+    @Override
+    public void onFailed(DbException error) {
+      CompactionJob job = jobs.get(id);
+      if (job != null) {
+        save(job.failed(step, String.valueOf(error.getMessage())));
+      }
+    }
+  }
+}

@@ -1,0 +1,493 @@
+package io.elanus.role.coord.compaction;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.time.Timers;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.segment.AttemptTracker;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentChange;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.TaskAttempts;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.DataNodeSlots;
+import io.elanus.role.coord.task.IdPool;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.DataNodeService.Compact;
+import io.elanus.wire.service.DataNodeService.Compacted;
+import io.elanus.wire.service.NodeLinks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Runs compactions: a DataNode writes the new segments, then one transaction makes them live and
+/// marks the inputs as replaced. Before that transaction the new segments are files that nothing
+/// names; afterwards the inputs are kept until no view reads them. So a crash leaves either the
+/// inputs or the outputs live.
+///
+/// Owned by: the coordinator's data loop.
+public final class CompactionScheduler {
+  private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
+  private static final Duration TIMEOUT = Duration.ofHours(1);
+  private static final int MAX_TASKS = 10_000;
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
+
+  /// How often a compaction waits for memory that is in use before it fails.
+  private static final int MAX_MEMORY_WAITS = 6;
+
+  /// Hears of what compactions did.
+  public interface Observer {
+    /// The outputs are live, the plan's inputs are replaced; durable.
+    void onSwapped(CompactionPlan plan);
+
+    /// The files under `path` are not needed.
+    void discard(String path);
+  }
+
+  /// A plan on its way.
+  private static final class Task {
+    final CompactionPlan plan;
+    final CompletionHook hook;
+    @Nullable NodeId node;
+    Cancellation cancellation = new Cancellation();
+    int memoryWaits;
+
+    Task(CompactionPlan plan, CompletionHook hook) {
+      this.plan = plan;
+      this.hook = hook;
+    }
+  }
+
+  /// How a plan of a manual compaction takes part in the swap.
+  interface CompletionHook {
+    CompletionHook NONE =
+        new CompletionHook() {
+          @Override
+          public void prepare(SegmentChange change, List<SegmentId> outputs) {}
+
+          @Override
+          public void onFailed(DbException error) {}
+        };
+
+    /// Adds to the transaction of the swap.
+    void prepare(SegmentChange change, List<SegmentId> outputs);
+
+    void onFailed(DbException error);
+  }
+
+  private final DataLoop loop;
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final NodeLinks<DataNodeService> nodes;
+  private final IdPool ids;
+  private final DataCoordConfig.Compaction config;
+  private final Observer observer;
+  private final Supplier<Set<SegmentId>> excluded;
+  private final AttemptTracker attempts;
+  private final ReadPins pins;
+  private final DataNodeSlots slots;
+  private final Set<SegmentId> loggedAsFailed = new TreeSet<>();
+  private final Set<Task> tasks = new LinkedHashSet<>();
+
+  private final TreeSet<CollectionId> toCheck = new TreeSet<>();
+
+  /// What waits until no compaction of a collection is under way.
+  private final TreeMap<CollectionId, List<Runnable>> idleWaiters = new TreeMap<>();
+
+  private Timers.@Nullable Cancellable checkTimer;
+  private boolean closed;
+
+  /// `excluded` answers the segments that have to stay as they are for now.
+  public CompactionScheduler(
+      SchedulerDeps deps,
+      DataCoordConfig.Compaction config,
+      Observer observer,
+      Supplier<Set<SegmentId>> excluded) {
+    this.loop = deps.loop();
+    this.catalog = deps.catalog();
+    this.segments = deps.segments();
+    this.nodes = deps.nodes();
+    this.ids = deps.ids();
+    this.config = config;
+    this.observer = observer;
+    this.excluded = excluded;
+    this.attempts = new AttemptTracker(deps, BACKOFF);
+    this.pins = new ReadPins(config.iteratorIdleTimeout(), loop::nanoTime);
+    this.slots = new DataNodeSlots(loop, nodes);
+  }
+
+  public void close() {
+    closed = true;
+    slots.close();
+    tasks.forEach(CompactionScheduler::cancel);
+    if (checkTimer != null) {
+      checkTimer.cancel();
+    }
+  }
+
+  /// Keeps the rows that are visible at `readTs` in all later plans, until the pin expires.
+  public void pinReads(CollectionId collection, HybridTs readTs) {
+    pins.pin(collection, readTs);
+  }
+
+  /// Something was stored: looks for work a little later.
+  public void requestCheck(CollectionId collection) {
+    if (!config.auto() || closed) {
+      return;
+    }
+    toCheck.add(collection);
+    scheduleCheck(config.checkDelay());
+  }
+
+  private void scheduleCheck(Duration delay) {
+    if (checkTimer == null && !closed) {
+      checkTimer = loop.schedule(delay, this::checkCollections);
+    }
+  }
+
+  private void checkCollections() {
+    checkTimer = null;
+    List<CollectionId> due = List.copyOf(toCheck);
+    toCheck.clear();
+    for (CollectionId id : due) {
+      CollectionMeta collection = catalog.collection(id);
+      if (idleWaiters.containsKey(id)) {
+        continue; // What it waits for ends with another look.
+      }
+      if (collection == null
+          || Booleans.isFalse(
+              collection.options().properties().get("collection.autocompaction.enabled"))) {
+        continue;
+      }
+      HybridTs retained = HybridTs.of(loop.wallMs() - config.retention().toMillis(), 0);
+      HybridTs horizon = HybridTs.min(retained, pins.oldest(id));
+      CompactionPlanner planner =
+          new CompactionPlanner(
+              config, segments.of(id), CompactionPlanner.Mode.AUTO, horizon, collection);
+      logAbandoned(id);
+      boolean awaitsRetry = awaitsRetry(id);
+      for (CompactionPlan plan : planner.plan(ineligibleSegments(id))) {
+        if (tasks.size() < MAX_TASKS) {
+          submit(plan, CompletionHook.NONE);
+        }
+      }
+      if (awaitsRetry || planner.hasDeferredWork()) {
+        toCheck.add(id);
+      }
+    }
+    if (!toCheck.isEmpty()) {
+      scheduleCheck(config.checkDelay().multipliedBy(2));
+    }
+  }
+
+  /// An attempt that killed its process could not log its own failure.
+  private void logAbandoned(CollectionId id) {
+    for (SegmentRecord record : segments.of(id).live()) {
+      String failure = record.attemptsOf(TaskAttempts.COMPACTION).assumingStopped().failure();
+      if (failure != null
+          && !reservedSegments().contains(record.id())
+          && loggedAsFailed.add(record.id())) {
+        LOG.atWarn()
+            .addKeyValue("collection", id)
+            .addKeyValue("segment", record.id())
+            .addKeyValue("reason", failure)
+            .log("automatic compaction is suspended");
+      }
+    }
+  }
+
+  private boolean awaitsRetry(CollectionId id) {
+    return segments.of(id).live().stream()
+        .mapToLong(record -> attempts.delayNanos(record, TaskAttempts.COMPACTION))
+        .anyMatch(delay -> delay > 0 && delay != AttemptTracker.NEVER);
+  }
+
+  /// Returns the segments that no plan may take, or whose failed compaction is not due again.
+  private Set<SegmentId> ineligibleSegments(CollectionId id) {
+    Set<SegmentId> ineligible = reservedSegments();
+    for (SegmentRecord record : segments.of(id).live()) {
+      if (attempts.delayNanos(record, TaskAttempts.COMPACTION) > 0) {
+        ineligible.add(record.id());
+      }
+    }
+    return ineligible;
+  }
+
+  private Set<SegmentId> reservedSegments() {
+    Set<SegmentId> reserved = new TreeSet<>(excluded.get());
+    tasks.forEach(task -> reserved.addAll(task.plan.inputs()));
+    return reserved;
+  }
+
+  /// What a client's compaction would do now; with `sortedBy`, to put rows in that order.
+  List<CompactionPlan> manualPlans(CollectionId id, @Nullable FieldId sortedBy) {
+    CompactionPlanner planner =
+        new CompactionPlanner(
+            config,
+            segments.of(id),
+            CompactionPlanner.Mode.MANUAL,
+            pins.oldest(id),
+            catalog.collection(id));
+    return sortedBy == null
+        ? planner.plan(reservedSegments())
+        : planner.planClustering(reservedSegments(), sortedBy);
+  }
+
+  /// Runs `task` once no compaction of the collection is under way; none begins by itself before.
+  void whenIdle(CollectionId id, Runnable task) {
+    idleWaiters.computeIfAbsent(id, _ -> new ArrayList<>()).add(task);
+    runIfIdle(id);
+  }
+
+  private void runIfIdle(CollectionId id) {
+    List<Runnable> due = idleWaiters.get(id);
+    if (due != null && tasks.stream().noneMatch(task -> task.plan.collection().equals(id))) {
+      idleWaiters.remove(id);
+      due.forEach(Runnable::run);
+      requestCheck(id);
+    }
+  }
+
+  private void finish(Task task) {
+    tasks.remove(task);
+    requestCheck(task.plan.collection());
+    runIfIdle(task.plan.collection());
+    slots.release(Objects.requireNonNull(task.node));
+  }
+
+  /// Runs a plan that a user has just requested, whatever became of earlier attempts.
+  void submitRequested(CompactionPlan plan, CompletionHook hook) {
+    attempts.reset(plan.collection(), plan.inputs(), TaskAttempts.COMPACTION, () -> {});
+    submit(plan, hook);
+  }
+
+  /// Runs a plan that a restart interrupted, or fails it if its attempts are used up.
+  void resume(CompactionPlan plan, CompletionHook hook) {
+    for (SegmentId input : plan.inputs()) {
+      SegmentRecord record = segments.of(plan.collection()).record(input);
+      String failure =
+          record == null ? null : attempts.failureOf(record, TaskAttempts.COMPACTION, false);
+      if (failure != null) {
+        hook.onFailed(DbException.verbatim(ErrorCode.SERVICE_INTERNAL, failure));
+        return;
+      }
+    }
+    submit(plan, hook);
+  }
+
+  private void submit(CompactionPlan plan, CompletionHook hook) {
+    Task task = new Task(plan, hook);
+    tasks.add(task);
+    enqueue(task);
+  }
+
+  private void enqueue(Task task) {
+    slots.submit(node -> {
+      task.node = node;
+      task.cancellation = new Cancellation();
+      allocateOutputIds(task, node, outputCount(task.plan), new ArrayList<>());
+    });
+  }
+
+  /// Cancels the compactions whose collection or inputs were dropped.
+  public void cancelObsolete() {
+    attempts.prune();
+    for (Task task : tasks) {
+      CollectionId id = task.plan.collection();
+      if (catalog.collection(id) == null
+          || task.plan.inputs().stream()
+              .map(segments.of(id)::record)
+              .anyMatch(record -> record == null || record.isDropped())) {
+        cancel(task);
+      }
+    }
+  }
+
+  private static void cancel(Task task) {
+    task.cancellation.cancel(
+        DbException.described(ErrorCode.CANCELED, "the compaction is no longer needed"));
+  }
+
+  private int outputCount(CompactionPlan plan) {
+    if (plan.sortedBy() == null) {
+      return 1;
+    }
+    long rows = 0;
+    long sizeBytes = 0;
+    for (SegmentId input : plan.inputs()) {
+      SegmentRecord record = segments.of(plan.collection()).record(input);
+      rows += record == null ? 0 : record.meta().stats().rows();
+      sizeBytes += record == null ? 0 : record.meta().stats().sizeBytes();
+    }
+    return config.segmentsFor(rows, sizeBytes);
+  }
+
+  /// Sends the task when each of its outputs has an id.
+  private void allocateOutputIds(Task task, NodeId node, int count, List<SegmentId> outputs) {
+    if (outputs.size() == count) {
+      attempts.begin(
+          task.plan.collection(),
+          task.plan.inputs(),
+          TaskAttempts.COMPACTION,
+          () -> send(task, node, outputs),
+          error -> onFailed(task, error));
+      return;
+    }
+    ids.next(
+        id -> {
+          outputs.add(new SegmentId(id));
+          allocateOutputIds(task, node, count, outputs);
+        },
+        error -> onFailed(task, AttemptTracker.asOutage(error)));
+  }
+
+  private void send(Task task, NodeId node, List<SegmentId> ids) {
+    CompactionPlan plan = task.plan;
+    CollectionMeta collection = catalog.collection(plan.collection());
+    CollectionSegments state = segments.of(plan.collection());
+    List<SegmentMeta> inputs = new ArrayList<>();
+    TreeMap<Long, DeltaLogMeta> deltas = new TreeMap<>();
+    for (SegmentId id : plan.inputs()) {
+      SegmentRecord record = state.record(id);
+      if (record != null && record.isLive()) {
+        inputs.add(record.meta());
+        state.deltasFor(record.meta()).forEach(d -> deltas.put(d.id(), d));
+      }
+    }
+    if (collection == null || inputs.size() != plan.inputs().size()) {
+      onFailed(task, DbException.of(ErrorCode.SEGMENT_NOT_FOUND));
+      return;
+    }
+    List<Compact.Output> outputs = new ArrayList<>();
+    for (SegmentId id : ids) {
+      outputs.add(new Compact.Output(id, plan.place().folder(id), plan.readTs()));
+    }
+    Compact request =
+        new Compact(collection, inputs, List.copyOf(deltas.values()), outputs, plan.sortedBy());
+    loop.callTask(
+        "compact into segments " + ids,
+        TIMEOUT.multipliedBy(ids.size()),
+        task.cancellation,
+        context -> nodes.node(node).compact(context, request),
+        (CallOutcome<Compacted> outcome) -> {
+          switch (outcome) {
+            case CallOutcome.Success<Compacted>(var compacted) ->
+                swap(task, outputs, compacted.segments());
+            case CallOutcome.Failure<Compacted>(var error) -> {
+              outputs.forEach(output -> observer.discard(output.path()));
+              onFailed(task, error);
+            }
+          }
+        });
+  }
+
+  private void swap(Task task, List<Compact.Output> outputs, List<SegmentMeta> written) {
+    CompactionPlan plan = task.plan;
+    List<SegmentId> ids = written.stream().map(SegmentMeta::id).toList();
+    Invariant.check(
+        outputs.stream().map(Compact.Output::id).toList().containsAll(ids)
+            && written.stream().allMatch(segment -> segment.place().equals(plan.place())),
+        "compaction wrote %s instead of %s at %s",
+        written,
+        outputs,
+        plan.place());
+    List<SegmentId> targets = ids.isEmpty() ? List.of(SegmentRecord.NO_ROWS) : ids;
+    loop.whenComplete(
+        segments.change(
+            plan.collection(),
+            (state, change) -> {
+              for (SegmentId id : plan.inputs()) {
+                SegmentRecord record = state.record(id);
+                if (record == null || !record.isLive()) {
+                  return false; // Dropped with its partition or collection meanwhile.
+                }
+                change.put(record.replaced(targets));
+              }
+              written.forEach(segment -> change.put(SegmentRecord.live(segment)));
+              ChannelCheckpoint checkpoint = state.checkpoint(plan.place().vchannel());
+              if (written.isEmpty() && checkpoint != null) {
+                change.put(checkpoint.raisedTo(HybridTs.ZERO, plan.readTs()));
+              }
+              task.hook.prepare(change, targets);
+              return true;
+            }),
+        outcome -> {
+          switch (outcome) {
+            case CallOutcome.Failure<Boolean>(var error) -> onFailed(task, error);
+            case CallOutcome.Success<Boolean>(var swapped) ->
+                onSwapped(task, outputs, swapped ? ids : List.of(), swapped);
+          }
+        });
+  }
+
+  private void onSwapped(
+      Task task, List<Compact.Output> outputs, List<SegmentId> live, boolean swapped) {
+    outputs.stream()
+        .filter(output -> !live.contains(output.id()))
+        .forEach(output -> observer.discard(output.path()));
+    if (!swapped) {
+      onFailed(task, DbException.of(ErrorCode.SEGMENT_NOT_FOUND));
+      return;
+    }
+    LOG.atInfo()
+        .addKeyValue("collection", task.plan.collection())
+        .addKeyValue("inputs", task.plan.inputs())
+        .addKeyValue("outputs", live)
+        .log("segments compacted");
+    attempts.prune();
+    observer.onSwapped(task.plan);
+    finish(task);
+  }
+
+  private void onFailed(Task task, DbException error) {
+    LOG.atWarn()
+        .addKeyValue("collection", task.plan.collection())
+        .addKeyValue("inputs", task.plan.inputs())
+        .addKeyValue("reason", error.getMessage())
+        .log("compaction failed");
+    NodeId node = Objects.requireNonNull(task.node);
+    attempts.recordFailure(
+        task.plan.collection(),
+        task.plan.inputs(),
+        TaskAttempts.COMPACTION,
+        node,
+        error,
+        () -> {
+          attempts.prune();
+          if (error.code() == ErrorCode.RATE_LIMIT && ++task.memoryWaits <= MAX_MEMORY_WAITS) {
+            slots.release(node);
+            loop.schedule(BACKOFF.delayAfterFailures(task.memoryWaits), () -> enqueue(task));
+          } else {
+            task.hook.onFailed(error);
+            finish(task);
+          }
+        });
+  }
+}

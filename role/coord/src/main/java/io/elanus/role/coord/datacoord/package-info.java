@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.role.coord.datacoord;
+
+import org.jspecify.annotations.NullMarked;

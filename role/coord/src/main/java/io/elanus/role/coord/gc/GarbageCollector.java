@@ -1,0 +1,413 @@
+package io.elanus.role.coord.gc;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.ImportHolds;
+import io.elanus.role.coord.segment.ObjectPaths;
+import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.SegmentUsage;
+import io.elanus.role.coord.segment.SnapshotCapturer;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.FileResourceMeta;
+import io.elanus.wire.meta.SegmentIndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Removes what nothing needs any more: files of dropped segments, collections and indexes after a
+/// tolerance, delta logs whose deletes are applied or can't hit anything, and objects that no
+/// catalog entry has named for a long time.
+///
+/// What a snapshot names stays until the snapshot is dropped, with the records of its segments.
+///
+/// A delta log goes when (a) no segment that is not dropped has rows that it may delete and that
+/// its own files still hold, nor will an import bring such rows, and (b) the shard's checkpoint has
+/// passed it: rows older than that delete which are still in the log would need it once they are
+/// stored.
+///
+/// A dropped segment's record outlives its files until the checkpoint has passed its rows: whoever
+/// replays the log from the checkpoint has to know that those rows are not growing data. It also
+/// outlives the records of the segments that it replaced, which lead to their rows through it.
+///
+/// Owned by: the coordinator's data loop.
+public final class GarbageCollector {
+  private static final Logger LOG = LoggerFactory.getLogger(GarbageCollector.class);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
+  private static final int MAX_REMOVED_ORPHANS = 10_000;
+
+  private final DataLoop loop;
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final ObjectStore objects;
+  private final DataCoordConfig.GarbageCollection config;
+  private final SegmentUsage usage;
+  private final SnapshotCapturer capturer;
+  private final Supplier<ImportHolds> holds;
+
+  /// Segments being removed, and those whose files are gone.
+  private final TreeSet<SegmentId> pendingDeletion = new TreeSet<>();
+
+  private final TreeSet<SegmentId> filesDeleted = new TreeSet<>();
+  private final TreeSet<CollectionId> dropping = new TreeSet<>();
+
+  /// Folders and objects without a catalog entry, and when that was first seen.
+  private final TreeMap<String, Long> orphans = new TreeMap<>();
+
+  private final TreeSet<String> removedOrphans = new TreeSet<>();
+  private Timers.@Nullable Cancellable scanTimer;
+  private boolean started;
+  private boolean closed;
+
+  public GarbageCollector(
+      SchedulerDeps deps,
+      ObjectStore objects,
+      DataCoordConfig.GarbageCollection config,
+      SegmentUsage usage,
+      SnapshotCapturer capturer,
+      Supplier<ImportHolds> holds) {
+    this.loop = deps.loop();
+    this.catalog = deps.catalog();
+    this.segments = deps.segments();
+    this.objects = objects;
+    this.config = config;
+    this.usage = usage;
+    this.capturer = capturer;
+    this.holds = holds;
+  }
+
+  /// Nothing is removed before, but collections. The catalog knows all snapshots by then, but not
+  /// every collection: `isChanging` tells which are being made.
+  public void start(Predicate<CollectionId> isChanging) {
+    started = true;
+    for (CollectionSegments state : List.copyOf(segments.all())) {
+      boolean changing = isChanging.test(state.id()); // Before the catalog is asked.
+      if (catalog.collection(state.id()) != null) {
+        collect(state.id());
+      } else if (!changing) {
+        collectionDropped(state.id());
+      }
+    }
+    scheduleScan();
+  }
+
+  public void close() {
+    closed = true;
+    if (scanTimer != null) {
+      scanTimer.cancel();
+    }
+  }
+
+  /// True when the files under `path` were removed as nobody's: a late report about them can't be
+  /// believed.
+  public boolean wasRemovedAsOrphan(String path) {
+    return removedOrphans.contains(ObjectPaths.asDirectory(path));
+  }
+
+  /// True from the drop of the collection on.
+  public boolean isDropping(CollectionId collection) {
+    return dropping.contains(collection);
+  }
+
+  /// Removes the objects under `path` after the tolerance.
+  public void discard(String path) {
+    if (!path.isEmpty()) { // Small segments have indexes without files.
+      loop.schedule(config.dropTolerance(), () -> deletePath(path));
+    }
+  }
+
+  private void deletePath(String path) {
+    if (!closed) {
+      delete(List.of(ObjectPaths.asDirectory(path)), List.of(path), () -> {});
+    }
+  }
+
+  private void delete(List<String> prefixes, List<String> keys, Runnable onDeleted) {
+    loop.runBlocking(
+        () -> {
+          int count = 0;
+          for (String prefix : prefixes) {
+            count += objects.deleteAll(prefix);
+          }
+          for (String key : keys) {
+            count += objects.delete(key) ? 1 : 0;
+          }
+          return count;
+        },
+        outcome -> {
+          switch (outcome) {
+            case CallOutcome.Success<Integer> _ -> onDeleted.run();
+            case CallOutcome.Failure<Integer>(var error) -> {
+              LOG.atWarn()
+                  .addKeyValue("prefixes", prefixes)
+                  .addKeyValue("reason", error.getMessage())
+                  .log("objects can't be removed, will try again");
+              if (!closed) {
+                loop.schedule(RETRY_DELAY, () -> delete(prefixes, keys, onDeleted));
+              }
+            }
+          }
+        });
+  }
+
+  /// Looks for dropped segments and needless delta logs of a collection.
+  public void collect(CollectionId id) {
+    if (!started || closed || dropping.contains(id)) {
+      return;
+    }
+    CollectionSegments state = segments.of(id);
+    SnapshotCapturer.References references = capturer.references(id);
+    for (SegmentRecord record : List.copyOf(state.records())) {
+      if (!record.isDropped() || references.segments().contains(record.id())) {
+        continue;
+      }
+      if (filesDeleted.contains(record.id())) {
+        removeRecord(id, record.id());
+      } else if (pendingDeletion.add(record.id())) {
+        loop.schedule(config.dropTolerance(), () -> removeFiles(id, record.id()));
+      }
+    }
+    for (DeltaLogMeta delta : List.copyOf(state.deltas())) {
+      if (!references.deltas().contains(delta.id()) && isObsolete(state, delta)) {
+        removeDelta(id, delta);
+      }
+    }
+  }
+
+  private void removeFiles(CollectionId collection, SegmentId segment) {
+    SegmentRecord record = segments.of(collection).record(segment);
+    if (closed || record == null) {
+      pendingDeletion.remove(segment);
+      return;
+    }
+    SegmentMeta meta = record.meta();
+    if (capturer.isReferenced(collection, segment)) {
+      pendingDeletion.remove(segment); // Looked at again when a snapshot is dropped.
+      return;
+    }
+    if (usage.isUsed(collection, meta.place().vchannel(), segment)) {
+      loop.schedule(config.dropTolerance(), () -> removeFiles(collection, segment));
+      return;
+    }
+    delete(
+        List.of(ObjectPaths.asDirectory(meta.path()), ObjectPaths.indexes(collection, segment)),
+        List.of(),
+        () -> {
+          pendingDeletion.remove(segment);
+          filesDeleted.add(segment);
+          removeRecord(collection, segment);
+        });
+  }
+
+  /// Removes the record once the checkpoint has passed its rows.
+  private void removeRecord(CollectionId collection, SegmentId segment) {
+    loop.whenComplete(
+        segments.change(
+            collection,
+            (state, change) -> {
+              SegmentRecord record = state.record(segment);
+              if (record == null) {
+                return true;
+              }
+              SegmentMeta meta = record.meta();
+              if (!state.checkpointTick(meta.place().vchannel()).isAtLeast(meta.stats().maxTs())) {
+                return false;
+              }
+              if (state.records().stream().anyMatch(r -> r.replacedBy().contains(segment))) {
+                return false;
+              }
+              change.remove(segment);
+              return true;
+            }),
+        outcome -> {
+          if (outcome instanceof CallOutcome.Success<Boolean>(var isRemoved)
+              && isRemoved
+              && filesDeleted.remove(segment)) {
+            collect(collection); // Its successor may have waited for this.
+          }
+        });
+  }
+
+  /// But for snapshots.
+  private boolean isObsolete(CollectionSegments state, DeltaLogMeta delta) {
+    if (holds.get().needsDelta(delta)
+        || !state.checkpointTick(delta.vchannel()).isAtLeast(delta.maxTs())) {
+      return false;
+    }
+    for (SegmentRecord record : state.records()) {
+      if (!record.isDropped() && CollectionSegments.mayDeleteFrom(delta, record.meta())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private void removeDelta(CollectionId collection, DeltaLogMeta delta) {
+    loop.whenComplete(
+        segments.change(
+            collection,
+            (state, change) -> {
+              if (state.delta(delta.id()) == null
+                  || capturer.isReferenced(delta)
+                  || !isObsolete(state, delta)) {
+                return false;
+              }
+              change.removeDelta(delta.id());
+              return true;
+            }),
+        outcome -> {
+          if (outcome instanceof CallOutcome.Success<Boolean>(var isRemoved) && isRemoved) {
+            discard(delta.path());
+          }
+        });
+  }
+
+  /// Removes everything of a collection after the tolerance.
+  public void collectionDropped(CollectionId id) {
+    if (!closed && dropping.add(id)) {
+      loop.schedule(config.dropTolerance(), () -> removeCollection(id));
+    }
+  }
+
+  private void removeCollection(CollectionId id) {
+    if (closed) {
+      return;
+    }
+    if (catalog.collection(id) != null) {
+      dropping.remove(id); // It was not dropped but not made yet when its first state was found.
+      return;
+    }
+    for (SegmentRecord record : segments.of(id).records()) {
+      if (usage.isUsed(id, record.meta().place().vchannel(), record.id())) {
+        loop.schedule(config.dropTolerance(), () -> removeCollection(id));
+        return;
+      }
+    }
+    delete(
+        List.of(
+            ObjectPaths.SEGMENTS + id + "/",
+            ObjectPaths.INDEXES + id + "/",
+            ObjectPaths.DELTAS + id + "/"),
+        List.of(),
+        () ->
+            loop.whenComplete(
+                segments.change(id, (_, change) -> change.removeAll() != null),
+                outcome -> {
+                  if (outcome instanceof CallOutcome.Success<Boolean>) {
+                    LOG.atInfo().addKeyValue("collection", id).log("dropped collection removed");
+                  } else if (!closed) {
+                    loop.schedule(RETRY_DELAY, () -> removeCollection(id));
+                  }
+                }));
+  }
+
+  private void scheduleScan() {
+    if (!closed) {
+      scanTimer = loop.schedule(config.interval(), this::scan);
+    }
+  }
+
+  private void scan() {
+    loop.runBlocking(
+        () -> {
+          TreeSet<String> found = new TreeSet<>();
+          for (ObjectStat stat : objects.list(ObjectPaths.SEGMENTS)) {
+            found.add(directoryOf(stat.key(), 4));
+          }
+          for (ObjectStat stat : objects.list(ObjectPaths.INDEXES)) {
+            found.add(directoryOf(stat.key(), 4));
+          }
+          for (ObjectStat stat : objects.list(ObjectPaths.DELTAS)) {
+            found.add(directoryOf(stat.key(), 4));
+          }
+          for (ObjectStat stat : objects.list(FileResourceMeta.FOLDER)) {
+            found.add(directoryOf(stat.key(), 2));
+          }
+          return found;
+        },
+        outcome -> {
+          // Compared with the catalog after the listing: what was stored meanwhile is named by now.
+          if (outcome instanceof CallOutcome.Success<TreeSet<String>>(var found)) {
+            removeOrphans(found);
+          }
+          scheduleScan();
+        });
+  }
+
+  /// The first `depth` names of a key, with a slash at the end.
+  private static String directoryOf(String key, int depth) {
+    int slash = -1;
+    for (int i = 0; i < depth; i++) {
+      int next = key.indexOf('/', slash + 1);
+      if (next < 0) {
+        return key + "/";
+      }
+      slash = next;
+    }
+    return key.substring(0, slash + 1);
+  }
+
+  private void removeOrphans(Set<String> found) {
+    Set<String> referenced = referencedPaths();
+    long now = loop.nanoTime();
+    orphans.keySet().retainAll(found);
+    List<String> due = new ArrayList<>();
+    for (String directory : found) {
+      if (referenced.contains(directory)) {
+        orphans.remove(directory);
+        continue;
+      }
+      Long since = orphans.putIfAbsent(directory, now);
+      if (since != null && now - since >= config.missingTolerance().toNanos()) {
+        due.add(directory);
+      }
+    }
+    for (String directory : due) {
+      LOG.atInfo().addKeyValue("path", directory).log("removing objects that nothing names");
+      orphans.remove(directory);
+      if (removedOrphans.size() >= MAX_REMOVED_ORPHANS) {
+        removedOrphans.pollFirst();
+      }
+      removedOrphans.add(directory);
+      delete(List.of(directory), List.of(directory.substring(0, directory.length() - 1)), () -> {});
+    }
+  }
+
+  private Set<String> referencedPaths() {
+    TreeSet<String> referenced = new TreeSet<>();
+    holds.get().writtenPaths().forEach(path -> referenced.add(ObjectPaths.asDirectory(path)));
+    for (FileResourceMeta resource : catalog.fileResources()) {
+      referenced.add(directoryOf(resource.content(), 2));
+    }
+    for (CollectionSegments state : segments.all()) {
+      for (SegmentRecord record : state.records()) {
+        referenced.add(ObjectPaths.asDirectory(record.meta().path()));
+        for (SegmentIndexMeta index : record.meta().indexes()) {
+          referenced.add(directoryOf(index.path(), 4));
+        }
+      }
+      for (DeltaLogMeta delta : state.deltas()) {
+        referenced.add(directoryOf(delta.path(), 4));
+      }
+    }
+    return referenced;
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.role.coord.gc;
+
+import org.jspecify.annotations.NullMarked;

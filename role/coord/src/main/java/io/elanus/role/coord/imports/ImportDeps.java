@@ -1,0 +1,22 @@
+package io.elanus.role.coord.imports;
+
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.datacoord.DataCoord;
+import io.elanus.role.coord.load.QueryCoord;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.TsoService;
+
+/// What all import jobs work with.
+///
+/// Immutable.
+record ImportDeps(
+    DataLoop loop,
+    FencedStore store,
+    CatalogView catalog,
+    TsoService tso,
+    DataCoord dataCoord,
+    QueryCoord queryCoord,
+    NodeLinks<DataNodeService> nodes) {}

@@ -1,0 +1,81 @@
+package io.elanus.role.coord.imports;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.wire.rows.CsvOptions;
+import io.elanus.wire.rows.FileFormat;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// What a request to import may ask for (import contract, sections 2 and 3). Errors have code 2100
+/// and name what is not there yet.
+///
+/// Thread-safe: stateless.
+public final class ImportRequestValidator {
+  private static final Pattern DURATION_PART =
+      Pattern.compile("(\\d+(?:\\.\\d+)?)(ns|us|µs|ms|s|m|h)");
+
+  static final String AUTO_COMMIT = "auto_commit";
+
+  private ImportRequestValidator() {}
+
+  static DbException rejection(String reason) {
+    return DbException.of(ErrorCode.IMPORT_FAILED, reason);
+  }
+
+  /// Refuses a number or kind of files, and options, that are not supported.
+  public static void validate(List<List<String>> files, Map<String, String> options, int maxFiles) {
+    if (files.isEmpty() || files.stream().anyMatch(List::isEmpty)) {
+      throw DbException.invalid("import request is empty");
+    }
+    if (files.size() > maxFiles) {
+      throw rejection(
+          "The max number of import files should not exceed "
+              + maxFiles
+              + ", but got "
+              + files.size());
+    }
+    for (String kind : List.of("backup", "l0_import")) {
+      if ("true".equalsIgnoreCase(options.get(kind))) {
+        throw rejection("imports with option " + kind + " are not supported yet");
+      }
+    }
+    files.forEach(FileFormat::of);
+    CsvOptions.of(options);
+    String autoCommit = options.getOrDefault(AUTO_COMMIT, "true");
+    if (!autoCommit.equalsIgnoreCase("true") && !autoCommit.equalsIgnoreCase("false")) {
+      throw DbException.invalid("options.auto_commit must be one of \"true\" or \"false\"");
+    }
+    timeout(options);
+  }
+
+  /// The option `timeout`, like `300s` or `1h30m`; zero for none.
+  static Duration timeout(Map<String, String> options) {
+    String text = options.getOrDefault("timeout", "");
+    Matcher part = DURATION_PART.matcher(text);
+    double nanos = 0;
+    int offset = 0;
+    while (part.find() && part.start() == offset) {
+      nanos += Double.parseDouble(part.group(1)) * unitNanos(part.group(2));
+      offset = part.end();
+    }
+    if (offset < text.length()) {
+      throw rejection("parse timeout failed, timeout=" + text);
+    }
+    return Duration.ofNanos((long) nanos);
+  }
+
+  private static double unitNanos(String unit) {
+    return switch (unit) {
+      case "ns" -> 1;
+      case "us", "µs" -> 1e3;
+      case "ms" -> 1e6;
+      case "s" -> 1e9;
+      case "m" -> 60e9;
+      default -> 3600e9;
+    };
+  }
+}

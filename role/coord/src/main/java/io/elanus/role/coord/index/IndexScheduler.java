@@ -1,0 +1,406 @@
+package io.elanus.role.coord.index;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.Timers;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.segment.AttemptTracker;
+import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.role.coord.segment.ObjectPaths;
+import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.segment.TaskAttempts;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.IdPool;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.SegmentIndexMeta;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.DataNodeService.BuildIndex;
+import io.elanus.wire.service.DataNodeService.IndexBuilt;
+import io.elanus.wire.service.NodeLinks;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Has every index that needs a file built for every live segment. What is to be done follows from
+/// the catalog and the stored segments alone, so a restart resumes; [AttemptTracker] decides when a
+/// failed build runs again. Builds that are no longer needed are cancelled.
+///
+/// Collections take turns. When long builds hold all slots of a node, a collection without a
+/// running build gets an extra slot.
+///
+/// Owned by: the coordinator's data loop.
+public final class IndexScheduler {
+  private static final Logger LOG = LoggerFactory.getLogger(IndexScheduler.class);
+  private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
+  private static final Duration NO_NODE_RETRY_DELAY = Duration.ofSeconds(1);
+
+  /// A build that has run this long no longer holds up other collections.
+  private static final Duration LONG_BUILD = Duration.ofSeconds(5);
+
+  private static final int EXTRA_SLOTS = 6;
+
+  /// Builds with this many failures start [#SUSPECT_GAP] apart, so that one which kills the process
+  /// does not use up the attempts of the others.
+  private static final int SUSPECT_FAILURES = 2;
+
+  private static final Duration SUSPECT_GAP = Duration.ofMinutes(1);
+
+  record Task(CollectionId collection, SegmentId segment, IndexId index)
+      implements Comparable<Task> {
+    @Override
+    public int compareTo(Task other) {
+      int order = segment.compareTo(other.segment);
+      return order != 0 ? order : index.compareTo(other.index);
+    }
+  }
+
+  private record Build(
+      NodeId node, long startedNanos, boolean isSuspect, Cancellation cancellation) {}
+
+  private final DataLoop loop;
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final NodeLinks<DataNodeService> nodes;
+  private final IdPool ids;
+  private final DataCoordConfig.Indexing config;
+  private final BiConsumer<CollectionId, SegmentRecord> onBuildFinished;
+  private final AttemptTracker attempts;
+  private final TreeSet<Task> pending = new TreeSet<>();
+  private final TreeMap<Task, Build> running = new TreeMap<>();
+
+  /// The collection whose build started last.
+  private CollectionId lastServed = new CollectionId(0);
+
+  private Timers.@Nullable Cancellable retry;
+  private boolean closed;
+
+  /// `onBuildFinished` is told of every segment that got an index, when that is durable.
+  public IndexScheduler(
+      SchedulerDeps deps,
+      DataCoordConfig.Indexing config,
+      BiConsumer<CollectionId, SegmentRecord> onBuildFinished) {
+    this.loop = deps.loop();
+    this.catalog = deps.catalog();
+    this.segments = deps.segments();
+    this.nodes = deps.nodes();
+    this.ids = deps.ids();
+    this.config = config;
+    this.onBuildFinished = onBuildFinished;
+    this.attempts =
+        new AttemptTracker(deps, new ExponentialBackoff(config.retryDelay(), MAX_RETRY_DELAY));
+  }
+
+  public void close() {
+    closed = true;
+    pending.clear();
+    running.values().forEach(IndexScheduler::cancel);
+    if (retry != null) {
+      retry.cancel();
+    }
+  }
+
+  /// Looks for missing indexes of a collection.
+  public void scheduleMissing(CollectionId id) {
+    CollectionMeta collection = catalog.collection(id);
+    if (collection == null || closed) {
+      return;
+    }
+    cancelObsolete();
+    List<IndexMeta> indexes = catalog.indexes(id);
+    for (SegmentRecord record : segments.of(id).live()) {
+      for (IndexMeta index : indexes) {
+        Task task = new Task(id, record.id(), index.id());
+        if (!running.containsKey(task)
+            && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
+          pending.add(task);
+        }
+      }
+    }
+    dispatch();
+  }
+
+  /// Cancels the builds whose collection, segment or index is gone.
+  public void cancelObsolete() {
+    attempts.prune();
+    running.forEach((task, build) -> {
+      if (requiredBuild(task) == null) {
+        cancel(build);
+      }
+    });
+  }
+
+  private static void cancel(Build build) {
+    build
+        .cancellation()
+        .cancel(DbException.described(ErrorCode.CANCELED, "the index build is no longer needed"));
+  }
+
+  /// Gives the failed builds of an index a fresh set of attempts.
+  public void retry(IndexMeta index) {
+    CollectionId id = index.collectionId();
+    for (SegmentRecord record : segments.of(id).live()) {
+      Task task = new Task(id, record.id(), index.id());
+      if (!running.containsKey(task) && failureOf(id, record.id(), index.id()) != null) {
+        attempts.reset(id, List.of(record.id()), index.id().value(), () -> scheduleMissing(id));
+      }
+    }
+  }
+
+  /// How the index of one segment stands; asked only when its file is missing.
+  public @Nullable String failureOf(CollectionId collection, SegmentId segment, IndexId index) {
+    SegmentRecord record = segments.of(collection).record(segment);
+    return record == null
+        ? null
+        : attempts.failureOf(
+            record, index.value(), running.containsKey(new Task(collection, segment, index)));
+  }
+
+  private void dispatch() {
+    if (closed) {
+      return;
+    }
+    List<NodeId> liveNodes = nodes.nodes();
+    for (Task task = nextDueTask(); task != null; task = nextDueTask()) {
+      NodeId node = nodeFor(task, liveNodes);
+      if (node == null) {
+        scheduleDispatch(NO_NODE_RETRY_DELAY);
+        return;
+      }
+      pending.remove(task);
+      start(task, node);
+    }
+    pending.stream()
+        .mapToLong(this::delayNanos)
+        .min()
+        .ifPresent(delay -> scheduleDispatch(Duration.ofNanos(delay)));
+  }
+
+  /// Returns the due build whose turn it is: collections with fewer running builds first, otherwise
+  /// round-robin. Drops the pending builds that will never be due.
+  private @Nullable Task nextDueTask() {
+    Map<CollectionId, Task> due = new TreeMap<>();
+    for (Iterator<Task> tasks = pending.iterator(); tasks.hasNext(); ) {
+      Task task = tasks.next();
+      if (!due.containsKey(task.collection())) {
+        long delay = delayNanos(task);
+        if (delay == AttemptTracker.NEVER) {
+          tasks.remove();
+        } else if (delay == 0) {
+          due.put(task.collection(), task);
+        }
+      }
+    }
+    return due.values().stream()
+        .min(
+            Comparator.comparingLong((Task task) -> runningCount(task.collection()))
+                .thenComparing(task -> task.collection().compareTo(lastServed) <= 0))
+        .orElse(null);
+  }
+
+  private long delayNanos(Task task) {
+    SegmentRecord record = segments.of(task.collection()).record(task.segment());
+    if (record == null || requiredBuild(task) == null) {
+      return AttemptTracker.NEVER;
+    }
+    long delay = attempts.delayNanos(record, task.index().value());
+    for (Build build : running.values()) {
+      if (build.isSuspect() && isSuspect(task)) {
+        delay = Math.max(delay, SUSPECT_GAP.toNanos() - ageNanos(build));
+      }
+    }
+    return delay;
+  }
+
+  private boolean isSuspect(Task task) {
+    SegmentRecord record = segments.of(task.collection()).record(task.segment());
+    return record != null
+        && record.attemptsOf(task.index().value()).assumingStopped().failures() >= SUSPECT_FAILURES;
+  }
+
+  private long ageNanos(Build build) {
+    return loop.nanoTime() - build.startedNanos();
+  }
+
+  private long runningCount(CollectionId collection) {
+    return running.keySet().stream().filter(task -> task.collection().equals(collection)).count();
+  }
+
+  private void scheduleDispatch(Duration delay) {
+    if (retry != null) {
+      retry.cancel();
+    }
+    retry = loop.schedule(delay, this::dispatch);
+  }
+
+  /// Returns the least busy node that has a slot for `task`.
+  private @Nullable NodeId nodeFor(Task task, List<NodeId> liveNodes) {
+    NodeId best = null;
+    long least = (long) config.tasksPerNode() + EXTRA_SLOTS;
+    for (NodeId node : liveNodes) {
+      List<Build> builds =
+          running.values().stream().filter(build -> build.node().equals(node)).toList();
+      boolean hasSlot =
+          builds.size() < config.tasksPerNode()
+              || (runningCount(task.collection()) == 0
+                  && builds.stream().allMatch(build -> ageNanos(build) >= LONG_BUILD.toNanos()));
+      if (hasSlot && builds.size() < least) {
+        least = builds.size();
+        best = node;
+      }
+    }
+    return best;
+  }
+
+  private void start(Task task, NodeId node) {
+    lastServed = task.collection();
+    running.put(task, new Build(node, loop.nanoTime(), isSuspect(task), new Cancellation()));
+    ids.next(
+        build -> begin(task, node, build), error -> onFailed(task, AttemptTracker.asOutage(error)));
+  }
+
+  private void begin(Task task, NodeId node, long build) {
+    attempts.begin(
+        task.collection(),
+        List.of(task.segment()),
+        task.index().value(),
+        () -> send(task, node, build),
+        error -> onFailed(task, error));
+  }
+
+  /// The build to do, or null when it has become needless.
+  private @Nullable BuildIndex requiredBuild(Task task) {
+    CollectionMeta collection = catalog.collection(task.collection());
+    SegmentRecord record = segments.of(task.collection()).record(task.segment());
+    if (collection == null || record == null || !record.isLive()) {
+      return null;
+    }
+    for (IndexMeta index : catalog.indexes(task.collection())) {
+      if (index.id().equals(task.index())
+          && IndexFilePolicy.isMissing(record.meta(), index, collection, config.minRows())) {
+        return new BuildIndex(record.meta(), collection, index, "");
+      }
+    }
+    return null;
+  }
+
+  private void send(Task task, NodeId node, long build) {
+    BuildIndex required = requiredBuild(task);
+    if (required == null) {
+      finish(task);
+      return;
+    }
+    String path = ObjectPaths.index(task.collection(), task.segment(), task.index(), build);
+    BuildIndex request =
+        new BuildIndex(required.segment(), required.collection(), required.index(), path);
+    loop.callTask(
+        "build index " + task.index() + " of segment " + task.segment(),
+        config.timeout(),
+        Objects.requireNonNull(running.get(task)).cancellation(),
+        context -> nodes.node(node).buildIndex(context, request),
+        (CallOutcome<IndexBuilt> outcome) -> {
+          switch (outcome) {
+            case CallOutcome.Success<IndexBuilt>(var built) -> onBuilt(task, built.index());
+            case CallOutcome.Failure<IndexBuilt>(var error) ->
+                onFailed(task, withTimeoutHint(error));
+          }
+        });
+  }
+
+  private static DbException withTimeoutHint(DbException error) {
+    return error.code() == ErrorCode.DEADLINE_EXCEEDED
+        ? error.inContext("the build timed out (see dataCoord.index.taskTimeout)")
+        : error;
+  }
+
+  private void onBuilt(Task task, SegmentIndexMeta index) {
+    loop.whenComplete(
+        segments.change(
+            task.collection(),
+            (state, change) -> {
+              SegmentRecord record = state.record(task.segment());
+              // Whatever made the file needless, the garbage collector finds it.
+              if (record == null || record.isDropped() || requiredBuild(task) == null) {
+                return Optional.<SegmentRecord>empty();
+              }
+              List<SegmentIndexMeta> all = new ArrayList<>(record.meta().indexes());
+              all.add(index);
+              SegmentRecord updated =
+                  record
+                      .withMeta(record.meta().withIndexes(all))
+                      .withAttempts(TaskAttempts.none(task.index().value()));
+              change.put(updated);
+              return Optional.of(updated);
+            }),
+        outcome -> {
+          switch (outcome) {
+            case CallOutcome.Failure<Optional<SegmentRecord>>(var error) -> onFailed(task, error);
+            case CallOutcome.Success<Optional<SegmentRecord>>(var record) -> {
+              attempts.recordSuccess(task.collection(), task.segment(), task.index().value());
+              finish(task);
+              if (record.isPresent()) {
+                LOG.atInfo()
+                    .addKeyValue("segment", task.segment())
+                    .addKeyValue("index", task.index())
+                    .addKeyValue("rows", index.rows())
+                    .log("index built");
+                onBuildFinished.accept(task.collection(), record.get());
+              }
+            }
+          }
+        });
+  }
+
+  private void onFailed(Task task, DbException error) {
+    if (requiredBuild(task) == null) {
+      finish(task);
+      return;
+    }
+    LOG.atWarn()
+        .addKeyValue("segment", task.segment())
+        .addKeyValue("index", task.index())
+        .addKeyValue("reason", error.getMessage())
+        .log("index build failed");
+    NodeId node = Objects.requireNonNull(running.get(task)).node();
+    attempts.recordFailure(
+        task.collection(),
+        List.of(task.segment()),
+        task.index().value(),
+        node,
+        error,
+        () -> {
+          pending.add(task);
+          finish(task);
+          SegmentRecord record = segments.of(task.collection()).record(task.segment());
+          if (record != null) {
+            // A load that waits for the index must learn that it has failed.
+            onBuildFinished.accept(task.collection(), record);
+          }
+        });
+  }
+
+  private void finish(Task task) {
+    running.remove(task);
+    dispatch();
+  }
+}

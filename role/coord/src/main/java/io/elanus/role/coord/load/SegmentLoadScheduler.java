@@ -1,0 +1,336 @@
+package io.elanus.role.coord.load;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.role.coord.load.SegmentDistribution.CopyId;
+import io.elanus.role.coord.load.SegmentDistribution.LoadFailure;
+import io.elanus.role.coord.load.SegmentDistribution.LoadedCopy;
+import io.elanus.role.coord.load.SegmentDistribution.LoadedFiles;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.LoadModes;
+import io.elanus.wire.meta.SegmentIndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
+import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Loads and releases the sealed segments of one shard.
+///
+/// An index file that can't be read doesn't hold up its segment: the node names it, the segment is
+/// loaded with its other indexes and that one is built again. Anything else that can't be read is
+/// reported, and tried again after a pause.
+///
+/// Owned by: the coordinator's data loop.
+final class SegmentLoadScheduler {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentLoadScheduler.class);
+
+  private final LoadContext loadContext;
+  private final CollectionId collection;
+  private final ShardLoad shard;
+  final SegmentDistribution distribution = new SegmentDistribution();
+  private List<ReplicaNodes.GroupAssignment> assignments = List.of();
+
+  SegmentLoadScheduler(LoadContext loadContext, CollectionId collection, ShardLoad shard) {
+    this.loadContext = loadContext;
+    this.collection = collection;
+    this.shard = shard;
+  }
+
+  /// Loads what is not loaded where it should be, or loaded with other indexes or fewer delta logs
+  /// than it should have. Deletes reach copies that the delegator reads through that.
+  void ensureLoaded(Collection<SegmentRecord> targetSegments) {
+    distribution.retainNodes(new TreeSet<>(loadContext.queryNodes.nodes()));
+    if (loadContext.catalog.collection(collection) == null) {
+      return;
+    }
+    assignments = shard.assignments();
+    long now = loadContext.loop.nanoTime();
+    Set<CopyId> targetCopies = new TreeSet<>();
+    for (SegmentRecord record : targetSegments) {
+      SegmentMeta indexed = loadContext.dataCoord.withFinishedIndexes(record);
+      for (NodeId node : targetNodes(record.id())) {
+        CopyId copy = new CopyId(record.id(), node);
+        targetCopies.add(copy);
+        SegmentMeta target = withoutCorruptIndexes(indexed, copy);
+        if (!distribution.isBusy(record.id(), node) && !isComplete(record, target, node)) {
+          ensureLoaded(record, target, copy, now);
+        }
+      }
+    }
+    distribution.failures.keySet().retainAll(targetCopies);
+  }
+
+  private void ensureLoaded(SegmentRecord record, SegmentMeta target, CopyId copy, long now) {
+    LoadFailure failure = distribution.failures.get(copy);
+    if (failure != null && failure.notBeforeNanos() - now > 0) {
+      shard.scheduleStep(Duration.ofNanos(failure.notBeforeNanos() - now));
+    } else if (loadContext.slots.tryAcquire(copy.node(), shard)) {
+      load(record, target, copy);
+    }
+  }
+
+  private boolean isComplete(SegmentRecord record, SegmentMeta target, NodeId node) {
+    LoadedCopy current = distribution.copyOn(node, record.id());
+    return current != null
+        && current.files().indexPaths().equals(pathsOf(target))
+        && isReady(record, node);
+  }
+
+  /// Where a segment should be: on nodes of the replicas' groups. While these have none, it stays
+  /// where it is, or comes to any node: what is loaded is read, whatever becomes of its groups.
+  SortedSet<NodeId> targetNodes(SegmentId segment) {
+    SortedSet<NodeId> nodes = SegmentPlacement.of(segment, assignments);
+    if (nodes.isEmpty()) {
+      nodes.addAll(distribution.copiesOf(segment).keySet());
+    }
+    return nodes.isEmpty()
+        ? SegmentPlacement.of(
+            segment,
+            List.of(new ReplicaNodes.GroupAssignment("", 1, loadContext.queryNodes.nodes())))
+        : nodes;
+  }
+
+  /// Whether a view may name this copy: all deletes that concern it are there, or come.
+  boolean isReady(SegmentRecord record, NodeId node) {
+    return distribution.copiesOf(record.id()).containsKey(node)
+        && (shard.isSteady(record.id(), node) || hasAllDeltas(record, node));
+  }
+
+  /// Whether every delta log that concerns the segment is loaded with this copy.
+  private boolean hasAllDeltas(SegmentRecord record, NodeId node) {
+    LoadedCopy loaded = distribution.copyOn(node, record.id());
+    if (loaded == null) {
+      return false;
+    }
+    for (DeltaLogMeta delta :
+        loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta())) {
+      if (!loaded.files().deltas().contains(delta.id())) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private SegmentMeta withoutCorruptIndexes(SegmentMeta target, CopyId copy) {
+    LoadFailure failure = distribution.failures.get(copy);
+    if (failure == null || failure.skippedIndexes().isEmpty()) {
+      return target;
+    }
+    return target.withIndexes(
+        target.indexes().stream()
+            .filter(
+                index -> index.path().isEmpty() || !failure.skippedIndexes().contains(index.path()))
+            .toList());
+  }
+
+  private static Set<String> pathsOf(SegmentMeta segment) {
+    Set<String> paths = new TreeSet<>();
+    for (SegmentIndexMeta index : segment.indexes()) {
+      if (!index.path().isEmpty()) {
+        paths.add(index.path());
+      }
+    }
+    return paths;
+  }
+
+  private void load(SegmentRecord record, SegmentMeta target, CopyId copy) {
+    SegmentId id = record.id();
+    NodeId node = copy.node();
+    List<DeltaLogMeta> deltas =
+        loadContext.dataCoord.segmentCatalog().of(collection).deltasFor(record.meta());
+    LoadSegment request = new LoadSegment(target, deltas, modes(record, copy));
+    distribution.onLoadStarted(id, node);
+    loadContext.loop.call(
+        "load segment " + id,
+        loadContext.config.segmentTimeout(),
+        context -> loadContext.queryNodes.node(node).load(context, request),
+        (CallOutcome<SegmentLoaded> outcome) -> {
+          switch (outcome) {
+            case CallOutcome.Success<SegmentLoaded>(var response) ->
+                onLoaded(request, copy, response);
+            case CallOutcome.Failure<SegmentLoaded>(var error) -> {
+              distribution.loaded(id, node, null);
+              onLoadFailed(request, copy, error);
+            }
+          }
+          shard.step();
+          loadContext.slots.release(node);
+        });
+  }
+
+  private LoadModes modes(SegmentRecord record, CopyId copy) {
+    CollectionMeta meta = loadContext.catalog.collection(collection);
+    if (meta == null) {
+      return LoadModes.UNSAID;
+    }
+    List<IndexMeta> indexes = loadContext.catalog.indexes(collection);
+    LoadModes modes = LoadModes.of(meta, indexes);
+    LoadFailure failure = distribution.failures.get(copy);
+    // Until it is loaded, rows of a served partition stay in memory that nobody limits.
+    return failure != null
+            && failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
+            && shard.serves(record.meta().place().partitionId())
+        ? modes.mapped(meta, indexes)
+        : modes;
+  }
+
+  private void onLoaded(LoadSegment request, CopyId copy, SegmentLoaded response) {
+    Set<Long> deltas = new TreeSet<>();
+    request.deltas().forEach(delta -> deltas.add(delta.id()));
+    LoadedCopy previous = distribution.copyOn(copy.node(), copy.segment());
+    if (previous != null) {
+      deltas.addAll(previous.files().deltas());
+    }
+    LoadedFiles files = new LoadedFiles(pathsOf(request.segment()), deltas);
+    distribution.loaded(
+        copy.segment(),
+        copy.node(),
+        new LoadedCopy(files, response.rows(), response.memoryBytes()));
+    LoadFailure failure = distribution.failures.remove(copy);
+    if (failure != null && !failure.skippedIndexes().isEmpty()) {
+      // Until the catalog has taken the files off the segment, they must not be tried again.
+      distribution.failures.put(
+          copy,
+          new LoadFailure(
+              0, failure.error(), loadContext.loop.nanoTime(), failure.skippedIndexes()));
+    }
+  }
+
+  private void reportCorruptIndex(SegmentId segment, String path, String reason) {
+    LOG.atWarn()
+        .addKeyValue("segment", segment)
+        .addKeyValue("path", path)
+        .addKeyValue("reason", reason)
+        .log("index file can't be read, it is built again");
+    loadContext.dataCoord.onIndexCorrupt(collection, segment, path);
+  }
+
+  private void onLoadFailed(LoadSegment request, CopyId copy, DbException error) {
+    LoadFailure previous = distribution.failures.get(copy);
+    String reason = String.valueOf(error.getMessage());
+    Set<String> skipped = new TreeSet<>(previous == null ? Set.of() : previous.skippedIndexes());
+    String corruptPath =
+        isCorruption(error) ? pathNamedIn(pathsOf(request.segment()), reason) : null;
+    if (corruptPath != null) {
+      skipped.add(corruptPath);
+      reportCorruptIndex(copy.segment(), corruptPath, reason);
+      int count = previous == null ? 0 : previous.count();
+      distribution.failures.put(
+          copy, new LoadFailure(count, error, loadContext.loop.nanoTime(), skipped));
+      return;
+    }
+    int count = previous == null ? 1 : previous.count() + 1;
+    Duration delay = loadContext.backoff.delayAfterFailures(count);
+    distribution.failures.put(
+        copy,
+        new LoadFailure(count, error, loadContext.loop.nanoTime() + delay.toNanos(), skipped));
+    if (Integer.bitCount(count) == 1) {
+      // Each doubling once: a segment that never loads must not fill the log.
+      LOG.atWarn()
+          .addKeyValue("collection", collection)
+          .addKeyValue("segment", copy.segment())
+          .addKeyValue("node", copy.node())
+          .addKeyValue("failures", count)
+          .addKeyValue("reason", reason)
+          .log("segment can't be loaded, will try again");
+    }
+  }
+
+  private static boolean isCorruption(DbException error) {
+    return error.code() == ErrorCode.SEGMENT_LOAD_FAILED
+        || error.code() == ErrorCode.DATA_INTEGRITY
+        || error.code() == ErrorCode.IO_KEY_NOT_FOUND;
+  }
+
+  private static @Nullable String pathNamedIn(Set<String> paths, String reason) {
+    for (String path : paths) {
+      if (reason.contains(path)) {
+        return path;
+      }
+    }
+    return null;
+  }
+
+  /// Why the load does not get on; null when nothing is wrong.
+  @Nullable String failureReason() {
+    for (LoadFailure failure : distribution.failures.values()) {
+      if (failure.count() > 0) {
+        return String.valueOf(failure.error().getMessage());
+      }
+    }
+    return null;
+  }
+
+  /// Whether the load doesn't get on for what is stored, and not for a node's or a store's trouble.
+  boolean hasCorruptData() {
+    return distribution.failures.values().stream()
+        .anyMatch(failure -> failure.count() > 0 && isCorruption(failure.error()));
+  }
+
+  /// Why a node has no memory for a segment; null when none said so.
+  @Nullable String memoryRejection() {
+    for (LoadFailure failure : distribution.failures.values()) {
+      if (failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
+        return failure.error().getMessage();
+      }
+    }
+    return null;
+  }
+
+  /// Releases loaded copies, given by node; `callback` runs when a node has answered, or is gone.
+  void release(Map<NodeId, List<SegmentId>> copies, Runnable callback) {
+    copies.forEach((node, segments) ->
+        segments.forEach(segment -> distribution.onReleaseStarted(segment, node)));
+    copies.forEach((node, segments) -> release(node, segments, 1, callback));
+  }
+
+  private void release(NodeId node, List<SegmentId> segments, int attempt, Runnable callback) {
+    if (!loadContext.queryNodes.nodes().contains(node)) {
+      onReleased(node, segments, callback);
+      return;
+    }
+    loadContext.loop.call(
+        "release segments " + segments,
+        loadContext.config.segmentTimeout(),
+        context ->
+            loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segments)),
+        (CallOutcome<Done> outcome) -> {
+          switch (outcome) {
+            case CallOutcome.Success<Done> _ -> onReleased(node, segments, callback);
+            case CallOutcome.Failure<Done>(var error) -> {
+              LOG.atWarn()
+                  .addKeyValue("node", node)
+                  .addKeyValue("segments", segments)
+                  .addKeyValue("reason", error.getMessage())
+                  .log("release failed, will try again");
+              loadContext.loop.schedule(
+                  loadContext.backoff.delayAfterFailures(attempt),
+                  () -> release(node, segments, attempt + 1, callback));
+            }
+          }
+        });
+  }
+
+  private void onReleased(NodeId node, List<SegmentId> segments, Runnable callback) {
+    segments.forEach(segment -> distribution.onReleased(segment, node));
+    callback.run();
+  }
+}

@@ -1,0 +1,177 @@
+package io.elanus.role.coord.segment;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.DataCoordService.StoredSize;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/// What is stored of one collection. Only [SegmentCatalog] changes it.
+///
+/// Owned by: the coordinator's data loop.
+public final class CollectionSegments {
+  private final CollectionId id;
+  private final TreeMap<SegmentId, SegmentRecord> records = new TreeMap<>();
+  private final TreeMap<Long, DeltaLogMeta> deltas = new TreeMap<>();
+  private final TreeMap<VChannel, ChannelCheckpoint> checkpoints = new TreeMap<>();
+
+  CollectionSegments(CollectionId id) {
+    this.id = id;
+  }
+
+  public CollectionId id() {
+    return id;
+  }
+
+  /// Every record, ordered by segment id.
+  public Collection<SegmentRecord> records() {
+    return Collections.unmodifiableCollection(records.values());
+  }
+
+  public @Nullable SegmentRecord record(SegmentId segment) {
+    return records.get(segment);
+  }
+
+  public Collection<DeltaLogMeta> deltas() {
+    return Collections.unmodifiableCollection(deltas.values());
+  }
+
+  public @Nullable DeltaLogMeta delta(long deltaId) {
+    return deltas.get(deltaId);
+  }
+
+  public @Nullable ChannelCheckpoint checkpoint(VChannel vchannel) {
+    return checkpoints.get(vchannel);
+  }
+
+  /// Up to which tick everything of the channel is stored.
+  public HybridTs checkpointTick(VChannel vchannel) {
+    ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
+    return checkpoint == null ? HybridTs.ZERO : checkpoint.tick();
+  }
+
+  /// Up to which tick the channel's rows were truncated.
+  public HybridTs truncatedTo(VChannel vchannel) {
+    ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
+    return checkpoint == null ? HybridTs.ZERO : checkpoint.truncatedTo();
+  }
+
+  /// Returns the tick before which reads would miss rows, whichever segments they use.
+  public HybridTs readableFrom(VChannel vchannel) {
+    ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
+    return checkpoint == null
+        ? HybridTs.ZERO
+        : HybridTs.max(checkpoint.truncatedTo(), checkpoint.emptiedTo());
+  }
+
+  public List<SegmentRecord> live() {
+    return records.values().stream().filter(SegmentRecord::isLive).toList();
+  }
+
+  /// Bytes of the live segments by partition; `database` is the collection's.
+  public List<StoredSize> sizes(String database) {
+    TreeMap<PartitionId, Long> bytes = new TreeMap<>();
+    for (SegmentRecord record : live()) {
+      bytes.merge(
+          record.meta().place().partitionId(), record.meta().stats().sizeBytes(), Long::sum);
+    }
+    return bytes.entrySet().stream()
+        .map(entry -> new StoredSize(database, id, entry.getKey(), entry.getValue()))
+        .toList();
+  }
+
+  public List<SegmentRecord> recordsOf(VChannel vchannel) {
+    return records.values().stream()
+        .filter(r -> r.meta().place().vchannel().equals(vchannel))
+        .toList();
+  }
+
+  public List<DeltaLogMeta> deltasOf(VChannel vchannel) {
+    return deltas.values().stream().filter(d -> d.vchannel().equals(vchannel)).toList();
+  }
+
+  /// The delta logs that may delete rows of the segment and are not applied in its files.
+  public List<DeltaLogMeta> deltasFor(SegmentMeta segment) {
+    return deltas.values().stream().filter(d -> mayDeleteFrom(d, segment)).toList();
+  }
+
+  public static boolean mayDeleteFrom(DeltaLogMeta delta, SegmentMeta segment) {
+    return delta.vchannel().equals(segment.place().vchannel())
+        && delta.maxTs().isAfter(segment.stats().minTs())
+        && delta.maxTs().isAfter(segment.deletesAppliedTs());
+  }
+
+  /// The live segments that have the rows of `segment` now, following compactions; none when no row
+  /// is left or where they are is not known any more.
+  public SortedSet<SegmentId> successors(SegmentId segment) {
+    return liveSuccessors(segment, Set.of());
+  }
+
+  /// Whether others have all rows of `segment` that are still there, and these are among `holders`.
+  public boolean isCovered(SegmentId segment, Set<SegmentId> holders) {
+    return liveSuccessors(segment, holders).isEmpty();
+  }
+
+  private SortedSet<SegmentId> liveSuccessors(SegmentId segment, Set<SegmentId> holders) {
+    SortedSet<SegmentId> live = new TreeSet<>();
+    Set<SegmentId> seen = new TreeSet<>();
+    Deque<SegmentId> queue = new ArrayDeque<>(List.of(segment));
+    while (!queue.isEmpty()) {
+      SegmentRecord record = records.get(queue.remove());
+      if (record == null || !seen.add(record.id())) {
+        continue;
+      }
+      if (record.isLive()) {
+        live.add(record.id());
+      }
+      record.replacedBy().stream()
+          .filter(successor -> !holders.contains(successor))
+          .forEach(queue::add);
+    }
+    return live;
+  }
+
+  boolean isEmpty() {
+    return records.isEmpty() && deltas.isEmpty() && checkpoints.isEmpty();
+  }
+
+  void put(SegmentRecord record) {
+    records.put(record.id(), record);
+  }
+
+  void removeSegment(SegmentId segment) {
+    records.remove(segment);
+  }
+
+  void put(DeltaLogMeta delta) {
+    deltas.put(delta.id(), delta);
+  }
+
+  void removeDelta(long deltaId) {
+    deltas.remove(deltaId);
+  }
+
+  void put(ChannelCheckpoint checkpoint) {
+    checkpoints.put(checkpoint.vchannel(), checkpoint);
+  }
+
+  void clear() {
+    records.clear();
+    deltas.clear();
+    checkpoints.clear();
+  }
+}

@@ -1,0 +1,17 @@
+package io.elanus.role.coord.segment;
+
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.role.coord.task.IdPool;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.NodeLinks;
+
+/// The dependencies that index builds, compaction and garbage collection share.
+///
+/// Immutable.
+public record SchedulerDeps(
+    DataLoop loop,
+    CatalogView catalog,
+    SegmentCatalog segments,
+    NodeLinks<DataNodeService> nodes,
+    IdPool ids) {}

@@ -1,0 +1,197 @@
+package io.elanus.role.coord.segment;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.RangeResult;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// All stored segments, delta logs and checkpoints, in memory and in the metadata store.
+///
+/// Changes of one collection run one after the other: each sees the durable outcome of the one
+/// before. Different collections' changes share the store's fsyncs.
+///
+/// Owned by: the coordinator's data loop.
+public final class SegmentCatalog {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentCatalog.class);
+  private static final ExponentialBackoff COMMIT_BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(10), Duration.ofSeconds(10));
+
+  private final FencedStore store;
+  private final DataLoop loop;
+  private final TreeMap<CollectionId, CollectionSegments> collections = new TreeMap<>();
+  private final TreeMap<CollectionId, Queue<Runnable>> queues = new TreeMap<>();
+
+  public SegmentCatalog(FencedStore store, DataLoop loop) {
+    this.store = store;
+    this.loop = loop;
+  }
+
+  /// Reads everything; completes on the loop.
+  public CompletableFuture<Void> open() {
+    CompletableFuture<Void> segments =
+        read(SegmentChange.SEGMENTS, SegmentRecord.class, CollectionSegments::put);
+    CompletableFuture<Void> deltas =
+        read(SegmentChange.DELTAS, DeltaLogMeta.class, CollectionSegments::put);
+    CompletableFuture<Void> checkpoints =
+        read(SegmentChange.CHECKPOINTS, ChannelCheckpoint.class, CollectionSegments::put);
+    return CompletableFuture.allOf(segments, deltas, checkpoints);
+  }
+
+  private interface EntryLoader<T> {
+    void load(CollectionSegments state, T value);
+  }
+
+  private <T> CompletableFuture<Void> read(String prefix, Class<T> type, EntryLoader<T> loader) {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    loop.whenComplete(
+        store.prefix(prefix),
+        outcome -> {
+          switch (outcome) {
+            case CallOutcome.Failure<RangeResult>(var error) -> done.completeExceptionally(error);
+            case CallOutcome.Success<RangeResult>(var range) -> {
+              try {
+                for (KeyValue entry : range.entries()) {
+                  loader.load(
+                      state(collectionOf(prefix, entry.key())), WireJson.read(entry.value(), type));
+                }
+                done.complete(null);
+              } catch (DbException e) {
+                done.completeExceptionally(e);
+              }
+            }
+          }
+        });
+    return done;
+  }
+
+  private static CollectionId collectionOf(String prefix, String key) {
+    int end = key.indexOf('/', prefix.length());
+    return new CollectionId(Long.parseLong(key.substring(prefix.length(), end)));
+  }
+
+  private CollectionSegments state(CollectionId id) {
+    return collections.computeIfAbsent(id, CollectionSegments::new);
+  }
+
+  /// The collection's stored state, empty when nothing is stored.
+  public CollectionSegments of(CollectionId id) {
+    CollectionSegments state = collections.get(id);
+    return state == null ? new CollectionSegments(id) : state;
+  }
+
+  public Collection<CollectionSegments> all() {
+    return Collections.unmodifiableCollection(collections.values());
+  }
+
+  /// Queues a change. `mutation` runs on the loop when all earlier changes of the collection are
+  /// durable; it fills the change and gives the answer, which is returned once the change is
+  /// durable and applied. A change that is left empty writes nothing. What `mutation` throws fails
+  /// the future.
+  public <T> CompletableFuture<T> change(
+      CollectionId collection, BiFunction<CollectionSegments, SegmentChange, T> mutation) {
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    @Nullable Queue<Runnable> queue = queues.get(collection);
+    if (queue != null) {
+      queue.add(() -> run(collection, mutation, reply));
+      return reply;
+    }
+    queues.put(collection, new ArrayDeque<>());
+    run(collection, mutation, reply);
+    return reply;
+  }
+
+  private <T> void run(
+      CollectionId collection,
+      BiFunction<CollectionSegments, SegmentChange, T> mutation,
+      CompletableFuture<T> reply) {
+    SegmentChange change = new SegmentChange(collection);
+    T result;
+    try {
+      result = mutation.apply(of(collection), change);
+    } catch (DbException e) {
+      runNext(collection);
+      reply.completeExceptionally(e);
+      return;
+    }
+    if (change.isEmpty()) {
+      runNext(collection);
+      reply.complete(result);
+      return;
+    }
+    commit(
+        change,
+        0,
+        outcome -> {
+          if (outcome instanceof CallOutcome.Failure<?>(var error)) {
+            runNext(collection);
+            reply.completeExceptionally(error);
+            return;
+          }
+          CollectionSegments state = state(collection);
+          change.applyTo(state);
+          if (state.isEmpty()) {
+            collections.remove(collection);
+          }
+          runNext(collection);
+          reply.complete(result);
+        });
+  }
+
+  /// Repeats a write until its outcome is known. One that may have happened must not count as
+  /// failed: what is decided next would contradict what the next start reads.
+  private void commit(SegmentChange change, int failures, Consumer<CallOutcome<Void>> callback) {
+    loop.whenComplete(
+        store.commit(change.txn()),
+        outcome -> {
+          if (!(outcome instanceof CallOutcome.Failure<Void>(var error))
+              || store.isDeposed()
+              || (failures == 0 && error.code() != ErrorCode.IO_FAILED)) {
+            callback.accept(outcome);
+            return;
+          }
+          if (failures % 10 == 0) {
+            LOG.atWarn()
+                .addKeyValue("attempt", failures + 1)
+                .setCause(error)
+                .log("change of segments may be stored or not, writing it again");
+          }
+          loop.schedule(
+              COMMIT_BACKOFF.delayAfterFailures(failures + 1),
+              () -> commit(change, failures + 1, callback));
+        });
+  }
+
+  private void runNext(CollectionId collection) {
+    Queue<Runnable> queue = queues.get(collection);
+    if (queue == null) {
+      return;
+    }
+    Runnable next = queue.poll();
+    if (next == null) {
+      queues.remove(collection);
+    } else {
+      // Not within this call: a long queue of empty changes must not deepen the stack.
+      loop.post(next);
+    }
+  }
+}

@@ -1,0 +1,102 @@
+package io.elanus.role.coord.segment;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/// Changes of one collection's stored state that become durable together, and how they are applied
+/// to the copy in memory afterwards.
+///
+/// Confined to the caller.
+public final class SegmentChange {
+  static final String SEGMENTS = "segments/seg/";
+  static final String DELTAS = "segments/delta/";
+  static final String CHECKPOINTS = "segments/checkpoint/";
+
+  private final CollectionId collection;
+  private final Txn.Builder txn = Txn.builder();
+  private final List<Consumer<CollectionSegments>> effects = new ArrayList<>();
+
+  SegmentChange(CollectionId collection) {
+    this.collection = collection;
+  }
+
+  static String prefixOf(String kind, CollectionId collection) {
+    return kind + FencedStore.idInKey(collection.value()) + "/";
+  }
+
+  private String key(String kind, long id) {
+    return prefixOf(kind, collection) + FencedStore.idInKey(id);
+  }
+
+  public SegmentChange put(SegmentRecord record) {
+    txn.put(key(SEGMENTS, record.id().value()), WireJson.write(record));
+    effects.add(state -> state.put(record));
+    return this;
+  }
+
+  public SegmentChange remove(SegmentId segment) {
+    txn.delete(key(SEGMENTS, segment.value()));
+    effects.add(state -> state.removeSegment(segment));
+    return this;
+  }
+
+  public SegmentChange put(DeltaLogMeta delta) {
+    txn.put(key(DELTAS, delta.id()), WireJson.write(delta));
+    effects.add(state -> state.put(delta));
+    return this;
+  }
+
+  public SegmentChange removeDelta(long delta) {
+    txn.delete(key(DELTAS, delta));
+    effects.add(state -> state.removeDelta(delta));
+    return this;
+  }
+
+  public SegmentChange put(ChannelCheckpoint checkpoint) {
+    txn.put(
+        prefixOf(CHECKPOINTS, collection) + checkpoint.vchannel().name(),
+        WireJson.write(checkpoint));
+    effects.add(state -> state.put(checkpoint));
+    return this;
+  }
+
+  /// `action` runs with the change's other effects.
+  public SegmentChange afterCommit(Runnable action) {
+    effects.add(_ -> action.run());
+    return this;
+  }
+
+  /// Something else that has to become durable with the change.
+  public SegmentChange put(String key, byte[] value) {
+    txn.put(key, value);
+    return this;
+  }
+
+  public SegmentChange removeAll() {
+    txn.deletePrefix(prefixOf(SEGMENTS, collection));
+    txn.deletePrefix(prefixOf(DELTAS, collection));
+    txn.deletePrefix(prefixOf(CHECKPOINTS, collection));
+    effects.add(CollectionSegments::clear);
+    return this;
+  }
+
+  boolean isEmpty() {
+    return txn.isEmpty();
+  }
+
+  Txn.Builder txn() {
+    return txn;
+  }
+
+  void applyTo(CollectionSegments state) {
+    effects.forEach(effect -> effect.accept(state));
+  }
+}

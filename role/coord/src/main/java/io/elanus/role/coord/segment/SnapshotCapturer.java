@@ -1,0 +1,173 @@
+package io.elanus.role.coord.segment;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Finds where the rows of one moment lie, for a snapshot, and says what snapshots need.
+///
+/// The moment is the tick of a flush: once every shard has stored what lies before it, the live
+/// segments and their delta logs hold it all. A compaction that has applied later deletes meanwhile
+/// would lose rows of that moment, and so would a truncation; then there is a later one.
+///
+/// Owned by: the coordinator's data loop.
+public final class SnapshotCapturer {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
+
+  /// How long a capture is kept for a snapshot that is on its way into the catalog.
+  private static final Duration HOLD_TIME = Duration.ofHours(1);
+
+  /// A snapshot is one value of the metadata store and one message of the log.
+  static final int MAX_OBJECTS = 2_000;
+
+  private final DataLoop loop;
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final SegmentSealer sealer;
+  private final Supplier<Set<SegmentId>> unready;
+  private final TreeMap<Long, Capture> held = new TreeMap<>();
+  private long lastCaptureId;
+
+  private record Capture(CollectionId collection, SnapshotMeta.Contents contents) {}
+
+  /// `unready` are segments of imports that reads don't find yet.
+  public SnapshotCapturer(
+      DataLoop loop,
+      CatalogView catalog,
+      SegmentCatalog segments,
+      SegmentSealer sealer,
+      Supplier<Set<SegmentId>> unready) {
+    this.loop = loop;
+    this.catalog = catalog;
+    this.segments = segments;
+    this.sealer = sealer;
+    this.unready = unready;
+  }
+
+  /// Everything that was acknowledged before the call is in it.
+  public CompletableFuture<SnapshotMeta.Contents> capture(
+      CallContext context, CollectionMeta collection) {
+    return sealer
+        .seal(context, collection)
+        .thenCompose(sealed -> captureWhenFlushed(context, collection, sealed.tick()));
+  }
+
+  private CompletableFuture<SnapshotMeta.Contents> captureWhenFlushed(
+      CallContext context, CollectionMeta collection, HybridTs ts) {
+    return loop.submit(() -> {
+      CollectionSegments state = segments.of(collection.id());
+      if (catalog.collection(collection.id()) == null) {
+        throw DbException.withFields(
+            ErrorCode.COLLECTION_NOT_FOUND, "collection", collection.name());
+      }
+      if (!collection.vchannels().stream().allMatch(v -> state.checkpointTick(v).isAtLeast(ts))) {
+        return pollAgain(context, collection, ts);
+      }
+      if (collection.vchannels().stream().anyMatch(v -> state.truncatedTo(v).isAfter(ts))) {
+        return capture(context, collection);
+      }
+      List<SegmentMeta> captured = new ArrayList<>();
+      for (SegmentRecord record : state.live()) {
+        SegmentMeta meta = record.meta();
+        if (state.truncatedTo(meta.place().vchannel()).isAtLeast(meta.stats().maxTs())) {
+          continue; // Will be marked as dropped.
+        }
+        if (meta.deletesAppliedTs().isAfter(ts)) {
+          return capture(context, collection);
+        }
+        if (ts.isAtLeast(meta.stats().minTs()) && !unready.get().contains(record.id())) {
+          captured.add(meta.withIndexes(List.of()));
+        }
+      }
+      return CompletableFuture.completedFuture(hold(collection, contents(state, captured, ts)));
+    });
+  }
+
+  private CompletableFuture<SnapshotMeta.Contents> pollAgain(
+      CallContext context, CollectionMeta collection, HybridTs ts) {
+    if (!context.deadline().isNone() && loop.nanoTime() - context.deadline().atNanos() >= 0) {
+      throw DbException.described(ErrorCode.DEADLINE_EXCEEDED, "rows are not stored yet");
+    }
+    CompletableFuture<Void> delay = new CompletableFuture<>();
+    loop.schedule(POLL_INTERVAL, () -> delay.complete(null));
+    return delay.thenCompose(_ -> captureWhenFlushed(context, collection, ts));
+  }
+
+  private static SnapshotMeta.Contents contents(
+      CollectionSegments state, List<SegmentMeta> captured, HybridTs ts) {
+    List<DeltaLogMeta> deltas =
+        state.deltas().stream()
+            .filter(delta ->
+                ts.isAtLeast(delta.minTs())
+                    && captured.stream()
+                        .anyMatch(segment -> CollectionSegments.mayDeleteFrom(delta, segment)))
+            .toList();
+    if (captured.size() + deltas.size() > MAX_OBJECTS) {
+      throw DbException.of(
+          ErrorCode.RESOURCE_INSUFFICIENT,
+          "the collection has "
+              + captured.size()
+              + " segments and "
+              + deltas.size()
+              + " delta logs, a snapshot holds "
+              + MAX_OBJECTS
+              + "; compact it first");
+    }
+    return new SnapshotMeta.Contents(ts, captured, deltas);
+  }
+
+  private SnapshotMeta.Contents hold(CollectionMeta collection, SnapshotMeta.Contents contents) {
+    long id = ++lastCaptureId;
+    held.put(id, new Capture(collection.id(), contents));
+    loop.schedule(HOLD_TIME, () -> held.remove(id));
+    return contents;
+  }
+
+  private List<SnapshotMeta.Contents> retainedContents(CollectionId collection) {
+    List<SnapshotMeta.Contents> all = new ArrayList<>();
+    catalog.snapshots(collection).forEach(snapshot -> all.add(snapshot.contents()));
+    held.values().stream()
+        .filter(capture -> capture.collection().equals(collection))
+        .forEach(capture -> all.add(capture.contents()));
+    return all;
+  }
+
+  /// What the snapshots of one collection name.
+  public record References(Set<SegmentId> segments, Set<Long> deltas) {}
+
+  /// To look at many segments and delta logs at once.
+  public References references(CollectionId collection) {
+    References references = new References(new TreeSet<>(), new TreeSet<>());
+    for (SnapshotMeta.Contents contents : retainedContents(collection)) {
+      contents.segments().forEach(segment -> references.segments().add(segment.id()));
+      contents.deltas().forEach(delta -> references.deltas().add(delta.id()));
+    }
+    return references;
+  }
+
+  public boolean isReferenced(CollectionId collection, SegmentId segment) {
+    return retainedContents(collection).stream().anyMatch(contents -> contents.has(segment));
+  }
+
+  public boolean isReferenced(DeltaLogMeta delta) {
+    return retainedContents(delta.collectionId()).stream()
+        .anyMatch(contents -> contents.has(delta));
+  }
+}

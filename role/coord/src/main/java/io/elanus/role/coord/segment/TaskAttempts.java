@@ -1,0 +1,70 @@
+package io.elanus.role.coord.segment;
+
+import io.elanus.base.memory.MemoryBudget;
+import java.time.Duration;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The persisted history of one unfinished task on one segment.
+///
+/// An attempt is stored as `running` before a DataNode hears of it, so one that kills its process
+/// counts as a failure at the next start. A kill from outside looks the same. A task that has
+/// failed is therefore quarantined, and gets two late attempts before it is abandoned.
+///
+/// Immutable.
+///
+/// @param task the id of the index that is built, or [#COMPACTION]
+/// @param failures the attempts that count against the task; outages do not
+/// @param reason the cause of the last failure or rejection
+/// @param rejected whether a DataNode reported that the task cannot succeed with its settings
+public record TaskAttempts(
+    long task, int failures, String reason, boolean running, boolean rejected) {
+  public static final long COMPACTION = 0;
+  static final int MAX_FAILURES = 5;
+
+  /// The uptime before each late attempt.
+  private static final List<Duration> QUARANTINE =
+      List.of(Duration.ofMinutes(10), Duration.ofHours(6));
+
+  public static TaskAttempts none(long task) {
+    return new TaskAttempts(task, 0, "", false, false);
+  }
+
+  /// Returns the history given that no attempt is running now.
+  public TaskAttempts assumingStopped() {
+    return running
+        ? failed(
+            "the server stopped while the task was running; if it ran out of memory, check "
+                + MemoryBudget.SETTING)
+        : this;
+  }
+
+  TaskAttempts withRunning(boolean isRunning) {
+    return new TaskAttempts(task, failures, reason, isRunning, rejected);
+  }
+
+  TaskAttempts failed(String cause) {
+    return new TaskAttempts(task, failures + 1, cause, false, false);
+  }
+
+  TaskAttempts rejectedFor(String cause) {
+    return new TaskAttempts(task, failures, cause, false, true);
+  }
+
+  /// Returns the reason to report, or null while the task has not failed.
+  public @Nullable String failure() {
+    if (rejected) {
+      return reason;
+    }
+    return failures < MAX_FAILURES ? null : "failed after " + failures + " attempts: " + reason;
+  }
+
+  /// Returns the least pause before the next attempt, or null if there is to be none.
+  @Nullable Duration quarantine() {
+    int late = failures - MAX_FAILURES;
+    if (late < 0) {
+      return Duration.ZERO;
+    }
+    return late < QUARANTINE.size() ? QUARANTINE.get(late) : null;
+  }
+}

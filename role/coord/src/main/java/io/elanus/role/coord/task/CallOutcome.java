@@ -1,0 +1,29 @@
+package io.elanus.role.coord.task;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.RejectedExecutionException;
+
+/// How a call ended.
+///
+/// Immutable.
+public sealed interface CallOutcome<T> {
+  record Success<T>(T value) implements CallOutcome<T> {}
+
+  record Failure<T>(DbException error) implements CallOutcome<T> {}
+
+  /// What `failure` says to a caller: the error itself, or 65535 around a fault nobody foresaw.
+  static DbException errorOf(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    return switch (cause) {
+      case DbException error -> error;
+      case RejectedExecutionException full ->
+          DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(full);
+      case CancellationException cancelled ->
+          DbException.of(ErrorCode.CANCELED).causedBy(cancelled);
+      default -> DbException.unexpected(String.valueOf(cause.getMessage()), cause);
+    };
+  }
+}

@@ -1,0 +1,208 @@
+package io.elanus.role.coord.task;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.Timers;
+import io.elanus.wire.service.CallContext;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// The loop that owns the coordinator's data parts, and how they leave it and come back: calls to
+/// other roles, blocking work and timers, each of which ends in exactly one task on the loop.
+///
+/// Thread-safe: stateless but for the loop's mailbox.
+public final class DataLoop {
+  private static final Duration MAILBOX_RETRY_DELAY = Duration.ofMillis(20);
+
+  private final Loop loop;
+  private final Timers timers;
+  private final Clock clock;
+  private final Executor blocking;
+  private volatile boolean closed;
+
+  public DataLoop(Loop loop, Timers timers, Clock clock, Executor blocking) {
+    this.loop = loop;
+    this.timers = timers;
+    this.clock = clock;
+    this.blocking = blocking;
+  }
+
+  public static DataLoop of(Threads threads, String name, int mailboxBound) {
+    return new DataLoop(
+        threads.loop(name, mailboxBound),
+        threads.timers(),
+        threads.clock(),
+        threads.blocking(name));
+  }
+
+  public long nanoTime() {
+    return clock.nanoTime();
+  }
+
+  public long wallMs() {
+    return clock.wallMs();
+  }
+
+  /// Runs a request on the loop; error 4 when its mailbox is full.
+  public <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request) {
+    CompletableFuture<T> reply = new CompletableFuture<>();
+    try {
+      loop.runOrExecute(() -> respond(request, reply));
+    } catch (RejectedExecutionException e) {
+      reply.completeExceptionally(rejection(e));
+    }
+    return reply;
+  }
+
+  private DbException rejection(RejectedExecutionException e) {
+    return closed
+        ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is stopping")
+            .causedBy(e)
+        : DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e);
+  }
+
+  private static <T> void respond(
+      Supplier<CompletableFuture<T>> request, CompletableFuture<T> reply) {
+    CompletableFuture<T> result;
+    try {
+      result = request.get();
+    } catch (DbException e) {
+      reply.completeExceptionally(e);
+      return;
+    }
+    result.whenComplete((value, failure) -> {
+      if (failure == null) {
+        reply.complete(value);
+      } else {
+        reply.completeExceptionally(CallOutcome.errorOf(failure));
+      }
+    });
+  }
+
+  /// Runs `event` on the loop; when the mailbox is full, a little later. Lost after [#close].
+  public void post(Runnable event) {
+    try {
+      loop.execute(event);
+    } catch (RejectedExecutionException e) {
+      if (!closed) {
+        // An event, unlike a request, has nobody to refuse it to: losing one would leave work
+        // undone.
+        timers.after(MAILBOX_RETRY_DELAY, Runnable::run, () -> post(event));
+      }
+    }
+  }
+
+  /// Runs `task` on the loop after `delay`.
+  public Timers.Cancellable schedule(Duration delay, Runnable task) {
+    return timers.after(delay, Runnable::run, () -> post(task));
+  }
+
+  /// Hands the end of `future` to the loop.
+  public <T> void whenComplete(CompletableFuture<T> future, Consumer<CallOutcome<T>> callback) {
+    future.whenComplete((value, failure) -> post(() -> callback.accept(outcome(value, failure))));
+  }
+
+  private static <T> CallOutcome<T> outcome(T value, Throwable failure) {
+    return failure == null
+        ? new CallOutcome.Success<>(value)
+        : new CallOutcome.Failure<>(CallOutcome.errorOf(failure));
+  }
+
+  /// Calls another role; `callback` runs once on the loop, with error 10001 when no answer came in
+  /// time. A later answer is dropped.
+  public <T> void call(
+      String description,
+      Duration timeout,
+      Function<CallContext, CompletableFuture<T>> call,
+      Consumer<CallOutcome<T>> callback) {
+    call(new CallContext(Deadline.after(clock, timeout), description), timeout, call, callback);
+  }
+
+  /// Like a plain call, for long work: the callee stops when `cancellation` is cancelled, which a
+  /// failure or timeout of the call also does.
+  public <T> void callTask(
+      String description,
+      Duration timeout,
+      Cancellation cancellation,
+      Function<CallContext, CompletableFuture<T>> call,
+      Consumer<CallOutcome<T>> callback) {
+    CallContext context =
+        new CallContext(Deadline.after(clock, timeout), description).cancelledBy(cancellation);
+    call(
+        context,
+        timeout,
+        call,
+        outcome -> {
+          if (outcome instanceof CallOutcome.Failure<T>(var error)) {
+            cancellation.cancel(error);
+          }
+          callback.accept(outcome);
+        });
+  }
+
+  private <T> void call(
+      CallContext context,
+      Duration timeout,
+      Function<CallContext, CompletableFuture<T>> call,
+      Consumer<CallOutcome<T>> callback) {
+    String description = context.requestId();
+    CompletableFuture<T> future;
+    try {
+      future = call.apply(context);
+    } catch (DbException e) {
+      post(() -> callback.accept(new CallOutcome.Failure<>(e)));
+      return;
+    }
+    CompletableFuture<T> result = new CompletableFuture<>();
+    Timers.Cancellable timer =
+        timers.after(
+            timeout,
+            Runnable::run,
+            () ->
+                result.completeExceptionally(
+                    DbException.described(
+                        ErrorCode.DEADLINE_EXCEEDED, description + " took more than " + timeout)));
+    future.whenComplete((value, failure) -> {
+      timer.cancel();
+      if (failure == null) {
+        result.complete(value);
+      } else {
+        result.completeExceptionally(failure);
+      }
+    });
+    whenComplete(result, callback);
+  }
+
+  /// Runs blocking `task` off the loop.
+  public <T> void runBlocking(Supplier<T> task, Consumer<CallOutcome<T>> callback) {
+    CompletableFuture<T> future = new CompletableFuture<>();
+    whenComplete(future, callback);
+    try {
+      blocking.execute(() -> {
+        try {
+          future.complete(task.get());
+        } catch (RuntimeException e) {
+          future.completeExceptionally(e);
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      future.completeExceptionally(e);
+    }
+  }
+
+  /// Refuses further work.
+  public void close() {
+    closed = true;
+    loop.close();
+  }
+}

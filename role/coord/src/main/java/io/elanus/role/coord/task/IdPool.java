@@ -1,0 +1,76 @@
+package io.elanus.role.coord.task;
+
+import io.elanus.base.error.DbException;
+import io.elanus.wire.service.TsoService;
+import io.elanus.wire.service.TsoService.AllocId;
+import io.elanus.wire.service.TsoService.IdRange;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/// Ids for segments, builds and compactions, fetched in ranges.
+///
+/// Owned by: the coordinator's data loop.
+public final class IdPool {
+  private static final int RANGE_SIZE = 64;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private record Waiter(LongConsumer onId, Consumer<DbException> onError) {}
+
+  private final TsoService tso;
+  private final DataLoop loop;
+  private final Queue<Waiter> waiters = new ArrayDeque<>();
+  private long next;
+  private long end;
+  private boolean allocating;
+
+  public IdPool(TsoService tso, DataLoop loop) {
+    this.tso = tso;
+    this.loop = loop;
+  }
+
+  /// Gives a fresh id, at once or later; calls exactly one of the two.
+  public void next(LongConsumer onId, Consumer<DbException> onError) {
+    if (waiters.isEmpty() && next < end) {
+      onId.accept(next++);
+      return;
+    }
+    waiters.add(new Waiter(onId, onError));
+    allocate();
+  }
+
+  private void allocate() {
+    if (allocating) {
+      return;
+    }
+    allocating = true;
+    loop.call(
+        "alloc ids",
+        TIMEOUT,
+        context -> tso.allocId(context, new AllocId(RANGE_SIZE)),
+        this::onAllocated);
+  }
+
+  private void onAllocated(CallOutcome<IdRange> outcome) {
+    allocating = false;
+    switch (outcome) {
+      case CallOutcome.Success<IdRange>(var range) -> {
+        next = range.first();
+        end = range.first() + range.count();
+        while (next < end && !waiters.isEmpty()) {
+          waiters.remove().onId().accept(next++);
+        }
+        if (!waiters.isEmpty()) {
+          allocate();
+        }
+      }
+      case CallOutcome.Failure<IdRange>(var error) -> {
+        Queue<Waiter> failedWaiters = new ArrayDeque<>(waiters);
+        waiters.clear();
+        failedWaiters.forEach(waiter -> waiter.onError().accept(error));
+      }
+    }
+  }
+}

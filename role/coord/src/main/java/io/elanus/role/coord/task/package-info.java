@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.role.coord.task;
+
+import org.jspecify.annotations.NullMarked;

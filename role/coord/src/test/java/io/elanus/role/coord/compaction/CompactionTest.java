@@ -1,0 +1,484 @@
+package io.elanus.role.coord.compaction;
+
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.role.coord.fixture.FakeDataNode;
+import io.elanus.role.coord.segment.DataCoordConfig;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.CompactCollection;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class CompactionTest {
+  private final DataCoordFixture fixture = new DataCoordFixture(2);
+
+  @Test
+  void smallSegmentsAreMergedAndTheirFilesRemoved() {
+    fixture.flushFour();
+    fixture.flush(5, P2, V0, 100);
+    fixture.checkpoint(V0, 1000);
+
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    assertThat(fixture.live()).hasSize(2);
+    assertThat(fixture.rows(P1)).isEqualTo(400);
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(fixture.objects.list("segments/1/11/1/")).isEmpty();
+    assertThat(fixture.objects.list("segments/1/11/")).hasSize(1);
+    assertThat(fixture.knownIds(V0)).hasSize(2);
+  }
+
+  @Test
+  void replacedSegmentsAreKnownUntilTheCheckpointPassesThem() {
+    fixture.flushFour();
+    fixture.checkpoint(V0, 25);
+
+    fixture.threads.advance(Duration.ofMinutes(5));
+
+    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.knownIds(V0)).contains(2L, 3L, 4L).doesNotContain(1L);
+    fixture.restart();
+    assertThat(fixture.knownIds(V0)).contains(2L, 3L, 4L);
+    fixture.checkpoint(V0, 100);
+    fixture.threads.advance(Duration.ofMinutes(5));
+    assertThat(fixture.knownIds(V0)).hasSize(1);
+
+    // A StreamingNode that died before it knew of that checkpoint reports the replay's segments.
+    fixture.flush(2, 100);
+    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.rows(null)).isEqualTo(400);
+  }
+
+  @Test
+  void keepsDataOfCollectionBeingCreatedAcrossRestart() {
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.remove(ID);
+    fixture.changing.add(ID);
+    fixture.flush(1, 100);
+    fixture.restart();
+    fixture.threads.advance(Duration.ofMinutes(3));
+
+    fixture.catalog.collections.put(ID, collection);
+    fixture.flush(2, 100);
+
+    assertThat(fixture.liveIds()).containsExactly(1L, 2L);
+    assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
+  }
+
+  @Test
+  void crashBeforeTheSwapLeavesTheInputs() {
+    fixture.dataNode.autoComplete = false;
+    fixture.flushFour();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    assertThat(fixture.dataNode.merges).hasSize(1);
+
+    fixture.restart();
+    // The lost coordinator's task ends after all.
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+
+    assertThat(fixture.liveIds()).containsExactly(1L, 2L, 3L, 4L);
+    assertThat(fixture.rows(null)).isEqualTo(400);
+  }
+
+  @Test
+  void crashAfterTheSwapLeavesTheOutput() {
+    fixture.flushFour();
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    fixture.restart();
+
+    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.rows(null)).isEqualTo(400);
+  }
+
+  @Test
+  void retriesSwapWithUnknownOutcome() {
+    fixture.dataNode.autoComplete = false;
+    fixture.flushFour();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    fixture.dataNode.autoComplete = true;
+
+    fixture.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.rows(null)).isEqualTo(400);
+    fixture.restart();
+    assertThat(fixture.rows(null)).isEqualTo(400);
+  }
+
+  @Test
+  void failedCompactionLeavesTheInputsAndRunsAgain() {
+    fixture.dataNode.failure = DbException.of(ErrorCode.IO_FAILED);
+    fixture.flushFour();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    assertThat(fixture.liveIds()).containsExactly(1L, 2L, 3L, 4L);
+
+    fixture.dataNode.failure = null;
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.live()).hasSize(1);
+  }
+
+  @Test
+  void skipsCollectionWithAutoCompactionDisabled() {
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.put(
+        ID,
+        collection.withOptions(
+            new CollectionMeta.Options(
+                collection.options().consistency(),
+                java.util.Map.of("collection.autocompaction.enabled", "false"))));
+    fixture.flushFour();
+
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.live()).hasSize(4);
+  }
+
+  @Test
+  void rewritesHeavilyDeletedSegmentAndRemovesDeltaLog() {
+    fixture.flush(1, 5000);
+    fixture.delta(1, V0, 1500, 50, 90);
+    fixture.checkpoint(V0, 89);
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.dataNode.started).isZero(); // Not wholly stored yet: can't be applied whole.
+
+    fixture.dataNode.compactedRows = 3500;
+    fixture.checkpoint(V0, 100);
+    fixture.delta(2, V0, 1, 91, 91);
+    fixture.threads.advance(Duration.ofMinutes(3));
+
+    assertThat(fixture.rows(null)).isEqualTo(3500);
+    assertThat(fixture.live().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(100));
+    assertThat(fixture.recovery().deltas()).isEmpty();
+    assertThat(fixture.objects.list("deltas/")).isEmpty();
+    assertThat(fixture.dataNode.started).isOne();
+  }
+
+  @Test
+  void keepsDeletedRowsDuringRetention() {
+    Duration retention = DataCoordConfig.Compaction.DEFAULT.retention();
+    long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
+    fixture.flush(1, 5000);
+    fixture.delta(1, V0, 1500, now - 1, now);
+    fixture.checkpoint(V0, now + 1);
+    fixture.dataNode.compactedRows = 3500;
+
+    fixture.threads.advance(retention.minusSeconds(30));
+    assertThat(fixture.dataNode.started).isZero();
+
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(fixture.rows(null)).isEqualTo(3500);
+    assertThat(fixture.live().getFirst().deletesAppliedTs().isAtLeast(new HybridTs(now))).isTrue();
+  }
+
+  @Test
+  void manualCompactionIgnoresRetention() {
+    long now = HybridTs.of(fixture.threads.clock().wallMs(), 0).value();
+    fixture.flush(1, 5000);
+    fixture.delta(1, V0, 1500, now - 1, now);
+    fixture.checkpoint(V0, now + 1);
+    fixture.dataNode.compactedRows = 3500;
+
+    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    assertThat(fixture.rows(null)).isEqualTo(3500);
+  }
+
+  @Test
+  void removesFullyDeletedSegment() {
+    fixture.flush(1, 5000);
+    fixture.delta(1, V0, 5000, 50, 90);
+    fixture.checkpoint(V0, 100);
+    fixture.dataNode.compactedRows = 0;
+    fixture.delta(2, V0, 1, 91, 91);
+
+    fixture.threads.advance(Duration.ofMinutes(3));
+
+    assertThat(fixture.live()).isEmpty();
+    assertThat(fixture.objects.list("segments/")).isEmpty();
+  }
+
+  @Test
+  void keepsDeltaLogUntilCheckpointPassesIt() {
+    fixture.flush(9, 5000); // Rows from tick 90 on: the deletes can't concern them.
+    fixture.delta(1, V0, 3, 50, 60);
+    fixture.checkpoint(V0, 55);
+    assertThat(fixture.recovery().deltas()).hasSize(1);
+
+    fixture.checkpoint(V0, 60);
+
+    assertThat(fixture.recovery().deltas()).isEmpty();
+  }
+
+  @Test
+  void manualCompactionReportsStepsAndSurvivesRestart() {
+    fixture.flush(1, 100);
+    fixture.flush(2, 100);
+    fixture.dataNode.autoComplete = false;
+
+    var started =
+        fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+    fixture.threads.pump();
+
+    assertThat(started.plans()).isOne();
+    assertThat(status(started.compactionId()).executing()).isOne();
+    fixture.dataNode.merges.clear();
+    fixture.dataNode.autoComplete = true;
+    fixture.restart();
+    var status = status(started.compactionId());
+    assertThat(status.completed()).isTrue();
+    assertThat(status.done()).isOne();
+    assertThat(status.merges().getFirst().sources())
+        .containsExactly(new SegmentId(1), new SegmentId(2));
+    assertThat(status.merges().getFirst().targets())
+        .containsExactly(fixture.live().getFirst().id());
+  }
+
+  @Test
+  void manualCompactionCompletesWhenOneStepFailsWhileAnotherCommits() {
+    fixture.flush(1, P1, V0, 100);
+    fixture.flush(2, P1, V0, 100);
+    fixture.flush(3, P2, V0, 100);
+    fixture.flush(4, P2, V0, 100);
+    fixture.dataNode.autoComplete = false;
+    FakeDataNode other = new FakeDataNode(fixture.objects);
+    other.autoComplete = false;
+    other.failure = DbException.of(ErrorCode.DATA_INTEGRITY);
+    fixture.dataNodes.up(new NodeId(4), other);
+    var started =
+        fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+    fixture.threads.pump();
+
+    fixture.meta.hold();
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+    other.finish(other.merges.getFirst());
+    fixture.threads.pump();
+    fixture.meta.release();
+    fixture.threads.pump();
+
+    var status = status(started.compactionId());
+    assertThat(status.completed()).isTrue();
+    assertThat(status.failed()).isOne();
+    assertThat(status.done()).isOne();
+  }
+
+  private io.elanus.wire.service.DataCoordService.CompactionStatus status(long id) {
+    return fixture.await(
+        fixture.dataCoord.compactionStatus(
+            CONTEXT, new io.elanus.wire.service.DataCoordService.FindCompaction(id)));
+  }
+
+  @Test
+  void manualCompactionWithoutWorkReturnsNoJob() {
+    fixture.flush(1, 100);
+
+    var started =
+        fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+
+    assertThat(started.compactionId()).isEqualTo(-1);
+    assertThat(started.plans()).isZero();
+  }
+
+  @Test
+  void compactsIdleCollectionAfterTtlIsSet() {
+    fixture.flush(1, 100);
+    fixture.checkpoint(V0, HybridTs.of(fixture.threads.clock().wallMs(), 0).value());
+    fixture.dataNode.compactedRows = 0;
+    fixture.threads.advance(Duration.ofHours(1));
+    assertThat(fixture.live()).hasSize(1);
+
+    CollectionMeta before = fixture.collection();
+    CollectionMeta after =
+        before.withOptions(
+            new CollectionMeta.Options(
+                before.options().consistency(), Map.of("collection.ttl.seconds", "1")));
+    fixture.catalog.collections.put(ID, after);
+    fixture.dataCoord.collectionAltered(after);
+    fixture.threads.advance(Duration.ofMinutes(1));
+
+    assertThat(fixture.live()).isEmpty();
+  }
+
+  @Test
+  void segmentsThatAreOlderThanAFunctionAreRewrittenOnce() {
+    fixture.flush(1, 5000);
+    fixture.flush(2, 100);
+    CollectionMeta before = fixture.collection();
+    CollectionSchema schema = before.schema();
+    int next = schema.version() + 1;
+    FunctionSchema function =
+        new FunctionSchema(
+            100, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
+    CollectionMeta after =
+        before.withSchema(
+            schema.altered(schema.fields(), schema.structs(), List.of(function.since(next))));
+    fixture.catalog.collections.put(ID, after);
+    fixture.dataCoord.collectionAltered(after);
+
+    fixture.threads.advance(Duration.ofHours(1));
+
+    assertThat(fixture.dataNode.started).isEqualTo(2);
+    assertThat(fixture.live())
+        .extracting(s -> s.stats().schemaVersion())
+        .containsExactly(next, next);
+  }
+
+  @Test
+  void rewritesSegmentWhenManyRowsExpireByTtlField() {
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.put(
+        ID,
+        collection.withOptions(
+            new CollectionMeta.Options(
+                collection.options().consistency(), Map.of("ttl_field", "num"))));
+    long start = fixture.threads.clock().wallMs();
+    long day = Duration.ofDays(1).toMillis();
+    List<Long> expiryTimes = List.of((start + day) * 1000, (start + 2 * day) * 1000);
+    SegmentMeta.Place location = new SegmentMeta.Place(ID, P1, V0);
+    fixture.flush(
+        1, location, DataCoordFixture.stats(1, 5000, new SegmentStats.Spread(NUMBER, expiryTimes)));
+    fixture.flush(2, location, DataCoordFixture.stats(2, 5000));
+    fixture.checkpoint(V0, HybridTs.of(start + 3 * day, 0).value());
+    fixture.dataNode.compactedRows = 4000;
+
+    fixture.threads.advance(Duration.ofHours(23));
+    assertThat(fixture.dataNode.started).isZero();
+
+    fixture.threads.advance(Duration.ofHours(2));
+    assertThat(fixture.dataNode.started).isOne();
+    assertThat(fixture.live()).extracting(s -> s.stats().rows()).containsExactly(5000, 4000);
+  }
+
+  @Test
+  void manualCompactionSkipsSegmentsWithoutExpiredRows() {
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.put(
+        ID,
+        collection.withOptions(
+            new CollectionMeta.Options(
+                collection.options().consistency(), Map.of("collection.ttl.seconds", "60"))));
+    fixture.flush(1, 100);
+    fixture.checkpoint(V0, HybridTs.of(59_000, 0).value());
+    assertThat(fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false))))
+        .satisfies(started -> assertThat(started.plans()).isZero());
+
+    fixture.checkpoint(V0, HybridTs.of(60_000, 0).value());
+    assertThat(fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false))))
+        .satisfies(started -> assertThat(started.plans()).isOne());
+  }
+
+  private io.elanus.wire.service.DataCoordService.CompactionStarted cluster() {
+    return fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true)));
+  }
+
+  @Test
+  void clustersEachPartitionIntoSegmentsOfTargetSize() {
+    fixture.clusterBy(3000);
+    for (int i = 1; i <= 3; i++) {
+      fixture.flush(i, P1, V0, 2500);
+    }
+    fixture.flush(4, P2, V0, 100);
+
+    var started = cluster();
+    fixture.threads.advance(Duration.ofSeconds(1));
+
+    assertThat(started.plans()).isEqualTo(2);
+    var status = status(started.compactionId());
+    assertThat(status.completed()).isTrue();
+    assertThat(status.done()).isEqualTo(2);
+    assertThat(status.merges().getFirst().sources().stream().map(SegmentId::value))
+        .containsExactly(1L, 2L, 3L);
+    assertThat(status.merges().getFirst().targets()).hasSize(3);
+    assertThat(fixture.live())
+        .extracting(s -> s.stats().rows())
+        .containsExactly(2500, 2500, 2500, 100);
+    assertThat(fixture.rows(null)).isEqualTo(7600);
+  }
+
+  @Test
+  void clusteringWaitsForRunningCompactionsAndIncludesTheirOutputs() {
+    fixture.clusterBy(3000);
+    fixture.dataNode.autoComplete = false;
+    fixture.flushFour();
+    fixture.threads.advance(Duration.ofSeconds(10));
+    assertThat(fixture.dataNode.merges).hasSize(1);
+
+    long job = cluster().compactionId();
+    assertThat(cluster().compactionId()).as("while it runs").isEqualTo(job);
+    fixture.threads.pump();
+    assertThat(fixture.dataNode.merges).hasSize(1);
+    assertThat(status(job).completed()).isFalse();
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+
+    FakeDataNode.Merge merge = fixture.dataNode.merges.getFirst();
+    assertThat(merge.request().sortedBy()).isEqualTo(DataCoordFixture.NUMBER);
+    assertThat(merge.request().inputs()).hasSize(1);
+    fixture.dataNode.finish(merge);
+    fixture.threads.pump();
+    assertThat(status(job).completed()).isTrue();
+    assertThat(fixture.rows(null)).isEqualTo(400);
+  }
+
+  @Test
+  void clusteringResumesAfterCrashAtAnyStep() {
+    fixture.clusterBy(3000);
+    fixture.dataNode.autoComplete = false;
+    fixture.flush(1, P1, V0, 5000);
+    fixture.flush(2, P2, V0, 5000);
+    long job = cluster().compactionId();
+    fixture.threads.pump();
+    FakeDataNode.Merge lost = fixture.dataNode.merges.getFirst();
+
+    fixture.restart();
+    fixture.dataNode.finish(lost); // The lost coordinator's task ends after all.
+    fixture.threads.pump();
+    assertThat(fixture.liveIds()).containsExactly(1L, 2L);
+    assertThat(status(job).executing()).isEqualTo(2);
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+    assertThat(status(job).done()).isOne();
+    fixture.dataNode.merges.clear();
+    fixture.restart();
+    fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
+    fixture.threads.pump();
+
+    assertThat(status(job).done()).isEqualTo(2);
+    assertThat(fixture.live()).hasSize(4).allMatch(segment -> segment.id().value() > 2);
+    assertThat(fixture.rows(null)).isEqualTo(10_000);
+  }
+
+  @Test
+  void clusteringCompactionNeedsAKey() {
+    assertThatThrownBy(() ->
+            fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true))))
+        .isInstanceOfSatisfying(
+            DbException.class,
+            e -> assertThat(e.code()).isEqualTo(ErrorCode.COMPACTION_CLUSTERING_UNSUPPORTED));
+  }
+}

@@ -1,0 +1,403 @@
+package io.elanus.role.coord.segment;
+
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.NUMBER;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P2;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.VECTOR;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.FileResourceMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.DataCoordService.FindFlushState;
+import io.elanus.wire.service.DataCoordService.FlushCollection;
+import io.elanus.wire.service.DataCoordService.FlushReply;
+import io.elanus.wire.service.DataCoordService.IndexStatus;
+import io.elanus.wire.service.DataCoordService.ListIndexes;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class DataCoordTest {
+  private static final int IN_PROGRESS = 2;
+  private static final int FINISHED = 3;
+  private static final int FAILED = 4;
+
+  private final DataCoordFixture fixture = new DataCoordFixture(2);
+
+  private static void assertCode(Runnable call, ErrorCode code) {
+    assertThatThrownBy(call::run)
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.code()).isEqualTo(code));
+  }
+
+  @Test
+  void reportsAreDurableAndIdempotent() {
+    SegmentMeta segment = fixture.flush(1, 500);
+    fixture.flush(1, 500);
+    fixture.delta(7, V0, 3, 20, 30);
+
+    fixture.restart();
+
+    fixture.await(fixture.dataCoord.reportFlushed(CONTEXT, segment));
+    assertThat(fixture.live()).containsExactly(segment);
+    assertThat(fixture.rows(null)).isEqualTo(500);
+    assertThat(fixture.recovery().deltas()).hasSize(1);
+  }
+
+  @Test
+  void countsRowsByPartition() {
+    fixture.flush(1, P1, V0, 500);
+    fixture.flush(2, P2, V1, 70);
+
+    assertThat(fixture.rows(null)).isEqualTo(570);
+    assertThat(fixture.rows(P2)).isEqualTo(70);
+  }
+
+  @Test
+  void checkpointNeverMovesBackwards() {
+    fixture.checkpoint(V0, 50);
+
+    fixture.checkpoint(V0, 40);
+    fixture.restart();
+    fixture.checkpoint(V0, 30);
+
+    assertThat(fixture.recovery().checkpoint())
+        .isEqualTo(new ChannelCheckpoint(V0, new MessageId(50), new HybridTs(50)));
+  }
+
+  @Test
+  void dropsTruncatedSegmentsEvenIfReportedLate() {
+    fixture.flush(1, P1, V0, 10);
+    fixture.flush(2, P1, V1, 10);
+
+    fixture.truncate(V0, 50);
+    fixture.flush(3, P1, V0, 10);
+    fixture.flush(6, P1, V0, 10);
+    fixture.checkpoint(V0, 70);
+
+    assertThat(fixture.liveIds()).containsExactly(2L, 6L);
+    assertThat(fixture.recovery().checkpoint().truncatedTo()).isEqualTo(new HybridTs(50));
+    fixture.restart();
+    assertThat(fixture.liveIds()).containsExactly(2L, 6L);
+  }
+
+  @Test
+  void recoversFromStartPositionWithoutCheckpoint() {
+    ChannelCheckpoint start = new ChannelCheckpoint(V0, new MessageId(5), new HybridTs(6));
+    fixture.catalog.starts.add(start);
+
+    assertThat(fixture.recovery().checkpoint()).isEqualTo(start);
+  }
+
+  @Test
+  void recoveryOfADroppedCollectionFails() {
+    fixture.catalog.collections.clear();
+
+    assertCode(fixture::recovery, ErrorCode.COLLECTION_NOT_FOUND);
+  }
+
+  @Test
+  void flushReturnsSealedSegmentsAndCompletesWhenAllCheckpointsPass() {
+    fixture.flush(1, 10);
+    fixture.wal.growing.put(V0, List.of(new SegmentId(5)));
+    fixture.wal.growing.put(V1, List.of(new SegmentId(4)));
+
+    FlushReply reply = fixture.await(fixture.dataCoord.flush(CONTEXT, new FlushCollection(ID)));
+
+    assertThat(reply.sealed()).containsExactly(new SegmentId(4), new SegmentId(5));
+    assertThat(reply.flushed()).containsExactly(new SegmentId(1));
+    assertThat(reply.flushTs()).isEqualTo(new HybridTs(1010));
+    assertThat(isFlushed(reply)).isFalse();
+    fixture.flush(4, P1, V1, 10);
+    fixture.flush(5, P1, V0, 10);
+    assertThat(isFlushed(reply)).isFalse();
+    fixture.checkpoint(V0, 1010);
+    assertThat(isFlushed(reply)).isFalse();
+    fixture.checkpoint(V1, 1011);
+    assertThat(isFlushed(reply)).isTrue();
+  }
+
+  private boolean isFlushed(FlushReply reply) {
+    return fixture
+        .await(
+            fixture.dataCoord.flushState(
+                CONTEXT, new FindFlushState(ID, reply.sealed(), reply.flushTs())))
+        .flushed();
+  }
+
+  @Test
+  void flushStateWithoutTimestampChecksSegments() {
+    FindFlushState request = new FindFlushState(ID, List.of(new SegmentId(1)), HybridTs.ZERO);
+    assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
+
+    fixture.flush(1, 10);
+
+    assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isTrue();
+  }
+
+  @Test
+  void flushStateNeedsNoCollection() {
+    CollectionId unnamed = new CollectionId(0);
+    FindFlushState request =
+        new FindFlushState(unnamed, List.of(new SegmentId(1)), new HybridTs(1010));
+    assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
+
+    fixture.flush(1, 10);
+    fixture.checkpoint(V0, 1010);
+    assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isFalse();
+
+    fixture.checkpoint(V1, 1010);
+    assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, request)).flushed()).isTrue();
+    FindFlushState nothing = new FindFlushState(unnamed, List.of(), new HybridTs(9999));
+    assertThat(fixture.await(fixture.dataCoord.flushState(CONTEXT, nothing)).flushed()).isTrue();
+  }
+
+  @Test
+  void indexOfAnEmptyCollectionIsFinished() {
+    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+
+    assertThat(fixture.indexStatus()).isEqualTo(new IndexStatus(index, FINISHED, "", 0, 0, 0));
+  }
+
+  @Test
+  void smallSegmentsAndExactIndexesNeedNoFile() {
+    fixture.createIndex(1, VECTOR, "FLAT");
+    fixture.flush(1, 5000);
+    assertThat(fixture.dataNode.started).isZero();
+    assertThat(fixture.live().getFirst().indexes())
+        .singleElement()
+        .satisfies(index -> assertThat(index.path()).isEmpty());
+
+    fixture.createIndex(3, VECTOR, "HNSW");
+    fixture.flush(2, 1023);
+
+    assertThat(fixture.dataNode.started).isOne(); // Segment 1 only.
+    assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
+  }
+
+  @Test
+  void buildsFilesForScalarIndexes() {
+    fixture.createIndex(2, NUMBER, "STL_SORT");
+    fixture.flush(1, 5000);
+
+    assertThat(fixture.live().getFirst().indexes())
+        .singleElement()
+        .satisfies(index -> assertThat(index.path()).isNotEmpty());
+  }
+
+  @Test
+  void indexIsInProgressUntilEachSegmentIsBuilt() {
+    fixture.dataNode.autoComplete = false;
+    fixture.flush(1, 2000);
+    fixture.flush(2, 100);
+
+    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+
+    assertThat(fixture.indexStatus())
+        .isEqualTo(new IndexStatus(index, IN_PROGRESS, "", 2100, 100, 2000));
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.indexStatus())
+        .isEqualTo(new IndexStatus(index, FINISHED, "", 2100, 2100, 0));
+    fixture.restart();
+    assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
+    assertThat(fixture.dataNode.started).isOne();
+  }
+
+  @Test
+  void progressAsOfTimestampExcludesLaterSegments() {
+    fixture.dataNode.autoComplete = false;
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 100);
+    fixture.flush(50, 2000); // Rows from tick 500 on.
+
+    IndexStatus before =
+        fixture
+            .await(fixture.dataCoord.indexes(CONTEXT, new ListIndexes(ID, new HybridTs(400))))
+            .indexes()
+            .getFirst();
+
+    assertThat(before.state()).isEqualTo(FINISHED);
+    assertThat(before.totalRows()).isEqualTo(100);
+    assertThat(fixture.indexStatus().state()).isEqualTo(IN_PROGRESS);
+  }
+
+  @Test
+  void restartResumesIndexBuilds() {
+    fixture.dataNode.autoComplete = false;
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    fixture.dataNode.builds.clear(); // The node lost it.
+    fixture.dataNode.autoComplete = true;
+
+    fixture.restart();
+
+    assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
+  }
+
+  @Test
+  void boundsBuildsPerNode() {
+    fixture.dataNode.autoComplete = false;
+    fixture.createIndex(1, VECTOR, "HNSW");
+    for (int i = 1; i <= 5; i++) {
+      fixture.flush(i, 2000);
+    }
+
+    assertThat(fixture.dataNode.builds).hasSize(2);
+    fixture.dataNode.finish(fixture.dataNode.builds.getFirst());
+    fixture.threads.pump();
+    assertThat(fixture.dataNode.builds).hasSize(2);
+  }
+
+  @Test
+  void failedBuildIsRetriedAndShownWithItsReason() {
+    fixture.dataNode.failure = DbException.described(ErrorCode.IO_FAILED, "disk on fire");
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    assertThat(fixture.indexStatus().state()).isEqualTo(IN_PROGRESS);
+
+    fixture.threads.advance(Duration.ofSeconds(10));
+
+    assertThat(fixture.indexStatus().state()).isEqualTo(FAILED);
+    assertThat(fixture.indexStatus().failReason()).isEqualTo("1: IO failed: disk on fire;");
+    fixture.dataNode.failure = null;
+    fixture.threads.advance(Duration.ofMinutes(1));
+    assertThat(fixture.indexStatus().state()).isEqualTo(FINISHED);
+  }
+
+  @Test
+  void rejectedIndexFailsWithoutRetry() {
+    fixture.dataNode.failure = DbException.of(ErrorCode.INDEX_NOT_SUPPORTED);
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+
+    fixture.threads.advance(Duration.ofMinutes(10));
+
+    assertThat(fixture.indexStatus().state()).isEqualTo(FAILED);
+    assertThat(fixture.dataNode.started).isOne();
+  }
+
+  @Test
+  void removesFilesOfDroppedIndex() {
+    IndexMeta index = fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    assertThat(fixture.objects.list("indexes/")).hasSize(1);
+
+    fixture.catalog.indexes.clear();
+    fixture.dataCoord.indexDropped(index);
+    fixture.threads.advance(Duration.ofMinutes(2));
+
+    assertThat(fixture.objects.list("indexes/")).isEmpty();
+    assertThat(fixture.live().getFirst().indexes()).isEmpty();
+  }
+
+  @Test
+  void segmentRecordsOfOlderCatalogsAreRead() {
+    SegmentMeta meta = fixture.flush(1, 100);
+    String before = new String(WireJson.write(SegmentRecord.live(meta)), StandardCharsets.UTF_8);
+    assertThat(before).endsWith(",\"replacedBy\":[]}");
+
+    for (long successor : new long[] {0, -1, 7}) {
+      String old = before.substring(0, before.length() - 3) + successor + "}";
+      SegmentRecord read = WireJson.read(old.getBytes(StandardCharsets.UTF_8), SegmentRecord.class);
+      assertThat(read.replacedBy())
+          .isEqualTo(successor == 0 ? List.of() : List.of(new SegmentId(successor)));
+    }
+  }
+
+  @Test
+  void droppedCollectionLeavesNothing() {
+    fixture.createIndex(1, VECTOR, "HNSW");
+    fixture.flush(1, 2000);
+    fixture.delta(1, V0, 3, 50, 60);
+    fixture.checkpoint(V0, 100);
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.remove(ID);
+
+    fixture.dataCoord.collectionDropped(collection);
+    fixture.threads.advance(Duration.ofSeconds(30));
+    assertThat(fixture.objects.list("segments/")).isNotEmpty();
+    fixture.restart(); // The event is not needed.
+    fixture.threads.advance(Duration.ofMinutes(3));
+
+    assertThat(fixture.objects.list("")).isEmpty();
+    assertThat(fixture.meta.range(KeyRange.prefix("segments/")).join().entries()).isEmpty();
+  }
+
+  @Test
+  void removesSegmentsOfDroppedPartition() {
+    fixture.flush(1, P1, V0, 100);
+    fixture.flush(2, P2, V0, 100);
+    fixture.checkpoint(V0, 1000);
+    CollectionMeta collection = fixture.collection();
+    fixture.catalog.collections.put(
+        ID, collection.withPartitions(List.of(collection.partitions().getFirst())));
+
+    fixture.dataCoord.partitionDropped(collection, collection.partitions().get(1));
+    fixture.threads.advance(Duration.ofMinutes(2));
+
+    assertThat(fixture.liveIds()).containsExactly(1L);
+    assertThat(fixture.objects.list("segments/1/12/")).isEmpty();
+    fixture.flush(3, P2, V0, 100); // A flush that was under way.
+    assertThat(fixture.liveIds()).containsExactly(1L);
+  }
+
+  @Test
+  void removesOrphansAfterMissingTolerance() {
+    fixture.flush(1, 100);
+    fixture.objects.put("segments/1/11/77/manifest", new byte[] {1});
+    fixture.objects.put("indexes/1/1/5-6", new byte[] {1});
+    fixture.objects.put("file-resources/8/x", new byte[] {1});
+    fixture.objects.put("file-resources/9/x", new byte[] {1});
+    fixture.catalog.fileResources.add(new FileResourceMeta(9, "n", "p", "file-resources/9/x"));
+    fixture.threads.advance(Duration.ofHours(20));
+    assertThat(fixture.objects.exists("segments/1/11/77/manifest")).isTrue();
+
+    fixture.threads.advance(Duration.ofHours(7));
+
+    assertThat(fixture.objects.exists("segments/1/11/77/manifest")).isFalse();
+    assertThat(fixture.objects.exists("indexes/1/1/5-6")).isFalse();
+    assertThat(fixture.objects.exists("file-resources/8/x")).isFalse();
+    assertThat(fixture.objects.exists("file-resources/9/x")).isTrue();
+    assertThat(fixture.objects.exists("segments/1/11/1/manifest")).isTrue();
+    SegmentMeta late = fixture.live().getFirst();
+    SegmentMeta lost =
+        new SegmentMeta(
+            new SegmentId(77),
+            late.place(),
+            late.state(),
+            "segments/1/11/77",
+            late.stats(),
+            HybridTs.ZERO,
+            List.of());
+    assertCode(
+        () -> fixture.await(fixture.dataCoord.reportFlushed(CONTEXT, lost)),
+        ErrorCode.IO_KEY_NOT_FOUND);
+  }
+
+  @Test
+  void armsOnlyPeriodicTimersWhenIdle() {
+    fixture.flushFour();
+    fixture.threads.advance(Duration.ofMinutes(5));
+
+    // The check of nodes and the scan for orphans.
+    assertThat(fixture.threads.manualTimers().armedCount()).isLessThanOrEqualTo(2);
+  }
+}

@@ -1,0 +1,83 @@
+package io.elanus.role.coord.segment;
+
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.compaction.ReadPins;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.PinReads;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+final class ReadPinsTest {
+  private static final HybridTs SNAPSHOT = new HybridTs(500);
+
+  private final DataCoordFixture fixture = new DataCoordFixture(1);
+
+  private void fetchPage() {
+    fixture.await(fixture.dataCoord.pinReads(CONTEXT, new PinReads(ID, SNAPSHOT)));
+  }
+
+  private void compact() {
+    fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, false)));
+    fixture.threads.advance(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void compactionsStopAtAPinUntilItExpires() {
+    fetchPage();
+    fixture.flush(1, 100);
+    fixture.flush(2, 100);
+    fixture.delta(1, V0, 150, 600, 700);
+    fixture.checkpoint(V0, 1000);
+
+    compact();
+    for (int i = 0; i < 4; i++) {
+      fetchPage();
+      fixture.threads.advance(Duration.ofMinutes(9));
+    }
+    assertThat(fixture.live()).extracting(SegmentMeta::deletesAppliedTs).containsExactly(SNAPSHOT);
+
+    fixture.threads.advance(Duration.ofMinutes(2));
+    assertThat(fixture.live())
+        .extracting(SegmentMeta::deletesAppliedTs)
+        .containsExactly(new HybridTs(1000));
+  }
+
+  @Test
+  void rejectsOlderReadsAfterCompactionWithoutOutput() {
+    fixture.flush(1, 100);
+    fixture.load();
+    fixture.delta(1, V0, 100, 600, 700);
+    fixture.checkpoint(V0, 1000);
+    fixture.dataNode.compactedRows = 0;
+
+    compact();
+    assertThat(fixture.servedView().segments()).isEmpty();
+    assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));
+
+    fixture.checkpoint(V0, 2000);
+    fixture.threads.advance(Duration.ofMinutes(5));
+    fixture.restart();
+    assertThat(fixture.servedView().readableFrom()).isEqualTo(new HybridTs(1000));
+  }
+
+  @Test
+  void mergedPinsNeverExpireEarlyAndOnlySlightlyLate() {
+    AtomicLong now = new AtomicLong();
+    ReadPins pins = new ReadPins(Duration.ofNanos(1000), now::get);
+    while (now.incrementAndGet() < 10_000) {
+      pins.pin(ID, new HybridTs(now.get()));
+      assertThat(pins.oldest(ID).value())
+          .isBetween(now.get() - 1100, Math.max(1, now.get() - 1000));
+    }
+    now.addAndGet(1000);
+    assertThat(pins.oldest(ID)).isEqualTo(HybridTs.MAX);
+  }
+}

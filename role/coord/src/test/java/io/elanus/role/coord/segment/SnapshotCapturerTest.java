@@ -1,0 +1,173 @@
+package io.elanus.role.coord.segment;
+
+import static io.elanus.role.coord.fixture.DataCoordFixture.CONTEXT;
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V0;
+import static io.elanus.role.coord.fixture.DataCoordFixture.V1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.fixture.DataCoordFixture;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.meta.SnapshotMeta.Contents;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+class SnapshotCapturerTest {
+  private final DataCoordFixture fixture = new DataCoordFixture(2);
+
+  private CompletableFuture<Contents> capture() {
+    CompletableFuture<Contents> pending = fixture.dataCoord.capture(CONTEXT, fixture.collection());
+    fixture.threads.pump();
+    return pending;
+  }
+
+  private Contents captured() {
+    CompletableFuture<Contents> pending = capture();
+    checkpointAll();
+    return await(pending);
+  }
+
+  /// It looks again and again.
+  private Contents await(CompletableFuture<Contents> pending) {
+    return fixture.threads.await(pending, Duration.ofSeconds(1));
+  }
+
+  private void checkpointAll() {
+    fixture.checkpoint(V0, fixture.wal.nextTick);
+    fixture.checkpoint(V1, fixture.wal.nextTick);
+  }
+
+  private static List<Long> ids(Contents contents) {
+    return contents.segments().stream().map(segment -> segment.id().value()).toList();
+  }
+
+  private void addSnapshot(Contents contents) {
+    fixture.catalog.snapshots.add(
+        new SnapshotMeta(7, "s", "", fixture.collection(), List.of(), contents, List.of()));
+  }
+
+  @Test
+  void capturesAllShardsUpToFlushTimestamp() {
+    fixture.flush(1, 100);
+    CompletableFuture<Contents> pending = capture();
+    fixture.flush(2, P1, V1, 100); // Was growing.
+    fixture.flush(900, 100); // All of its rows are later.
+    fixture.delta(1, V0, 1, 500, 600);
+    fixture.delta(2, V0, 1, 5000, 6000);
+    fixture.checkpoint(V0, 2000);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(pending).isNotDone();
+
+    fixture.checkpoint(V1, 2000);
+
+    Contents contents = await(pending);
+    assertThat(contents.ts()).isEqualTo(new HybridTs(1010));
+    assertThat(ids(contents)).containsExactly(1L, 2L);
+    assertThat(contents.deltas()).extracting(delta -> delta.id()).containsExactly(1L);
+  }
+
+  @Test
+  void retriesWhenCompactionAppliedLaterDeletes() {
+    for (int i = 1; i <= 4; i++) {
+      fixture.flush(i, 100);
+    }
+    CompletableFuture<Contents> pending = capture();
+    fixture.checkpoint(V0, 5000);
+    fixture.threads.advance(Duration.ofSeconds(10));
+    assertThat(fixture.live().getFirst().deletesAppliedTs()).isEqualTo(new HybridTs(5000));
+    fixture.wal.nextTick = 6000;
+
+    fixture.checkpoint(V1, 5000);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(pending).isNotDone();
+    checkpointAll();
+
+    assertThat(await(pending).ts()).isEqualTo(new HybridTs(6010));
+    assertThat(ids(pending.join())).isEqualTo(fixture.liveIds());
+  }
+
+  @Test
+  void retriesAfterConcurrentTruncation() {
+    fixture.flush(1, 100);
+    fixture.flush(2, P1, V1, 100);
+    CompletableFuture<Contents> pending = capture();
+    fixture.wal.nextTick = 2000;
+    fixture.truncate(V0, 1500);
+    fixture.truncate(V1, 1500);
+    fixture.flush(160, 100);
+    fixture.threads.advance(Duration.ofSeconds(1));
+    assertThat(pending).isNotDone();
+    checkpointAll();
+
+    assertThat(await(pending).ts()).isEqualTo(new HybridTs(2010));
+    assertThat(ids(pending.join())).containsExactly(160L);
+  }
+
+  @Test
+  void skipsTruncatedSegmentsNotYetMarkedDropped() {
+    fixture.flush(1, 100);
+    fixture.flush(90, 100);
+    CompletableFuture<Contents> pending = capture();
+    fixture.checkpoint(V1, 2000);
+    fixture.meta.hold();
+    CompletableFuture<?> reported =
+        fixture.dataCoord.reportCheckpoint(
+            CONTEXT,
+            new ChannelCheckpoint(V0, new MessageId(2000), new HybridTs(2000), new HybridTs(500)));
+    fixture.threads.pump();
+    fixture.meta.failNext(1, DbException.of(ErrorCode.SERVICE_UNAVAILABLE)); // The marks.
+    fixture.meta.release();
+    fixture.threads.await(reported);
+
+    assertThat(ids(await(pending))).containsExactly(90L);
+  }
+
+  @Test
+  void collectsNoGarbageBeforeSnapshotsAreRecovered() {
+    for (int i = 1; i <= 4; i++) {
+      fixture.flush(i, 100);
+    }
+    Contents contents = captured();
+    fixture.threads.advance(Duration.ofSeconds(30));
+    fixture.restartWithoutGarbageCollection();
+    fixture.threads.advance(Duration.ofHours(30));
+    assertThat(fixture.live()).hasSize(1);
+
+    addSnapshot(contents);
+    fixture.dataCoord.startGarbageCollection(_ -> false);
+    fixture.threads.advance(Duration.ofHours(30));
+
+    assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
+  }
+
+  @Test
+  void retainsReferencedFilesUntilSnapshotIsDropped() {
+    for (int i = 1; i <= 4; i++) {
+      fixture.flush(i, 100);
+    }
+    fixture.delta(1, V0, 1, 50, 60);
+    addSnapshot(captured());
+    fixture.threads.advance(Duration.ofHours(30)); // Compacted, and the inputs would be long gone.
+    assertThat(fixture.live()).hasSize(1);
+    assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
+    fixture.restart();
+    fixture.threads.advance(Duration.ofHours(30));
+    assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
+    assertThat(fixture.objects.list("deltas/")).isNotEmpty();
+
+    fixture.catalog.snapshots.clear();
+    fixture.dataCoord.snapshotDropped(ID);
+    fixture.threads.advance(Duration.ofMinutes(2));
+
+    assertThat(fixture.objects.list("segments/1/11/")).hasSize(1);
+    assertThat(fixture.objects.list("deltas/")).isEmpty();
+  }
+}

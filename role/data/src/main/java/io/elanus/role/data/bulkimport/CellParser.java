@@ -1,0 +1,94 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.wire.rows.ExactJson;
+import io.elanus.wire.rows.JsonText;
+import io.elanus.wire.rows.JsonWeight;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/// Values that files hold as text: numbers and booleans as such, everything that has parts as JSON.
+///
+/// Thread-safe: stateless.
+final class CellParser {
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+  private CellParser() {}
+
+  /// The text as a row's value of `field`; null for the elements of a struct. What the type doesn't
+  /// take stays a text, which the checks of the row refuse.
+  static JsonNode parse(String column, @Nullable FieldSchema field, String text) {
+    DataType type = field == null ? DataType.ARRAY_OF_STRUCT : field.type();
+    return switch (type) {
+      case BOOL -> bool(text);
+      case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> NODES.stringNode(text);
+      case VARCHAR, STRING, TEXT, GEOMETRY, TIMESTAMPTZ -> NODES.stringNode(text);
+      case JSON -> document(column, text);
+      case ARRAY,
+          FLOAT_VECTOR,
+          BINARY_VECTOR,
+          FLOAT16_VECTOR,
+          BFLOAT16_VECTOR,
+          INT8_VECTOR,
+          SPARSE_FLOAT_VECTOR,
+          ARRAY_OF_VECTOR,
+          ARRAY_OF_STRUCT ->
+          json(column, field == null ? ExactJson.DOUBLE : ExactJson.of(field), text);
+    };
+  }
+
+  private static JsonNode bool(String text) {
+    Boolean value = Booleans.parse(text);
+    return value == null ? NODES.stringNode(text) : NODES.booleanNode(value);
+  }
+
+  /// A JSON document stays a string, so that it is stored byte for byte.
+  private static JsonNode document(String column, String text) {
+    String error = JsonText.valueFault(text.getBytes(StandardCharsets.UTF_8));
+    if (error != null) {
+      throw new MalformedFileException("column '" + column + "' holds no JSON: " + error);
+    }
+    return NODES.stringNode(text);
+  }
+
+  private static JsonNode json(String column, ExactJson parser, String text) {
+    try {
+      return parser.read(text);
+    } catch (JacksonException e) {
+      throw new MalformedFileException(
+          "column '" + column + "' holds no JSON: " + e.getOriginalMessage(), e);
+    }
+  }
+
+  /// Like [#parse], for binary files, whose readers have reserved only the string itself.
+  static JsonNode reserveAndParse(
+      String column, @Nullable FieldSchema field, String text, BatchMemory memory) {
+    if (field == null || field.type().isVector()) {
+      memory.add(parsedBytes(text));
+    } else if (field.isDynamic()) {
+      memory.addScratch(parsedBytes(text));
+    }
+    return parse(column, field, text);
+  }
+
+  private static long parsedBytes(String json) {
+    byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
+    return JsonWeight.of(bytes, 0, bytes.length);
+  }
+
+  /// Decodes UTF-8 without replacing invalid bytes.
+  static String decode(String column, byte[] utf8) {
+    try {
+      return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
+    } catch (CharacterCodingException e) {
+      throw new MalformedFileException("column '" + column + "': a string is not valid UTF-8", e);
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.text.function.TextFunctions;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.rows.CsvOptions;
+import io.elanus.wire.rows.FileFormat;
+import io.elanus.wire.rows.RowAssembly;
+import io.elanus.wire.rows.RowGroups;
+import io.elanus.wire.rows.RowReader;
+import io.elanus.wire.service.DataNodeService.FileUnit;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.CharacterCodingException;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.exc.JacksonIOException;
+import tools.jackson.databind.JsonNode;
+
+/// A unit of files as complete rows, checked by the rules of an insert. What is wrong with one is
+/// told with the row's number, from 1.
+///
+/// Confined to the caller.
+final class ImportBatchReader implements AutoCloseable {
+  private static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
+
+  /// The keys of a file are allocated as one range, whose length is an int.
+  private static final long MAX_ROWS = 2_000_000_000;
+
+  private final CollectionSchema schema;
+  private final TextFunctions functions;
+  private final CollectionMeta collection;
+  private final boolean generatesKeys;
+  private final boolean rejectsKeys;
+  private final String name;
+  private final RowSource source;
+  private final BatchMemory memory;
+  private long rows;
+
+  /// Error 2100 when a file can't be opened or has another form. The reader reserves its memory in
+  /// `workspace` and stops when that is cancelled.
+  ImportBatchReader(
+      ImportFiles files, CollectionMeta collection, FileUnit unit, Workspace workspace) {
+    this.memory = new BatchMemory(workspace, collection.schema());
+    this.schema = collection.schema();
+    this.functions = new TextFunctions(schema);
+    this.collection = collection;
+    this.generatesKeys = schema.primaryKey().isAutoId();
+    this.rejectsKeys =
+        generatesKeys
+            && !Booleans.isTrue(collection.options().properties().get(ALLOW_INSERT_AUTO_ID));
+    this.name = unit.name();
+    try {
+      this.source = open(files, unit);
+    } catch (JacksonException e) {
+      throw invalidFile(reason(e)).causedBy(e);
+    }
+  }
+
+  private RowSource open(ImportFiles files, FileUnit unit) {
+    String path = unit.paths().getFirst();
+    return switch (FileFormat.of(unit.paths())) {
+      case JSON ->
+          openOrClose(files.open(path), in -> new JsonRowSource(in, false, schema, memory));
+      case JSON_LINES ->
+          openOrClose(files.open(path), in -> new JsonRowSource(in, true, schema, memory));
+      case CSV -> {
+        CsvOptions options = CsvOptions.of(unit.options());
+        yield openOrClose(files.open(path), in -> new CsvRowSource(in, schema, options, memory));
+      }
+      case PARQUET -> new ParquetRowSource(files, path, schema, memory);
+      case NUMPY -> new NpyRowSource(files, unit.paths(), schema, memory);
+    };
+  }
+
+  private static RowSource openOrClose(InputStream in, Function<InputStream, RowSource> reader) {
+    try {
+      return reader.apply(in);
+    } catch (RuntimeException e) {
+      try {
+        in.close();
+      } catch (IOException closeError) {
+        e.addSuppressed(closeError);
+      }
+      throw e;
+    }
+  }
+
+  private static String reason(JacksonException error) {
+    boolean undecodable =
+        error instanceof JacksonIOException && error.getCause() instanceof CharacterCodingException;
+    return undecodable ? "the file is not valid UTF-8" : error.getOriginalMessage();
+  }
+
+  private DbException invalidFile(String reason) {
+    return DbException.of(ErrorCode.IMPORT_FAILED, "file " + name + ": " + reason);
+  }
+
+  /// How many rows were read so far.
+  long rows() {
+    return rows;
+  }
+
+  /// The next rows; null at the end. The file's n-th row gets automatic key `firstKey` + n.
+  @Nullable ColumnBatch next(long firstKey) {
+    memory.beginBatch();
+    List<JsonNode> batch;
+    try {
+      batch = source.next();
+    } catch (JacksonException e) {
+      throw invalidFile("after row " + source.rows() + ": " + reason(e)).causedBy(e);
+    }
+    if (Thread.currentThread().isInterrupted()) { // Then a file seems to end early.
+      throw DbException.of(ErrorCode.CANCELED); // The node is stopping.
+    }
+    if (batch.isEmpty()) {
+      return null;
+    }
+    ColumnBatch columns;
+    try {
+      columns = assemble(batch, firstKey + rows);
+    } catch (DbException e) {
+      throw locateInvalidRow(batch, e);
+    }
+    rows += batch.size();
+    if (rows > MAX_ROWS) {
+      throw invalidFile("it has more than " + MAX_ROWS + " rows; split it");
+    }
+    return applyFunctions(columns);
+  }
+
+  private ColumnBatch applyFunctions(ColumnBatch columns) {
+    try {
+      return functions.complete(columns, memory::add);
+    } catch (DbException e) {
+      if (e.code() != ErrorCode.PARAMETER_INVALID) {
+        throw e;
+      }
+      throw invalidFile(
+              "rows " + (rows - columns.rows() + 1) + " to " + rows + ": " + e.getMessage())
+          .causedBy(e);
+    }
+  }
+
+  private ColumnBatch assemble(List<JsonNode> batch, long firstKey) {
+    RowReader read = RowReader.read(schema, batch, RowReader.Mode.IMPORT);
+    RowAssembly assembly = new RowAssembly(collection, read.columns(), read.rows());
+    FieldSchema key = schema.primaryKey();
+    if (rejectsKeys && assembly.has(key)) {
+      throw DbException.invalid(
+          "the primary key '" + key.name() + "' is auto-generated, no need to provide");
+    }
+    if (generatesKeys && !assembly.has(key)) {
+      assembly.put(key, RowGroups.automaticKeys(key, firstKey, read.rows()));
+    }
+    ColumnBatch complete = assembly.build();
+    EmbeddingFiller.pendingFunctions(schema, complete)
+        .forEach(function -> checkEmbeddingInput(function.inputs().getFirst(), complete));
+    return complete;
+  }
+
+  /// Refuses what models would refuse while nobody has asked them yet.
+  private void checkEmbeddingInput(String input, ColumnBatch batch) {
+    Column strings = RowGroups.column(batch, Objects.requireNonNull(schema.field(input)));
+    for (int row = 0; row < batch.rows(); row++) {
+      if (strings.textAt(row).isEmpty()) {
+        throw DbException.invalid(
+            "field '" + input + "' is empty, TextEmbedding function does not support that");
+      }
+    }
+  }
+
+  /// The same error about the first row that has it alone.
+  private DbException locateInvalidRow(List<JsonNode> batch, DbException batchError) {
+    for (int i = 0; i < batch.size(); i++) {
+      try {
+        assemble(List.of(batch.get(i)), 0);
+      } catch (DbException e) {
+        return invalidFile("row " + (rows + i + 1) + ": " + e.getMessage()).causedBy(e);
+      }
+    }
+    return invalidFile(
+            "rows " + (rows + 1) + " to " + (rows + batch.size()) + ": " + batchError.getMessage())
+        .causedBy(batchError);
+  }
+
+  @Override
+  public void close() {
+    source.close();
+  }
+}

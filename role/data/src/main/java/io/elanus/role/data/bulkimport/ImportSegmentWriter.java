@@ -1,0 +1,134 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.rows.RowGroups;
+import io.elanus.wire.service.DataNodeService.ImportFile;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/// Writes the rows of one file as segments, split by shard and partition. Rows are staged off the
+/// heap, and only one segment is open at a time.
+///
+/// Confined to the caller, which it blocks.
+final class ImportSegmentWriter implements AutoCloseable {
+  /// Bounds the disk space to which staged rows can spill.
+  private static final long MAX_STAGED_BYTES = 2L << 30;
+
+  /// The writer keeps a timestamp for each row and sorts a copy of the keys.
+  private static final int WRITER_BYTES_PER_ROW = 40;
+
+  private static final int METADATA_BYTES = 1024;
+
+  private final ObjectStore store;
+  private final ImportFile request;
+  private final FileImporter.Limits limits;
+  private final Workspace workspace;
+  private final RowGroups groups;
+  private final List<SegmentMeta> written = new ArrayList<>();
+  private final List<String> paths = new ArrayList<>();
+  private StagedRows staged;
+
+  ImportSegmentWriter(
+      ObjectStore store, ImportFile request, FileImporter.Limits limits, Workspace workspace) {
+    workspace.reserveHeap(3L * StagedRows.CHUNK_BYTES);
+    this.store = store;
+    this.request = request;
+    this.limits = limits;
+    this.workspace = workspace;
+    this.groups = new RowGroups(request.collection());
+    this.staged = new StagedRows(workspace, groups.count());
+  }
+
+  void add(ColumnBatch rows) {
+    staged.add(rows, groups.groupsOf(rows));
+    if (staged.sizeBytes() >= Math.min(MAX_STAGED_BYTES, limits.stagedBytes() * groups.count())
+        || staged.heapBytes() >= limits.heapBytes()) {
+      flush();
+    }
+  }
+
+  /// Writes the remaining rows and returns all segments.
+  List<SegmentMeta> finish() {
+    flush();
+    return written;
+  }
+
+  private void flush() {
+    requireIds(IntStream.range(0, groups.count()).filter(staged::hasRows).count());
+    for (int group = 0; group < groups.count(); group++) {
+      while (staged.hasRows(group)) {
+        writeSegment(group);
+      }
+    }
+    staged.close();
+    staged = new StagedRows(workspace, groups.count());
+  }
+
+  private void requireIds(long more) {
+    long available = request.output().segmentIds().count();
+    if (paths.size() + more > available) {
+      throw DbException.of(
+          ErrorCode.IMPORT_FAILED,
+          "file "
+              + request.files().name()
+              + " makes more than "
+              + available
+              + " segments; split it");
+    }
+  }
+
+  private void writeSegment(int group) {
+    requireIds(1);
+    workspace.reserveHeap(METADATA_BYTES);
+    CollectionSchema schema = request.collection().schema();
+    SegmentMeta.Place location =
+        new SegmentMeta.Place(
+            request.collection().id(),
+            groups.partition(group, request.partitionId()),
+            groups.vchannel(group));
+    SegmentId id = new SegmentId(request.output().segmentIds().first() + paths.size());
+    paths.add(location.folder(id));
+    SegmentWriter writer = new SegmentWriter(store, location.folder(id), schema);
+    long maxBytes = request.output().maxSegmentBytes();
+    try (Workspace segment = workspace.phase()) {
+      long heapBytes = 0;
+      do {
+        ColumnBatch chunk = staged.poll(group, maxBytes - writer.pendingBytes());
+        long writerBytes =
+            (long) WRITER_BYTES_PER_ROW * chunk.rows()
+                + RowGroups.column(chunk, schema.primaryKey()).sizeBytes();
+        segment.reserveHeap(writerBytes);
+        heapBytes += writerBytes + StagedRows.overheadBytes(chunk);
+        writer.add(StagedRows.copy(chunk, segment), request.output().ts());
+      } while (staged.hasRows(group)
+          && writer.pendingBytes() < maxBytes
+          && heapBytes < limits.heapBytes());
+      written.add(SegmentMeta.written(id, location, location.folder(id), writer.finish(segment)));
+    }
+  }
+
+  /// Deletes the files written so far after the failure `cause`.
+  void removeAll(RuntimeException cause) {
+    for (String path : paths) {
+      try {
+        store.deleteAll(path + "/");
+      } catch (DbException e) {
+        cause.addSuppressed(e); // Garbage collection removes what is left.
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    staged.close();
+  }
+}

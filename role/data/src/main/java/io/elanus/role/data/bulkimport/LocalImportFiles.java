@@ -1,0 +1,112 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import java.io.EOFException;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+
+/// Files in a folder of the machine, which the operator has named. Links that lead out of it are
+/// refused as `..` is.
+///
+/// Thread-safe.
+public final class LocalImportFiles implements ImportFiles {
+  private final Path rootDirectory;
+
+  public LocalImportFiles(Path directory) {
+    this.rootDirectory = directory;
+  }
+
+  private Path resolve(String path) {
+    try {
+      Path root = rootDirectory.toRealPath();
+      Path file = root.resolve(path).normalize();
+      if (!file.startsWith(root) || !file.toRealPath().startsWith(root)) {
+        throw DbException.of(
+            ErrorCode.IMPORT_FAILED, "file " + path + " lies outside of the import folder");
+      }
+      if (!Files.isRegularFile(file)) {
+        throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " is no regular file");
+      }
+      return file;
+    } catch (NoSuchFileException | InvalidPathException e) {
+      throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " does not exist").causedBy(e);
+    } catch (IOException e) {
+      throw readError(path, e);
+    }
+  }
+
+  private static DbException readError(String path, IOException cause) {
+    return DbException.described(
+            ErrorCode.IO_FAILED, "file " + path + " can't be read: " + cause.getMessage())
+        .causedBy(cause);
+  }
+
+  @Override
+  public long sizeBytes(String path) {
+    try {
+      return Files.size(resolve(path));
+    } catch (IOException e) {
+      throw readError(path, e);
+    }
+  }
+
+  @Override
+  public InputStream open(String path) {
+    try {
+      return new FileInput(path, Files.newInputStream(resolve(path)));
+    } catch (IOException e) {
+      throw readError(path, e);
+    }
+  }
+
+  @Override
+  public byte[] range(String path, long offset, int length) {
+    ByteBuffer bytes = ByteBuffer.allocate(length);
+    try (FileChannel file = FileChannel.open(resolve(path))) {
+      while (bytes.hasRemaining()) {
+        if (file.read(bytes, offset + bytes.position()) < 0) {
+          throw new EOFException("it has become shorter");
+        }
+      }
+    } catch (IOException e) {
+      throw readError(path, e);
+    }
+    return bytes.array();
+  }
+
+  /// A parser takes an `IOException` for one of its own.
+  private static final class FileInput extends FilterInputStream {
+    private final String path;
+
+    FileInput(String path, InputStream in) {
+      super(in);
+      this.path = path;
+    }
+
+    @Override
+    public int read() {
+      try {
+        return in.read();
+      } catch (IOException e) {
+        throw readError(path, e);
+      }
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) {
+      try {
+        return in.read(target, offset, length);
+      } catch (IOException e) {
+        throw readError(path, e);
+      }
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.elanus.role.data.bulkimport;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.storage.object.ObjectKeys;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.io.InputStream;
+import java.util.OptionalLong;
+
+/// Files that clients have put into the object store, under `import/`: the server's own objects
+/// beside it are nobody's to read.
+///
+/// Thread-safe.
+public final class ObjectStoreImportFiles implements ImportFiles {
+  private static final String PREFIX = "import/";
+  static final int BUFFER_BYTES = 2 << 20;
+
+  private final ObjectStore store;
+
+  public ObjectStoreImportFiles(ObjectStore store) {
+    this.store = store;
+  }
+
+  private static String key(String path) {
+    if (!path.startsWith(PREFIX)) {
+      throw DbException.of(
+          ErrorCode.IMPORT_FAILED,
+          "files are read from " + PREFIX + " of the object store only, got " + path);
+    }
+    try {
+      return ObjectKeys.valid(path);
+    } catch (DbException e) {
+      throw DbException.of(ErrorCode.IMPORT_FAILED, String.valueOf(e.getMessage())).causedBy(e);
+    }
+  }
+
+  @Override
+  public long sizeBytes(String path) {
+    OptionalLong size = store.size(key(path));
+    if (size.isEmpty()) {
+      throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " does not exist");
+    }
+    return size.getAsLong();
+  }
+
+  @Override
+  public InputStream open(String path) {
+    return new ObjectInput(key(path), sizeBytes(path));
+  }
+
+  @Override
+  public byte[] range(String path, long offset, int length) {
+    return store.getRange(key(path), offset, length);
+  }
+
+  /// Reads an object range by range.
+  private final class ObjectInput extends InputStream {
+    private final String key;
+    private final long size;
+    private long nextOffset;
+    private byte[] buffer = new byte[0];
+    private int position;
+
+    ObjectInput(String key, long size) {
+      this.key = key;
+      this.size = size;
+    }
+
+    private boolean isAtEnd() {
+      if (position == buffer.length && nextOffset < size) {
+        buffer = store.getRange(key, nextOffset, (int) Math.min(BUFFER_BYTES, size - nextOffset));
+        nextOffset += buffer.length;
+        position = 0;
+      }
+      return position == buffer.length;
+    }
+
+    @Override
+    public int read() {
+      return isAtEnd() ? -1 : buffer[position++] & 0xff;
+    }
+
+    @Override
+    public int read(byte[] target, int offset, int length) {
+      if (length == 0) {
+        return 0;
+      }
+      if (isAtEnd()) {
+        return -1;
+      }
+      int count = Math.min(length, buffer.length - position);
+      System.arraycopy(buffer, position, target, offset, count);
+      position += count;
+      return count;
+    }
+  }
+}

@@ -1,0 +1,313 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.segment.KeyOrder;
+import io.elanus.engine.segment.RowSorter;
+import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataNodeService.Compact;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+
+/// A compaction that puts rows in the order of a field, over several segments of about the same
+/// size.
+///
+/// A sample of the field says where each output begins. Then every input is cut into runs, one an
+/// output, which are segments in the output's folder; last, each output is sorted together from its
+/// runs. So no more than an input and an output are in memory, however many there are. With one
+/// output only, the inputs themselves are its runs.
+///
+/// Confined to the caller, which it blocks.
+final class ClusteringCompactor {
+  private static final int SAMPLES_PER_OUTPUT = 4096;
+
+  /// Long strings are sampled more sparsely, to about this size in all.
+  private static final long SAMPLE_BYTES = 8 << 20;
+
+  private final ObjectStore store;
+  private final Compact request;
+  private final CollectionSchema schema;
+  private final FieldSchema field;
+  private final DeadRowFilter deadRows;
+  private final Workspace workspace;
+
+  ClusteringCompactor(ObjectStore store, Compact request, FieldId sortedBy, Workspace workspace) {
+    this.workspace = workspace;
+    this.store = store;
+    this.request = request;
+    this.schema = request.collection().schema();
+    FieldSchema clusteringKey = schema.field(sortedBy);
+    if (clusteringKey == null) {
+      throw DbException.invalid("compaction sorted by an unknown field", "a field", sortedBy);
+    }
+    this.field = clusteringKey;
+    this.deadRows = DeadRowFilter.of(request);
+  }
+
+  List<SegmentMeta> run() {
+    List<SegmentMeta> written = new ArrayList<>();
+    if (request.outputs().size() == 1) {
+      try (InputSegments inputs = new InputSegments(store, workspace)) {
+        List<LiveRows> live = inputs.live(request.inputs(), deadRows);
+        inputs.verify();
+        write(request.outputs().getFirst(), live, written);
+      }
+      return written;
+    }
+    SplitPoints splitPoints;
+    try (Workspace sampling = workspace.phase()) {
+      splitPoints = sample(sampling);
+    }
+    List<List<String>> runs = new ArrayList<>();
+    request.outputs().forEach(_ -> runs.add(new ArrayList<>()));
+    long position = 0;
+    for (SegmentMeta input : request.inputs()) {
+      splitIntoRuns(input, splitPoints, position, runs);
+      position += input.stats().rows();
+    }
+    for (int i = 0; i < runs.size(); i++) {
+      mergeRuns(request.outputs().get(i), runs.get(i), written);
+    }
+    return written;
+  }
+
+  /// Where outputs begin, the first one aside: at a value, and among rows with that value at a
+  /// position, counted through all inputs. So a frequent value spreads evenly too.
+  private record SplitPoints(PrimaryKeys keys, long[] positions) {
+    int outputOf(PrimaryKeys rowKeys, int row, long position) {
+      int low = 0;
+      int high = positions.length;
+      while (low < high) {
+        int middle = (low + high) >>> 1;
+        int order = PrimaryKeys.compare(rowKeys, row, keys, middle);
+        if (order > 0 || (order == 0 && position >= positions[middle])) {
+          low = middle + 1;
+        } else {
+          high = middle;
+        }
+      }
+      return low;
+    }
+  }
+
+  private SplitPoints sample(Workspace sampling) {
+    long total = 0;
+    long totalBytes = 0;
+    for (SegmentMeta input : request.inputs()) {
+      total += input.stats().rows();
+      totalBytes += input.stats().sizeBytes();
+    }
+    int maxOutputs = request.outputs().size();
+    long step = Math.max(1, total / ((long) SAMPLES_PER_OUTPUT * maxOutputs));
+    if (field.type().isVariableWidth()) {
+      long maxLength =
+          Long.parseLong(field.typeParams().getOrDefault("max_length", "65535").strip());
+      step = Math.max(step, Math.min(totalBytes, total * maxLength) / SAMPLE_BYTES);
+    }
+    long storedBytes = 0;
+    long liveBytes = 0;
+    List<PrimaryKeys> parts = new ArrayList<>();
+    List<long[]> samplePositions = new ArrayList<>();
+    List<long[]> weights = new ArrayList<>();
+    long first = 0;
+    for (SegmentMeta input : request.inputs()) {
+      try (InputSegments inputs = new InputSegments(store, workspace)) {
+        LiveRows rows = inputs.live(input, deadRows);
+        int count = (int) ((rows.rows().length + step - 1) / step);
+        int[] sampled = new int[count];
+        long[] positions = new long[count];
+        for (int i = 0; i < count; i++) {
+          sampled[i] = rows.rows()[(int) (i * step)];
+          positions[i] = first + sampled[i];
+        }
+        long[] bytes = rowBytes(rows.withRows(sampled));
+        storedBytes += storedBytes(rows);
+        liveBytes += LongStream.of(bytes).sum() * rows.rows().length / Math.max(1, count);
+        Column keys = RowGatherer.columnOf(field, rows);
+        sampling.reserveHeap(ClusteringKeys.heapBytes(keys, sampled));
+        parts.add(ClusteringKeys.of(keys, sampled));
+        samplePositions.add(positions);
+        weights.add(bytes);
+      }
+      first += input.stats().rows();
+    }
+    // Where many rows were deleted, fewer outputs are needed.
+    long outputs =
+        Math.min(maxOutputs, Math.ceilDiv(liveBytes * maxOutputs, Math.max(1, storedBytes)));
+    return splitPoints(concat(parts), flatten(samplePositions), flatten(weights), (int) outputs);
+  }
+
+  private static long[] flatten(List<long[]> parts) {
+    return parts.stream().flatMapToLong(LongStream::of).toArray();
+  }
+
+  /// What each row takes in the columns of its segment.
+  private long[] rowBytes(LiveRows rows) {
+    long[] bytes = new long[rows.rows().length];
+    for (FieldSchema schemaField : schema.fields()) {
+      Column column = RowGatherer.columnOf(schemaField, rows);
+      for (int i = 0; i < bytes.length; i++) {
+        int row = RowGatherer.rowIn(column, rows.rows()[i]);
+        bytes[i] +=
+            column.offsets() != null
+                ? column.lengthBytesAt(row)
+                : (long) column.type().widthBytes(column.dim())
+                    * (column.placeAt(row + 1) - column.placeAt(row));
+      }
+    }
+    return bytes;
+  }
+
+  /// The same for all rows of the segment, deleted ones too.
+  private long storedBytes(LiveRows rows) {
+    return schema.fields().stream()
+        .map(schemaField -> RowGatherer.columnOf(schemaField, rows))
+        .mapToLong(
+            column -> column.data().byteSize() * rows.segment().rows() / Math.max(1, column.rows()))
+        .sum();
+  }
+
+  private static PrimaryKeys concat(List<PrimaryKeys> parts) {
+    return parts.getFirst() instanceof PrimaryKeys.Longs
+        ? PrimaryKeys.of(
+            parts.stream()
+                .flatMapToLong(part -> java.util.Arrays.stream(((PrimaryKeys.Longs) part).values()))
+                .toArray())
+        : PrimaryKeys.of(
+            parts.stream()
+                .flatMap(part -> java.util.Arrays.stream(((PrimaryKeys.Texts) part).values()))
+                .toArray(String[]::new));
+  }
+
+  /// Each output gets the same share of the samples' bytes: with one of their number, a single
+  /// output could have most of the long rows.
+  private static SplitPoints splitPoints(
+      PrimaryKeys samples, long[] positions, long[] bytes, int outputs) {
+    int[] order = KeyOrder.orderOf(samples);
+    int[] splitSamples = new int[Math.max(0, outputs - 1)];
+    long[] splitPositions = new long[splitSamples.length];
+    long total = LongStream.of(bytes).sum();
+    long cumulativeBytes = 0;
+    int next = 0;
+    for (int i = 0; i < splitSamples.length; i++) {
+      while (next < order.length - 1 && cumulativeBytes < total / outputs * (i + 1)) {
+        cumulativeBytes += bytes[order[next++]];
+      }
+      splitSamples[i] = order[next];
+      splitPositions[i] = positions[splitSamples[i]];
+    }
+    return new SplitPoints(samples.take(splitSamples), splitPositions);
+  }
+
+  /// Stores the rows of an input as a run for each output.
+  private void splitIntoRuns(
+      SegmentMeta input, SplitPoints splitPoints, long first, List<List<String>> runs) {
+    try (InputSegments inputs = new InputSegments(store, workspace)) {
+      LiveRows rows = inputs.live(input, deadRows);
+      inputs.verify();
+      int[] outputs = new int[rows.rows().length];
+      int[] counts = new int[runs.size()];
+      Column column = RowGatherer.columnOf(field, rows);
+      for (int i = 0; i < outputs.length; i++) {
+        workspace.check();
+        PrimaryKeys key = ClusteringKeys.of(column, rows.rows()[i]);
+        outputs[i] = splitPoints.outputOf(key, 0, first + rows.rows()[i]);
+        counts[outputs[i]]++;
+      }
+      for (int output = 0; output < counts.length; output++) {
+        if (counts[output] > 0) {
+          int[] chosen = new int[counts[output]];
+          int n = 0;
+          for (int i = 0; i < outputs.length; i++) {
+            if (outputs[i] == output) {
+              chosen[n++] = rows.rows()[i];
+            }
+          }
+          String path = request.outputs().get(output).path() + "/run-" + input.id();
+          runs.get(output).add(path);
+          writeRun(path, rows.withRows(chosen));
+        }
+      }
+    }
+  }
+
+  private void writeRun(String path, LiveRows rows) {
+    try (Workspace phase = workspace.phase()) {
+      SegmentWriter writer = new SegmentWriter(store, path, withoutTextIndexes(schema));
+      writer.add(new RowGatherer(phase).take(schema, rows), rows.timestamps());
+      writer.finish(phase);
+    }
+  }
+
+  /// Texts are analysed once, for the output.
+  private static CollectionSchema withoutTextIndexes(CollectionSchema schema) {
+    List<FieldSchema> fields = new ArrayList<>();
+    for (FieldSchema field : schema.fields()) {
+      Map<String, String> params = new TreeMap<>(field.typeParams());
+      params.remove(FieldAnalyzer.ENABLE_MATCH);
+      fields.add(field.withTypeParams(params));
+    }
+    return new CollectionSchema(
+        schema.name(), "", schema.dynamicFieldEnabled(), schema.version(), fields);
+  }
+
+  private void mergeRuns(Compact.Output output, List<String> paths, List<SegmentMeta> written) {
+    try (InputSegments inputs = new InputSegments(store, workspace)) {
+      List<LiveRows> runs = paths.stream().map(inputs::all).toList();
+      inputs.verify();
+      write(output, runs, written);
+    }
+    paths.forEach(path -> store.deleteAll(path + "/"));
+  }
+
+  private void write(Compact.Output output, List<LiveRows> sources, List<SegmentMeta> written) {
+    int[] positions = sortedPositions(sources);
+    if (positions.length == 0) {
+      return;
+    }
+    long[] timestamps = new long[positions.length];
+    int offset = 0;
+    for (LiveRows rows : sources) {
+
+      for (long timestamp : rows.timestamps()) {
+        timestamps[positions[offset++]] = timestamp;
+      }
+    }
+    try (Workspace phase = workspace.phase()) {
+      SegmentWriter writer = new SegmentWriter(store, output.path(), schema);
+      writer.add(new RowGatherer(phase).take(schema, sources, positions), timestamps);
+      written.add(Compactor.finish(request, output, writer, phase));
+    }
+  }
+
+  /// Returns the position in the output of each row of `sources`.
+  private int[] sortedPositions(List<LiveRows> sources) {
+    int[] positions = new int[sources.stream().mapToInt(rows -> rows.rows().length).sum()];
+    try (Workspace sorting = workspace.phase()) {
+      RowSorter sorter = new RowSorter(sorting, positions.length);
+      for (LiveRows rows : sources) {
+        Column column = RowGatherer.columnOf(field, rows);
+        for (int row : rows.rows()) {
+          sorter.add(column, RowGatherer.rowIn(column, row));
+        }
+      }
+      IntArray order = sorter.sort();
+      for (int position = 0; position < positions.length; position++) {
+        positions[order.get(position)] = position;
+      }
+    }
+    return positions;
+  }
+}

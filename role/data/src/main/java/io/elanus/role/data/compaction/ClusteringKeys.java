@@ -1,0 +1,34 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.engine.segment.RowSorter;
+import java.util.stream.IntStream;
+
+/// Values of a scalar field in a form that sorts: whole numbers and texts as they are, others as
+/// numbers in the same order. Rows without a value come first.
+///
+/// Thread-safe: stateless.
+final class ClusteringKeys {
+  private ClusteringKeys() {}
+
+  /// Returns the values of some rows of a column from [RowGatherer#columnOf].
+  static PrimaryKeys of(Column column, int... rows) {
+    IntStream columnRows = IntStream.of(rows).map(row -> RowGatherer.rowIn(column, row));
+    return column.offsets() == null
+        ? PrimaryKeys.of(columnRows.mapToLong(row -> RowSorter.numericKey(column, row)).toArray())
+        : PrimaryKeys.of(
+            columnRows
+                .mapToObj(row -> column.isNull(row) ? "" : column.textAt(row))
+                .toArray(String[]::new));
+  }
+
+  /// Estimates the heap for holding and sorting those values.
+  static long heapBytes(Column column, int[] rows) {
+    return column.offsets() == null
+        ? 72L * rows.length
+        : IntStream.of(rows)
+            .mapToLong(row -> 112 + 3L * column.lengthBytesAt(RowGatherer.rowIn(column, row)))
+            .sum();
+  }
+}

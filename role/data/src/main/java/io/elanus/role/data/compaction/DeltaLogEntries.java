@@ -1,0 +1,62 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.DeltaLog;
+import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.DeltaLogMeta;
+import java.util.Arrays;
+
+/// Deletes of one delta log up to some timestamp.
+///
+/// Immutable; arrays may not be written.
+record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
+
+  /// Reads the deletes of a log with ticks up to `readTs`, and reserves their heap in `workspace`.
+  /// Fails with error 1009 if the log is corrupt.
+  static DeltaLogEntries read(
+      ObjectStore store, DeltaLogMeta meta, HybridTs readTs, Workspace workspace) {
+    // The file, its decoded form and the selections from that.
+    workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
+    DeltaLog log = DeltaLog.read(store, meta.path());
+    if (log.ticks().length != meta.entries()) {
+      throw DbException.described(
+          ErrorCode.DATA_INTEGRITY,
+          "object " + meta.path() + " has not " + meta.entries() + " deletes");
+    }
+    return upTo(log, readTs);
+  }
+
+  private static DeltaLogEntries upTo(DeltaLog log, HybridTs readTs) {
+    int[] matching = new int[log.ticks().length];
+    int count = 0;
+    for (int i = 0; i < matching.length; i++) {
+      if (readTs.isAtLeast(new HybridTs(log.ticks()[i]))) {
+        matching[count++] = i;
+      }
+    }
+    int[] chosen = Arrays.copyOf(matching, count);
+    return new DeltaLogEntries(
+        log.keys().take(chosen),
+        Arrays.stream(chosen).mapToLong(i -> log.ticks()[i]).toArray(),
+        Arrays.stream(chosen).mapToLong(i -> log.partitions()[i]).toArray());
+  }
+
+  void applyTo(SealedSegment segment, PartitionId partition) {
+    int[] matching = new int[ticks.length];
+    int count = 0;
+    for (int i = 0; i < ticks.length; i++) {
+      if (partitions[i] == DeltaLog.ALL_PARTITIONS || partitions[i] == partition.value()) {
+        matching[count++] = i;
+      }
+    }
+    int[] chosen = Arrays.copyOf(matching, count);
+    segment.applyDeletes(
+        keys.take(chosen), Arrays.stream(chosen).mapToLong(i -> ticks[i]).toArray());
+  }
+}

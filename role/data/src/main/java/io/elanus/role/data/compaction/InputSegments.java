@@ -1,0 +1,80 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.SegmentMemory;
+import io.elanus.engine.segment.StoredFile;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.SegmentMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+
+/// Segments that a compaction or snapshot copy has open, and the heap for rewriting their rows.
+///
+/// Not thread-safe.
+final class InputSegments implements AutoCloseable {
+  /// A row's number, timestamp, new position and offset. Its values stay off the heap.
+  private static final long ROW_HEAP_BYTES = 32;
+
+  /// The buffer of the file being written, and the analysis of one text.
+  private static final long WRITER_HEAP_BYTES = 2 << 20;
+
+  private final ObjectStore store;
+  private final Workspace workspace;
+  private final List<SealedSegment> open = new ArrayList<>();
+
+  InputSegments(ObjectStore store, Workspace task) {
+    this.store = store;
+    this.workspace = task.phase();
+  }
+
+  /// Returns the rows of segments of one partition that are neither deleted nor expired.
+  List<LiveRows> live(List<SegmentMeta> metas, DeadRowFilter deadRows) {
+    List<SealedSegment> segments = metas.stream().map(meta -> open(meta.path())).toList();
+    deadRows.applyTo(segments, metas.getFirst().place().partitionId(), store, workspace);
+    return segments.stream()
+        .map(segment ->
+            select(
+                segment,
+                row -> segment.deleteTickAt(row) == 0 && !deadRows.hasExpired(segment, row)))
+        .toList();
+  }
+
+  LiveRows live(SegmentMeta meta, DeadRowFilter deadRows) {
+    return live(List.of(meta), deadRows).getFirst();
+  }
+
+  /// Returns all rows of the segment in the directory `path`.
+  LiveRows all(String path) {
+    return select(open(path), _ -> true);
+  }
+
+  private SealedSegment open(String path) {
+    workspace.reserveHeap(open.isEmpty() ? WRITER_HEAP_BYTES : 0);
+    open.add(SealedSegment.open(store, path, SegmentMemory.mapped(store, workspace)));
+    return open.getLast();
+  }
+
+  private LiveRows select(SealedSegment segment, IntPredicate isLive) {
+    workspace.reserveHeap(ROW_HEAP_BYTES * segment.rows());
+    return new LiveRows(segment, IntStream.range(0, segment.rows()).filter(isLive).toArray());
+  }
+
+  /// Verifies all checksums, so that corrupt data is not copied and given a valid one.
+  void verify() {
+    for (SealedSegment segment : open) {
+      for (StoredFile file : segment.files()) {
+        workspace.check();
+        segment.verify(file);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    open.forEach(SealedSegment::release);
+    workspace.close();
+  }
+}

@@ -1,0 +1,146 @@
+package io.elanus.role.data.compaction;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.segment.Defaults;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Copies chosen rows of segments to native memory: a compaction may carry more rows than the heap
+/// should hold. Each segment is read from its start to its end, whatever the new order.
+///
+/// Confined to the caller.
+final class RowGatherer {
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private final Workspace workspace;
+
+  /// Columns live as long as `workspace`.
+  RowGatherer(Workspace workspace) {
+    this.workspace = workspace;
+  }
+
+  /// The rows of `sources` one after another.
+  ColumnBatch take(CollectionSchema schema, LiveRows sources) {
+    int[] positions = new int[sources.rows().length];
+    for (int i = 0; i < positions.length; i++) {
+      positions[i] = i;
+    }
+    return take(schema, List.of(sources), positions);
+  }
+
+  /// The rows of all `sources`, counted through, row `i` at `places[i]`.
+  ColumnBatch take(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
+    sources.forEach(rows -> rows.segment().follow(schema));
+    Map<FieldId, Column> gathered = new TreeMap<>();
+    for (FieldSchema field : schema.fields()) {
+      List<Column> columns = new ArrayList<>();
+      for (LiveRows rows : sources) {
+        columns.add(columnOf(field, rows));
+      }
+      gathered.put(field.id(), gather(columns, sources, positions));
+    }
+    return new ColumnBatch(positions.length, gathered);
+  }
+
+  /// Returns where a row of the segment is in a column from [#columnOf].
+  static int rowIn(Column column, int row) {
+    return Math.min(row, column.rows() - 1);
+  }
+
+  /// Returns the field's column, or a single row with its default if the segment predates the
+  /// field.
+  static Column columnOf(FieldSchema field, LiveRows rows) {
+    Column column = rows.segment().column(field.id());
+    return column == null ? Defaults.column(field, 1) : column;
+  }
+
+  private Column gather(List<Column> columns, List<LiveRows> sources, int[] positions) {
+    Column first = columns.getFirst();
+    boolean isVariable = first.offsets() != null;
+    boolean hasNulls = columns.stream().anyMatch(Column::hasNulls);
+    boolean hasGaps = columns.stream().anyMatch(column -> column.places() != null);
+    // A unit is a byte of variable values, or a value.
+    long unit = isVariable ? 1 : first.type().widthBytes(first.dim());
+    int[] starts = isVariable || hasGaps ? starts(columns, sources, positions) : null;
+    int units = starts == null ? positions.length : starts[positions.length];
+    MemorySegment data = workspace.allocate(Math.max(1, unit * units));
+    byte[] bits = new byte[(positions.length + 7) / 8];
+    int i = 0;
+    for (int s = 0; s < columns.size(); s++) {
+      Column column = columns.get(s);
+      for (int stored : sources.get(s).rows()) {
+        int row = rowIn(column, stored);
+        workspace.check();
+        int position = positions[i++];
+        boolean isPresent = !column.isNull(row);
+        if (isPresent) {
+          bits[position >> 3] |= (byte) (1 << (position & 7));
+        }
+        if (isPresent || !hasGaps) {
+          long sourceOffset = isVariable ? column.offsetAt(row) : unit * column.placeAt(row);
+          long length = isVariable ? column.lengthBytesAt(row) : unit;
+          long targetOffset = unit * (starts == null ? position : starts[position]);
+          MemorySegment.copy(column.data(), sourceOffset, data, targetOffset, length);
+        }
+      }
+    }
+    data = data.asSlice(0, unit * units);
+    MemorySegment validity = hasNulls ? copy(bits) : null;
+    return isVariable
+        ? Column.variable(
+            first.type(), first.dim(), positions.length, data, offsets(starts), validity)
+        : Column.fixed(first.type(), first.dim(), positions.length, data, validity);
+  }
+
+  /// In which unit each place begins, and the end of the last one.
+  private static int[] starts(List<Column> columns, List<LiveRows> sources, int[] positions) {
+    int[] starts = new int[positions.length + 1];
+    int i = 0;
+    for (int s = 0; s < columns.size(); s++) {
+      Column column = columns.get(s);
+      boolean isVariable = column.offsets() != null;
+      for (int stored : sources.get(s).rows()) {
+        int row = rowIn(column, stored);
+        starts[positions[i++] + 1] =
+            isVariable ? column.lengthBytesAt(row) : column.isNull(row) ? 0 : 1;
+      }
+    }
+    long end = 0;
+    for (int position = 1; position < starts.length; position++) {
+      end += starts[position];
+      if (end > Integer.MAX_VALUE) {
+        throw DbException.described(
+            ErrorCode.SERVICE_INTERNAL, "a column of the compacted rows holds 2 GiB or more");
+      }
+      starts[position] = (int) end;
+    }
+    return starts;
+  }
+
+  private MemorySegment offsets(int @Nullable [] starts) {
+    int[] values = java.util.Objects.requireNonNull(starts);
+    MemorySegment offsets = workspace.allocate(4L * values.length);
+    MemorySegment.copy(values, 0, offsets, INT, 0, values.length);
+    return offsets;
+  }
+
+  private MemorySegment copy(byte[] bytes) {
+    MemorySegment copy = workspace.allocate(Math.max(1, bytes.length));
+    MemorySegment.copy(bytes, 0, copy, ValueLayout.JAVA_BYTE, 0, bytes.length);
+    return copy.asSlice(0, bytes.length);
+  }
+}

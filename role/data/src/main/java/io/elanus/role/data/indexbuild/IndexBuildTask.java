@@ -1,0 +1,125 @@
+package io.elanus.role.data.indexbuild;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.expr.eval.IndexKeys;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.index.ScalarIndexFormat;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.VectorIndexBuilder;
+import io.elanus.engine.index.vector.VectorIndexFormat;
+import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.SegmentMemory;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.SegmentIndexMeta;
+import io.elanus.wire.service.DataNodeService.BuildIndex;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// Builds the index of one segment. The object is stored whole or not at all, and carries checksums
+/// of every section ([VectorIndexFormat], [ScalarIndexFormat]).
+///
+/// Confined to the caller, which it blocks.
+public final class IndexBuildTask {
+  private final ObjectStore store;
+  private final Executor helpers;
+  private final int parallelism;
+  private final Workspace workspace;
+
+  /// Uses up to `parallelism - 1` threads of `helpers` besides the caller's.
+  public IndexBuildTask(ObjectStore store, Executor helpers, int parallelism, Workspace workspace) {
+    this.workspace = workspace;
+    this.store = store;
+    this.helpers = helpers;
+    this.parallelism = parallelism;
+  }
+
+  /// Answers what is stored at the path asked for; an empty path when there is no vector.
+  public SegmentIndexMeta run(BuildIndex request) {
+    FieldSchema field = request.collection().schema().field(request.index().fieldId());
+    return field == null || field.type().isVector()
+        ? buildVectorIndex(request, field)
+        : buildScalarIndex(request, field);
+  }
+
+  /// Rows from before the field was added all hold the same: there is nothing to look up then, and
+  /// no file.
+  private SegmentIndexMeta buildScalarIndex(BuildIndex request, FieldSchema field) {
+    IndexMeta index = request.index();
+    SealedSegment segment =
+        SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
+    try {
+      Column column = segment.column(field.id());
+      if (column == null) {
+        return new SegmentIndexMeta(index.id(), field.id(), "", 0, segment.rows());
+      }
+      ScalarIndex built = IndexKeys.build(field, column, index.buildParams(), workspace);
+      store.put(
+          request.path(),
+          channel -> ScalarIndexFormat.write(built, workspace.cancellable(channel)));
+      return new SegmentIndexMeta(
+          index.id(), field.id(), request.path(), built.sizeBytes(), segment.rows());
+    } finally {
+      segment.release();
+    }
+  }
+
+  private SegmentIndexMeta buildVectorIndex(BuildIndex request, @Nullable FieldSchema field) {
+    IndexMeta index = request.index();
+    Map<String, String> params = index.buildParams();
+    BuildParams build = IndexParams.parseBuild(typeOf(params), params);
+    MetricType metric = MetricType.ofName(params.getOrDefault("metric_type", "")).ofVectors();
+    DataType elementType =
+        field != null && field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : null;
+    SealedSegment segment =
+        SealedSegment.open(store, request.segment().path(), SegmentMemory.mapped(store, workspace));
+    try {
+      Column column = segment.column(index.fieldId());
+      Column vectors =
+          column == null
+              ? null
+              : elementType == null ? column.vectors() : column.elements(elementType);
+      if (vectors == null || vectors.rows() == 0) { // Written before the field was added, or nulls.
+        return new SegmentIndexMeta(index.id(), index.fieldId(), "", 0, segment.rows());
+      }
+      long seed = request.segment().id().value() * 31 + index.id().value();
+      VectorIndex built =
+          VectorIndexBuilder.build(
+              build, metric, vectors, new BuildContext(seed, helpers, parallelism, workspace));
+      store.put(
+          request.path(),
+          channel ->
+              VectorIndexFormat.write(built, elementType != null, workspace.cancellable(channel)));
+      return new SegmentIndexMeta(
+          index.id(),
+          index.fieldId(),
+          request.path(),
+          VectorIndexFormat.sizeBytes(built),
+          segment.rows());
+    } finally {
+      // The build has returned, so nothing reads the mapped vectors any more.
+      segment.release();
+    }
+  }
+
+  private static IndexType typeOf(Map<String, String> params) {
+    String name = params.getOrDefault("index_type", "");
+    IndexType type = IndexType.ofName(name.toUpperCase(Locale.ROOT));
+    if (type == null) {
+      throw DbException.described(ErrorCode.INDEX_NOT_SUPPORTED, name);
+    }
+    return type;
+  }
+}

@@ -1,0 +1,96 @@
+package io.elanus.role.data.parquet;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+
+/// A position in little-endian bytes. Reading past the end throws [IndexOutOfBoundsException].
+///
+/// Confined to the caller.
+final class ByteCursor {
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfLong LONG =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private final MemorySegment bytes;
+  private long position;
+
+  ByteCursor(MemorySegment bytes) {
+    this.bytes = bytes;
+  }
+
+  long position() {
+    return position;
+  }
+
+  /// Returns the unread bytes without consuming them.
+  MemorySegment rest() {
+    return bytes.asSlice(position);
+  }
+
+  MemorySegment take(long length) {
+    MemorySegment taken = bytes.asSlice(position, length);
+    position += length;
+    return taken;
+  }
+
+  /// Like [#take], for bit-packed data whose final padding a writer may have omitted.
+  MemorySegment takeAtMost(long length) {
+    return take(Math.min(length, bytes.byteSize() - position));
+  }
+
+  int u8() {
+    return bytes.get(ValueLayout.JAVA_BYTE, position++) & 0xFF;
+  }
+
+  int i32() {
+    position += Integer.BYTES;
+    return bytes.get(INT, position - Integer.BYTES);
+  }
+
+  long i64() {
+    position += Long.BYTES;
+    return bytes.get(LONG, position - Long.BYTES);
+  }
+
+  long varint() {
+    long value = 0;
+    for (int shift = 0; shift < Long.SIZE; shift += 7) {
+      int next = u8();
+      value |= (next & 0x7FL) << shift;
+      if (next < 0x80) {
+        return value;
+      }
+    }
+    throw new ParquetException("a varint is longer than 10 bytes");
+  }
+
+  /// Reads a varint that must fit a non-negative int.
+  int count() {
+    long value = varint();
+    ParquetException.check(value >>> 31 == 0, "a count is out of range");
+    return (int) value;
+  }
+
+  long zigzag() {
+    long value = varint();
+    return (value >>> 1) ^ -(value & 1);
+  }
+
+  /// Returns value `index` of values of `width` bits (0 to 64), packed from the lowest bit up.
+  static long unpack(MemorySegment packed, long index, int width) {
+    long bit = index * width;
+    if (width <= 56 && (bit >>> 3) + Long.BYTES <= packed.byteSize()) {
+      return (packed.get(LONG, bit >>> 3) >>> (bit & 7)) & ((1L << width) - 1);
+    }
+    long value = 0;
+    int done = 0;
+    while (done < width) {
+      int skipped = (int) ((bit + done) & 7);
+      value |= (packed.get(ValueLayout.JAVA_BYTE, (bit + done) >>> 3) & 0xFFL) >>> skipped << done;
+      done += 8 - skipped;
+    }
+    return width == Long.SIZE ? value : value & ((1L << width) - 1);
+  }
+}

@@ -1,0 +1,220 @@
+package io.elanus.role.data.parquet;
+
+import io.elanus.base.memory.Workspace;
+import java.lang.foreign.MemorySegment;
+import java.util.function.LongSupplier;
+import java.util.zip.CRC32;
+import tools.jackson.databind.JsonNode;
+
+/// Iterates over the entries of one leaf column: a repetition level, a definition level and, at the
+/// highest definition level, a value. Reads the pages of a column chunk one at a time.
+///
+/// Confined to the caller.
+final class ColumnChunkReader {
+  // Field ids of ColumnMetaData.
+  private static final int CODEC = 4;
+  private static final int CHUNK_VALUES = 5;
+  private static final int CHUNK_BYTES = 7;
+  private static final int DATA_OFFSET = 9;
+  private static final int DICTIONARY_OFFSET = 11;
+
+  // Field ids of PageHeader.
+  private static final int UNCOMPRESSED_BYTES = 2;
+  private static final int COMPRESSED_BYTES = 3;
+  private static final int CHECKSUM = 4;
+  private static final int DATA_V1 = 5;
+  private static final int DICTIONARY = 7;
+  private static final int DATA_V2 = 8;
+
+  // Field ids of the headers of the page types.
+  private static final int PAGE_VALUES = 1;
+  private static final int V1_ENCODING = 2;
+  private static final int V1_DEFINITION_ENCODING = 3;
+  private static final int V1_REPETITION_ENCODING = 4;
+  private static final int V2_ENCODING = 4;
+  private static final int V2_DEFINITION_BYTES = 5;
+  private static final int V2_REPETITION_BYTES = 6;
+  private static final int V2_IS_COMPRESSED = 7;
+
+  /// Most headers are shorter; those with long statistics are read again.
+  private static final int HEADER_BYTES = 512;
+
+  private static final int MAX_HEADER_BYTES = 16 << 20;
+
+  private final SchemaNode leaf;
+  private final Workspace workspace;
+  private final ValueDecoder values;
+  private final FileBuffers.Buffer compressed;
+  private final FileBuffers.Buffer headerBuffer;
+  private final FileBuffers.Buffer dictionaryBuffer;
+  private final FileBuffers.Buffer pageBuffer;
+
+  private ParquetCodec codec = ParquetCodec.UNCOMPRESSED;
+  private long offset;
+  private long chunkEnd;
+  private long leftInChunk;
+  private int leftInPage;
+  private LongSupplier repetitions = () -> 0;
+  private LongSupplier definitions = () -> 0;
+  private int repetition;
+  private int definition;
+  private boolean exhausted = true;
+
+  /// @param compressed scratch space that all columns share
+  ColumnChunkReader(
+      SchemaNode leaf,
+      ValueDecoder values,
+      FileBuffers buffers,
+      FileBuffers.Buffer compressed,
+      Workspace workspace) {
+    this.leaf = leaf;
+    this.values = values;
+    this.compressed = compressed;
+    this.workspace = workspace;
+    this.headerBuffer = buffers.newBuffer();
+    this.dictionaryBuffer = buffers.newBuffer();
+    this.pageBuffer = buffers.newBuffer();
+  }
+
+  /// Moves to the first entry of the chunk that `metadata` describes.
+  void open(ThriftStruct metadata) {
+    codec = metadata.constant(CODEC, ParquetCodec.values(), "codec");
+    long dictionary = metadata.has(DICTIONARY_OFFSET) ? metadata.number(DICTIONARY_OFFSET) : 0;
+    long data = metadata.number(DATA_OFFSET);
+    offset = dictionary > 0 ? Math.min(dictionary, data) : data;
+    chunkEnd = offset + metadata.number(CHUNK_BYTES);
+    leftInChunk = metadata.number(CHUNK_VALUES);
+    values.setDictionary(MemorySegment.NULL, 0);
+    advance();
+  }
+
+  boolean isExhausted() {
+    return exhausted;
+  }
+
+  /// Returns the repetition level of the current entry, or 0 at the end of the chunk.
+  int repetition() {
+    return repetition;
+  }
+
+  int definition() {
+    ParquetException.check(!exhausted, "a column has fewer rows than its row group");
+    return definition;
+  }
+
+  /// Returns the value of the current entry and moves to the next.
+  JsonNode take() {
+    ParquetException.check(definition() == leaf.definitionLevel, "a definition level is invalid");
+    JsonNode value = values.next();
+    advance();
+    return value;
+  }
+
+  /// Moves past an entry without a value.
+  void advance() {
+    while (leftInPage == 0 && leftInChunk > 0) {
+      nextPage();
+    }
+    exhausted = leftInPage == 0;
+    repetition = 0;
+    if (!exhausted) {
+      leftInPage--;
+      leftInChunk--;
+      repetition = (int) repetitions.getAsLong();
+      definition = (int) definitions.getAsLong();
+    }
+  }
+
+  private void nextPage() {
+    ThriftStruct header = readHeader();
+    int size = header.count(UNCOMPRESSED_BYTES);
+    ParquetException.check(
+        header.count(COMPRESSED_BYTES) <= chunkEnd - offset, "a page is truncated");
+    MemorySegment stored = compressed.read(offset, header.count(COMPRESSED_BYTES));
+    offset += stored.byteSize();
+    if (header.has(CHECKSUM)) {
+      CRC32 checksum = new CRC32();
+      checksum.update(stored.asByteBuffer());
+      ParquetException.check(
+          (int) checksum.getValue() == (int) header.number(CHECKSUM),
+          "a page has a wrong checksum");
+    }
+    if (header.has(DICTIONARY)) {
+      MemorySegment entries = dictionaryBuffer.resize(size);
+      codec.decompress(stored, entries, workspace);
+      values.setDictionary(entries, header.struct(DICTIONARY).count(PAGE_VALUES));
+    } else if (header.has(DATA_V1)) {
+      openV1(header.struct(DATA_V1), stored, pageBuffer.resize(size));
+    } else if (header.has(DATA_V2)) {
+      openV2(header.struct(DATA_V2), stored, pageBuffer.resize(size));
+    }
+  }
+
+  private ThriftStruct readHeader() {
+    for (int length = HEADER_BYTES; ; length *= 8) {
+      ByteCursor in =
+          new ByteCursor(headerBuffer.read(offset, Math.min(length, chunkEnd - offset)));
+      try {
+        ThriftStruct header = new ThriftStruct(in);
+        offset += in.position();
+        return header;
+      } catch (IndexOutOfBoundsException e) {
+        if (length >= Math.min(MAX_HEADER_BYTES, chunkEnd - offset)) {
+          throw new ParquetException("a page header is truncated", e);
+        }
+      }
+    }
+  }
+
+  private void openV1(ThriftStruct header, MemorySegment stored, MemorySegment page) {
+    codec.decompress(stored, page, workspace);
+    leftInPage = header.count(PAGE_VALUES);
+    ByteCursor in = new ByteCursor(page);
+    repetitions = levels(in, encoding(header, V1_REPETITION_ENCODING), width(leaf.repetitionLevel));
+    definitions = levels(in, encoding(header, V1_DEFINITION_ENCODING), width(leaf.definitionLevel));
+    values.setPage(encoding(header, V1_ENCODING), in.rest());
+  }
+
+  private LongSupplier levels(ByteCursor in, ParquetEncoding encoding, int width) {
+    if (width == 0 || encoding == ParquetEncoding.RLE) {
+      return new RleHybridDecoder(in.take(width == 0 ? 0 : in.i32()), width);
+    }
+    ParquetException.check(
+        encoding == ParquetEncoding.BIT_PACKED, "levels have an invalid encoding");
+    int count = leftInPage;
+    MemorySegment packed = in.take(((long) count * width + 7) / 8);
+    return () -> {
+      // Unlike all others, this deprecated encoding packs from the highest bit down.
+      long first = (count - leftInPage - 1L) * width;
+      long level = 0;
+      for (long bit = first; bit < first + width; bit++) {
+        level = (level << 1) | ByteCursor.unpack(packed, bit ^ 7, 1);
+      }
+      return level;
+    };
+  }
+
+  /// In version 2 the levels precede the values uncompressed.
+  private void openV2(ThriftStruct header, MemorySegment stored, MemorySegment page) {
+    leftInPage = header.count(PAGE_VALUES);
+    ByteCursor in = new ByteCursor(page);
+    repetitions =
+        new RleHybridDecoder(
+            in.take(header.count(V2_REPETITION_BYTES)), width(leaf.repetitionLevel));
+    definitions =
+        new RleHybridDecoder(
+            in.take(header.count(V2_DEFINITION_BYTES)), width(leaf.definitionLevel));
+    page.copyFrom(stored.asSlice(0, in.position()));
+    ParquetCodec used = header.isFalse(V2_IS_COMPRESSED) ? ParquetCodec.UNCOMPRESSED : codec;
+    used.decompress(stored.asSlice(in.position()), in.rest(), workspace);
+    values.setPage(encoding(header, V2_ENCODING), in.rest());
+  }
+
+  private static ParquetEncoding encoding(ThriftStruct header, int id) {
+    return header.constant(id, ParquetEncoding.values(), "encoding");
+  }
+
+  private static int width(int maxLevel) {
+    return Integer.SIZE - Integer.numberOfLeadingZeros(maxLevel);
+  }
+}

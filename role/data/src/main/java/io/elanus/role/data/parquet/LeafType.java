@@ -1,0 +1,202 @@
+package io.elanus.role.data.parquet;
+
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.UUID;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+
+/// The type of a leaf column, and the lossless conversion of its values to JSON.
+///
+/// Immutable.
+///
+/// @param widthBytes the size of a plain value; 0 for booleans and variable-length values
+/// @param scale the decimal places of a decimal, or of the seconds of a timestamp
+public record LeafType(Physical physical, int widthBytes, Logical logical, int scale) {
+  /// In the order of their numbers in the format.
+  public enum Physical {
+    BOOLEAN,
+    INT32,
+    INT64,
+    INT96,
+    FLOAT,
+    DOUBLE,
+    BYTE_ARRAY,
+    FIXED_LEN_BYTE_ARRAY
+  }
+
+  /// The annotations that change the meaning of a physical value.
+  public enum Logical {
+    NONE,
+    STRING,
+    UNSIGNED,
+    DECIMAL,
+    FLOAT16,
+    TIMESTAMP,
+    LOCAL_TIMESTAMP,
+    UUID,
+    NULL,
+    UNSUPPORTED
+  }
+
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+  private static final long JULIAN_DAY_OF_EPOCH = 2_440_588;
+
+  /// Bounds the scale and the bytes of a decimal, whose conversion takes superlinear time.
+  private static final int MAX_DECIMAL_SIZE = 256;
+
+  // Field ids of SchemaElement.
+  private static final int TYPE = 1;
+  private static final int TYPE_LENGTH = 2;
+  static final int CONVERTED_TYPE = 6;
+  private static final int SCALE = 7;
+  static final int LOGICAL_TYPE = 10;
+
+  static LeafType of(ThriftStruct element) {
+    Physical physical = element.constant(TYPE, Physical.values(), "physical type");
+    int width =
+        switch (physical) {
+          case BOOLEAN, BYTE_ARRAY -> 0;
+          case INT32, FLOAT -> 4;
+          case INT64, DOUBLE -> 8;
+          case INT96 -> 12;
+          case FIXED_LEN_BYTE_ARRAY -> element.count(TYPE_LENGTH);
+        };
+    LeafType plain = new LeafType(physical, width, Logical.NONE, 0);
+    if (physical == Physical.INT96) {
+      return plain.withLogical(Logical.TIMESTAMP, 9);
+    }
+    if (element.has(LOGICAL_TYPE)) {
+      return plain.annotated(element.struct(LOGICAL_TYPE));
+    }
+    return element.has(CONVERTED_TYPE) ? plain.converted(element) : plain;
+  }
+
+  private LeafType withLogical(Logical annotation, int newScale) {
+    return new LeafType(physical, widthBytes, annotation, newScale);
+  }
+
+  /// The numbers are the field ids of the union LogicalType and of its members.
+  private LeafType annotated(ThriftStruct union) {
+    int id = union.unionId();
+    return switch (id) {
+      case 1, 4, 12 -> withLogical(Logical.STRING, 0); // STRING, ENUM, JSON
+      case 5 -> withLogical(Logical.DECIMAL, union.struct(id).count(1));
+      case 8 ->
+          withLogical(
+              union.struct(id).isFalse(1) ? Logical.LOCAL_TIMESTAMP : Logical.TIMESTAMP,
+              3 * union.struct(id).struct(2).unionId());
+      case 10 -> union.struct(id).isFalse(2) ? withLogical(Logical.UNSIGNED, 0) : this;
+      case 11 -> withLogical(Logical.NULL, 0);
+      case 14 -> withLogical(Logical.UUID, 0);
+      case 15 -> withLogical(Logical.FLOAT16, 0);
+      default -> withLogical(Logical.UNSUPPORTED, 0);
+    };
+  }
+
+  /// The numbers are those of the enum ConvertedType, which older writers use.
+  private LeafType converted(ThriftStruct element) {
+    return switch (element.count(CONVERTED_TYPE)) {
+      case 0, 4, 19 -> withLogical(Logical.STRING, 0); // UTF8, ENUM, JSON
+      case 5 -> withLogical(Logical.DECIMAL, element.has(SCALE) ? element.count(SCALE) : 0);
+      case 9 -> withLogical(Logical.TIMESTAMP, 3);
+      case 10 -> withLogical(Logical.TIMESTAMP, 6);
+      case 11, 12, 13, 14 -> withLogical(Logical.UNSIGNED, 0);
+      case 15, 16, 17, 18 -> this; // Signed integers
+      default -> withLogical(Logical.UNSUPPORTED, 0);
+    };
+  }
+
+  /// Returns whether values are byte strings rather than numbers of up to 64 bits.
+  public boolean isBinary() {
+    return physical == Physical.BYTE_ARRAY
+        || physical == Physical.FIXED_LEN_BYTE_ARRAY
+        || physical == Physical.INT96;
+  }
+
+  JsonNode toJson(long bits) {
+    return switch (physical) {
+      case BOOLEAN -> NODES.booleanNode(bits != 0);
+      case FLOAT -> NODES.numberNode(Float.intBitsToFloat((int) bits));
+      case DOUBLE -> NODES.numberNode(Double.longBitsToDouble(bits));
+      case INT32 -> integer(logical == Logical.UNSIGNED ? bits & 0xFFFFFFFFL : (int) bits);
+      default -> integer(bits);
+    };
+  }
+
+  private JsonNode integer(long value) {
+    return switch (logical) {
+      case NONE -> NODES.numberNode(value);
+      case UNSIGNED ->
+          value >= 0
+              ? NODES.numberNode(value)
+              : NODES.numberNode(new BigInteger(Long.toUnsignedString(value)));
+      case DECIMAL -> decimal(BigInteger.valueOf(value));
+      case TIMESTAMP, LOCAL_TIMESTAMP -> timestamp(Instant.EPOCH.plus(value, timeUnit()));
+      default -> unsupported();
+    };
+  }
+
+  private ChronoUnit timeUnit() {
+    return switch (scale) {
+      case 3 -> ChronoUnit.MILLIS;
+      case 6 -> ChronoUnit.MICROS;
+      case 9 -> ChronoUnit.NANOS;
+      default -> throw new ParquetException("a timestamp has an unknown unit");
+    };
+  }
+
+  JsonNode toJson(byte[] bytes) {
+    ByteBuffer value = ByteBuffer.wrap(bytes);
+    return switch (logical) {
+      case NONE -> NODES.binaryNode(bytes);
+      case STRING -> string(value);
+      case DECIMAL -> {
+        ParquetException.check(
+            bytes.length > 0 && bytes.length <= MAX_DECIMAL_SIZE,
+            "a decimal has an invalid length");
+        yield decimal(new BigInteger(bytes));
+      }
+      case FLOAT16 -> NODES.numberNode(Float.float16ToFloat(Short.reverseBytes(value.getShort(0))));
+      case UUID -> NODES.stringNode(new UUID(value.getLong(0), value.getLong(8)).toString());
+      case TIMESTAMP -> {
+        long days = value.order(ByteOrder.LITTLE_ENDIAN).getInt(8) - JULIAN_DAY_OF_EPOCH;
+        yield timestamp(Instant.EPOCH.plus(days, ChronoUnit.DAYS).plusNanos(value.getLong(0)));
+      }
+      default -> unsupported();
+    };
+  }
+
+  /// No field accepts this node, so a date is not taken for a number, but a struct may still have
+  /// such a member that nobody reads.
+  private static JsonNode unsupported() {
+    return NODES.pojoNode("a value of an unsupported logical type");
+  }
+
+  private static JsonNode string(ByteBuffer utf8) {
+    try {
+      return NODES.stringNode(StandardCharsets.UTF_8.newDecoder().decode(utf8).toString());
+    } catch (CharacterCodingException e) {
+      throw new ParquetException("a string is not valid UTF-8", e);
+    }
+  }
+
+  private JsonNode decimal(BigInteger unscaled) {
+    ParquetException.check(scale <= MAX_DECIMAL_SIZE, "a decimal has an invalid scale");
+    return scale == 0
+        ? NODES.numberNode(unscaled)
+        : NODES.numberNode(new BigDecimal(unscaled, scale));
+  }
+
+  private JsonNode timestamp(Instant time) {
+    String utc = time.toString();
+    return NODES.stringNode(
+        logical == Logical.TIMESTAMP ? utc : utc.substring(0, utc.length() - 1));
+  }
+}

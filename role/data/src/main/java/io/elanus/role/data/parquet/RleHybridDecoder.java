@@ -1,0 +1,48 @@
+package io.elanus.role.data.parquet;
+
+import java.lang.foreign.MemorySegment;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/// Decodes the hybrid of run-length encoding and bit packing that holds levels, dictionary indexes
+/// and booleans.
+///
+/// Confined to the caller.
+final class RleHybridDecoder implements LongSupplier {
+  private final ByteCursor in;
+  private final int width;
+  private @Nullable MemorySegment packed;
+  private long repeated;
+  private long runLength;
+  private long index;
+
+  RleHybridDecoder(MemorySegment runs, int width) {
+    ParquetException.check(width <= Integer.SIZE, "a bit width exceeds 32");
+    this.in = new ByteCursor(runs);
+    this.width = width;
+    this.runLength = width == 0 ? Long.MAX_VALUE : 0;
+  }
+
+  @Override
+  public long getAsLong() {
+    while (index == runLength) {
+      nextRun();
+    }
+    index++;
+    return packed == null ? repeated : ByteCursor.unpack(packed, index - 1, width);
+  }
+
+  private void nextRun() {
+    long header = in.varint();
+    ParquetException.check(header >>> Integer.SIZE == 0, "a run is too long");
+    index = 0;
+    if ((header & 1) == 0) {
+      runLength = header >>> 1;
+      packed = null;
+      repeated = ByteCursor.unpack(in.take((width + 7) / 8), 0, width);
+    } else {
+      runLength = 8 * (header >>> 1);
+      packed = in.takeAtMost(width * (header >>> 1));
+    }
+  }
+}
