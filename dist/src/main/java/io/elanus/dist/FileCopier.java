@@ -1,6 +1,6 @@
 package io.elanus.dist;
 
-import io.elanus.engine.log.DiskFiles;
+import io.elanus.base.fs.LocalDirectory;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -73,8 +73,8 @@ final class FileCopier {
     parentDirectory(to).forceFolder();
   }
 
-  private static DiskFiles parentDirectory(Path file) throws IOException {
-    return DiskFiles.at(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+  private static LocalDirectory parentDirectory(Path file) throws IOException {
+    return LocalDirectory.at(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
   private static String read(Path from, OutputStream to) throws IOException {

@@ -2,13 +2,13 @@ package io.elanus.server.node;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.loop.Threads;
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
-import io.elanus.engine.log.MemoryWal;
 import io.elanus.engine.log.WalBackend;
-import io.elanus.engine.storage.meta.MemoryMetaStore;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.engine.storage.meta.RocksMetaStore;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;

@@ -1,6 +1,6 @@
 package io.elanus.server.node;
 
-import io.elanus.engine.log.DiskFiles;
+import io.elanus.base.fs.LocalDirectory;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
@@ -23,7 +23,7 @@ public final class PrivateDirectory {
   /// use keeps its mode, which an operator may have chosen. File systems without POSIX permissions
   /// keep their defaults.
   public static void create(Path directory) throws IOException {
-    DiskFiles.at(directory);
+    LocalDirectory.at(directory);
     if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       return;
     }

@@ -1,9 +1,9 @@
 package io.elanus.sim;
 
 import io.elanus.base.id.PChannel;
-import io.elanus.engine.log.MemoryWal;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalLog;
+import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import java.util.Map;

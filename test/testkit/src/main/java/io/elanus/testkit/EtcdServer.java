@@ -16,13 +16,13 @@ public final class EtcdServer implements AutoCloseable {
   private EtcdServer(Path directory, String program) throws IOException {
     this.folder = directory;
     this.program = program;
-    this.clientPort = Servers.freePort();
-    this.peerPort = Servers.freePort();
+    this.clientPort = ServerProcesses.freePort();
+    this.peerPort = ServerProcesses.freePort();
   }
 
   /// Starts one that keeps its data in `directory`.
   public static EtcdServer start(Path directory) throws IOException, InterruptedException {
-    String program = Servers.program("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
+    String program = ServerProcesses.program("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
     EtcdServer server = new EtcdServer(directory, program);
     server.start();
     return server;
@@ -30,7 +30,7 @@ public final class EtcdServer implements AutoCloseable {
 
   /// Starts it again after [#kill], on the same port with the same data.
   public void start() throws IOException, InterruptedException {
-    String peers = "http://" + Servers.HOST + ":" + peerPort;
+    String peers = "http://" + ServerProcesses.HOST + ":" + peerPort;
     Path output = folder.resolve("etcd.log");
     Process started =
         new ProcessBuilder(
@@ -48,12 +48,12 @@ public final class EtcdServer implements AutoCloseable {
             .redirectOutput(output.toFile())
             .start();
     process = started;
-    Servers.awaitListening(started, clientPort, output);
+    ServerProcesses.awaitListening(started, clientPort, output);
   }
 
   /// `host:port` for clients.
   public String endpoint() {
-    return Servers.HOST + ":" + clientPort;
+    return ServerProcesses.HOST + ":" + clientPort;
   }
 
   /// As kill −9 does.

@@ -19,8 +19,8 @@ public final class KafkaBroker implements AutoCloseable {
 
   private KafkaBroker(Path directory) throws IOException {
     this.folder = directory;
-    this.port = Servers.freePort();
-    this.controllerPort = Servers.freePort();
+    this.port = ServerProcesses.freePort();
+    this.controllerPort = ServerProcesses.freePort();
   }
 
   /// Starts one that keeps its data in `directory`; takes several seconds.
@@ -51,21 +51,21 @@ public final class KafkaBroker implements AutoCloseable {
         List.of(
             "process.roles=broker,controller",
             "node.id=1",
-            "controller.quorum.bootstrap.servers=" + Servers.HOST + ":" + controllerPort,
+            "controller.quorum.bootstrap.servers=" + ServerProcesses.HOST + ":" + controllerPort,
             "listeners=PLAINTEXT://"
-                + Servers.HOST
+                + ServerProcesses.HOST
                 + ":"
                 + port
                 + ",CONTROLLER://"
-                + Servers.HOST
+                + ServerProcesses.HOST
                 + ":"
                 + controllerPort,
             "advertised.listeners=PLAINTEXT://"
-                + Servers.HOST
+                + ServerProcesses.HOST
                 + ":"
                 + port
                 + ",CONTROLLER://"
-                + Servers.HOST
+                + ServerProcesses.HOST
                 + ":"
                 + controllerPort,
             "controller.listener.names=CONTROLLER",
@@ -107,12 +107,12 @@ public final class KafkaBroker implements AutoCloseable {
   public void start() throws IOException, InterruptedException {
     Process started = run("kafka.Kafka", settings().toString());
     process = started;
-    Servers.awaitListening(started, port, folder.resolve("kafka.log"));
+    ServerProcesses.awaitListening(started, port, folder.resolve("kafka.log"));
   }
 
   /// `host:port` for clients.
   public String address() {
-    return Servers.HOST + ":" + port;
+    return ServerProcesses.HOST + ":" + port;
   }
 
   /// As kill −9 does.

@@ -24,11 +24,11 @@ public final class S3Server implements AutoCloseable {
   /// Starts one that keeps its objects in `directory`.
   public static S3Server start(Path directory) throws IOException, InterruptedException {
     String program =
-        Servers.program(
+        ServerProcesses.program(
             "ELANUS_VERSITYGW",
             "versitygw",
             "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0");
-    int port = Servers.freePort();
+    int port = ServerProcesses.freePort();
     Path output = directory.resolve("s3.log");
     Path objects = Files.createDirectories(directory.resolve("s3"));
     Process process =
@@ -39,19 +39,19 @@ public final class S3Server implements AutoCloseable {
                 "--secret",
                 SECRET_KEY,
                 "--port",
-                Servers.HOST + ":" + port,
+                ServerProcesses.HOST + ":" + port,
                 "posix",
                 objects.toString())
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
-    Servers.awaitListening(process, port, output);
+    ServerProcesses.awaitListening(process, port, output);
     return new S3Server(process, port);
   }
 
   /// `host:port` for clients.
   public String address() {
-    return Servers.HOST + ":" + port;
+    return ServerProcesses.HOST + ":" + port;
   }
 
   @Override

@@ -8,13 +8,13 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
-import io.elanus.testkit.FaultyFiles.Crash;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.testkit.FaultyDirectory.Crash;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +27,7 @@ class EmbeddedWalFaultTest {
   private static final String FIRST = "p/00000000000000000000.wal";
   private static final String MARK = "p/durable.mark";
 
-  private FaultyFiles disk = new FaultyFiles();
+  private FaultyDirectory disk = new FaultyDirectory();
   private final Rng rng = new Rng(11);
   private TestThreads threads = new TestThreads();
   private EmbeddedWal wal = open(EmbeddedWalOptions.DEFAULT);
@@ -139,7 +139,7 @@ class EmbeddedWalFaultTest {
       boolean cut = true;
       for (int at = 0; cut; at++) {
         List<String> answered = new ArrayList<>();
-        disk = new FaultyFiles();
+        disk = new FaultyDirectory();
         threads = new TestThreads();
         killed = endsAfter(kill, 1, answered);
         crash(Crash.PROCESS);

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
-import io.elanus.testkit.FaultyFiles.Crash;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.testkit.FaultyDirectory.Crash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -31,7 +31,7 @@ class EmbeddedWalProperties {
 
   private static final class History {
     private final Rng rng;
-    private final FaultyFiles disk = new FaultyFiles();
+    private final FaultyDirectory disk = new FaultyDirectory();
     private final TreeMap<Long, byte[]> answered = new TreeMap<>();
     private final EmbeddedWalOptions options;
     private TestThreads threads;

@@ -1,12 +1,12 @@
 package io.elanus.testkit;
 
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 
 /// The contract with segments of a few records, on the faulty disk at its best behaviour.
 class EmbeddedWalSmallSegmentsTest extends PersistentWalBackendContract {
-  private final FaultyFiles files = new FaultyFiles();
+  private final FaultyDirectory files = new FaultyDirectory();
 
   @Override
   protected WalBackend open() {

@@ -1,8 +1,8 @@
 package io.elanus.testkit;
 
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 

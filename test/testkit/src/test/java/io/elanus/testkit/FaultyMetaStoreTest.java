@@ -1,7 +1,7 @@
 package io.elanus.testkit;
 
-import io.elanus.engine.storage.meta.MemoryMetaStore;
 import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 
 class FaultyMetaStoreTest extends MetaStoreContract {
   @Override

@@ -1,7 +1,7 @@
 package io.elanus.testkit;
 
-import io.elanus.engine.log.MemoryWal;
 import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.memory.MemoryWal;
 
 class FaultyWalTest extends WalBackendContract {
   @Override

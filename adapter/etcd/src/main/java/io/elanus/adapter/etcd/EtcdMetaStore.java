@@ -35,8 +35,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The [io.elanus.engine.storage.meta.MetaStore] of a cluster: etcd, version 3.4 or later, through
-/// jetcd.
+/// The [MetaStore] of a cluster: etcd, version 3.4 or later, through jetcd.
 ///
 /// Transactions go through a [TxnPipeline], which keeps their order. Each request has a time limit;
 /// a transaction whose answer was lost fails with IO_FAILED, is never sent again by this class, and
@@ -57,7 +56,7 @@ public final class EtcdMetaStore implements MetaStore {
   private final Threads threads;
   private final EtcdKeys keys;
   private final Client client;
-  private final Epoch epoch;
+  private final ClientEpoch epoch;
   private final TxnPipeline txns;
   private volatile boolean closed;
 
@@ -70,7 +69,7 @@ public final class EtcdMetaStore implements MetaStore {
         config.rootPath() + "/clients/" + String.format(Locale.ROOT, "%016x", rng.nextLong());
     TxnPipeline.Timed timed = this::within;
     this.epoch =
-        new Epoch(client.getKVClient(), client.getLeaseClient(), EtcdKeys.bytes(own), timed);
+        new ClientEpoch(client.getKVClient(), client.getLeaseClient(), EtcdKeys.bytes(own), timed);
     this.txns = new TxnPipeline(client.getKVClient(), keys, epoch, timed);
   }
 
@@ -86,7 +85,7 @@ public final class EtcdMetaStore implements MetaStore {
             .keepaliveTime(PING_EVERY)
             .keepaliveTimeout(PING_TIMEOUT)
             .keepaliveWithoutCalls(true)
-            .interceptor(new UnaryDeadline(config.requestTimeout()));
+            .interceptor(new UnaryDeadlineInterceptor(config.requestTimeout()));
     if (config.authEnabled()) {
       builder.user(EtcdKeys.bytes(config.userName())).password(EtcdKeys.bytes(config.password()));
     }

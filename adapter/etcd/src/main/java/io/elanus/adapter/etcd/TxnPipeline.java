@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 /// that wait and don't meet one another, so many callers share a round trip.
 ///
 /// A request without an answer may still reach etcd later, behind newer ones. So each request
-/// compares this process's [Epoch], and after a lost answer the epoch is renewed before anything
-/// else is sent: what was answered with an error is not applied any more once a later transaction
-/// is.
+/// compares this process's [ClientEpoch], and after a lost answer the epoch is renewed before
+/// anything else is sent: what was answered with an error is not applied any more once a later
+/// transaction is.
 ///
 /// Thread-safe: guarded by `lock`; futures complete outside of it.
 final class TxnPipeline {
@@ -36,7 +36,7 @@ final class TxnPipeline {
 
   private final KV kv;
   private final EtcdKeys keys;
-  private final Epoch epoch;
+  private final ClientEpoch epoch;
   private final Timed timed;
   private final Object lock = new Object();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
@@ -56,7 +56,7 @@ final class TxnPipeline {
 
   private record Waiting(Txn txn, CompletableFuture<TxnResult> answer) {}
 
-  TxnPipeline(KV kv, EtcdKeys keys, Epoch epoch, Timed timed) {
+  TxnPipeline(KV kv, EtcdKeys keys, ClientEpoch epoch, Timed timed) {
     this.kv = kv;
     this.keys = keys;
     this.epoch = epoch;

@@ -33,15 +33,15 @@ import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
 /// A writer's hold on a log: appends are plain idempotent sends that carry the epoch's number, and
-/// are acknowledged once the [Tail] has read past them without meeting the mark of a later epoch.
-/// From such a mark on nothing of this writer counts, whenever it arrives.
+/// are acknowledged once the [FenceMonitor] has read past them without meeting the mark of a later
+/// epoch. From such a mark on nothing of this writer counts, whenever it arrives.
 ///
 /// A send whose outcome is not known ends the log: what became of it is decided by the next epoch.
 /// Sends behind it may have arrived, so records are numbered: the next epoch cuts this one at the
 /// first gap, and nothing behind one is acknowledged.
 ///
 /// Thread-safe: guarded by `lock`; answers are given on one loop, in order.
-final class KafkaLog implements WalLog, Tail.Follower {
+final class KafkaLog implements WalLog, FenceMonitor.Follower {
   /// Appends that may be unanswered, and their bytes.
   private static final int MAX_IN_FLIGHT = 1 << 16;
 
@@ -51,10 +51,10 @@ final class KafkaLog implements WalLog, Tail.Follower {
 
   /// What a log works with.
   record Parts(
-      Clients clients,
+      KafkaClientFactory clients,
       KafkaProducer<byte[], byte[]> producer,
       Admin admin,
-      Tail tail,
+      FenceMonitor tail,
       Loop answers,
       Threads threads,
       KafkaConfig config) {}
@@ -64,8 +64,8 @@ final class KafkaLog implements WalLog, Tail.Follower {
   private final Loop sends;
   private final PChannel pchannel;
   private final long term;
-  private final List<Epoch> epochs;
-  private final Epoch own;
+  private final List<WriterEpoch> epochs;
+  private final WriterEpoch own;
   private final TopicPartition partition;
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final Object lock = new Object();
@@ -108,7 +108,7 @@ final class KafkaLog implements WalLog, Tail.Follower {
   /// @param epochs all of the log, this one's the last
   /// @param first offset of the first record, -1 for none
   /// @param last offset of the last record, -1 for none
-  KafkaLog(Parts parts, PChannel pchannel, List<Epoch> epochs, long first, long last) {
+  KafkaLog(Parts parts, PChannel pchannel, List<WriterEpoch> epochs, long first, long last) {
     this.parts = parts;
     this.blocking = parts.threads.blocking("kafka/log/" + pchannel);
     this.sends = parts.threads.blockingLoop("kafka/send/" + pchannel, MAX_IN_FLIGHT);
@@ -116,7 +116,7 @@ final class KafkaLog implements WalLog, Tail.Follower {
     this.epochs = List.copyOf(epochs);
     this.own = epochs.getLast();
     this.term = own.term();
-    this.partition = Opening.partition(pchannel);
+    this.partition = KafkaLogOpener.partition(pchannel);
     this.first = first;
     this.last = last;
     this.read = own.offset() + 1;
@@ -374,8 +374,8 @@ final class KafkaLog implements WalLog, Tail.Follower {
     }
   }
 
-  private LogEnds ends() {
-    return new LogEnds(parts.clients, pchannel, epochs);
+  private OffsetFinder ends() {
+    return new OffsetFinder(parts.clients, pchannel, epochs);
   }
 
   @Override

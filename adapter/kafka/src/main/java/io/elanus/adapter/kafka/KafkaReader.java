@@ -19,22 +19,26 @@ import org.apache.kafka.common.TopicPartition;
 ///
 /// Confined to the caller.
 final class KafkaReader implements WalReader {
-  private final Clients clients;
+  private final KafkaClientFactory clients;
   private final KafkaConsumer<byte[], byte[]> consumer;
   private final PChannel pchannel;
   private final TopicPartition partition;
-  private final List<Epoch> epochs;
+  private final List<WriterEpoch> epochs;
   private final LongSupplier last;
   private final ArrayDeque<ConsumerRecord<byte[], byte[]>> fetched = new ArrayDeque<>();
   private long position;
 
   /// @param last offset of the last record that may be read
   KafkaReader(
-      Clients clients, PChannel pchannel, List<Epoch> epochs, long from, LongSupplier last) {
+      KafkaClientFactory clients,
+      PChannel pchannel,
+      List<WriterEpoch> epochs,
+      long from,
+      LongSupplier last) {
     this.clients = clients;
     this.consumer = clients.consumer(false);
     this.pchannel = pchannel;
-    this.partition = Opening.partition(pchannel);
+    this.partition = KafkaLogOpener.partition(pchannel);
     this.epochs = epochs;
     this.last = last;
     this.position = from;
@@ -61,7 +65,7 @@ final class KafkaReader implements WalReader {
       }
       fetched.remove();
       position = next.offset() + 1;
-      if (Epoch.counts(epochs, next.offset(), Epoch.writerOf(next.headers()))) {
+      if (WriterEpoch.counts(epochs, next.offset(), WriterEpoch.writerOf(next.headers()))) {
         byte[] value = next.value();
         batch.add(new WalRecord(new MessageId(next.offset()), value, 0, value.length));
         bytes += value.length;
@@ -78,7 +82,7 @@ final class KafkaReader implements WalReader {
         position = Math.max(position, consumer.position(partition));
       }
     } catch (OffsetOutOfRangeException e) {
-      long begin = new LogEnds(clients, pchannel, epochs).begin();
+      long begin = new OffsetFinder(clients, pchannel, epochs).begin();
       throw WalErrors.truncated(pchannel, position, begin).causedBy(e);
     } catch (KafkaException e) {
       throw WalErrors.io(pchannel, "can't be read", e);

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaWal implements WalBackend {
   private final KafkaConfig config;
   private final Threads threads;
-  private final Clients clients;
+  private final KafkaClientFactory clients;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
@@ -46,12 +46,12 @@ public final class KafkaWal implements WalBackend {
 
   /// Clients that all logs share.
   private record Connection(
-      KafkaProducer<byte[], byte[]> producer, Admin admin, Tail tail, Loop answers) {}
+      KafkaProducer<byte[], byte[]> producer, Admin admin, FenceMonitor tail, Loop answers) {}
 
   public KafkaWal(KafkaConfig config, Threads threads) {
     this.config = config;
     this.threads = threads;
-    this.clients = new Clients(config);
+    this.clients = new KafkaClientFactory(config);
   }
 
   private Connection connection() {
@@ -66,7 +66,7 @@ public final class KafkaWal implements WalBackend {
               new Connection(
                   clients.producer(),
                   clients.admin(),
-                  new Tail(clients, threads),
+                  new FenceMonitor(clients, threads),
                   threads.loop("kafka/answers", 1 << 20));
         } catch (KafkaException e) {
           Throwable cause = e.getCause() == null ? e : e.getCause();
@@ -94,10 +94,10 @@ public final class KafkaWal implements WalBackend {
 
   private WalLog openNow(PChannel pchannel, long term, WalOpenOptions options) {
     Connection open = connection();
-    List<Epoch> epochs =
-        new Opening(clients, open.admin, config, pchannel).run(term, options.highWater());
+    List<WriterEpoch> epochs =
+        new KafkaLogOpener(clients, open.admin, config, pchannel).run(term, options.highWater());
     try {
-      LogEnds ends = new LogEnds(clients, pchannel, epochs);
+      OffsetFinder ends = new OffsetFinder(clients, pchannel, epochs);
       long mark = epochs.getLast().offset();
       long begin = ends.begin();
       long last = ends.last(begin, mark);
@@ -122,7 +122,7 @@ public final class KafkaWal implements WalBackend {
     }
   }
 
-  private KafkaLog kept(KafkaLog log, Tail tail) {
+  private KafkaLog kept(KafkaLog log, FenceMonitor tail) {
     synchronized (lock) {
       if (closed) {
         throw WalErrors.closed(log.pchannel());

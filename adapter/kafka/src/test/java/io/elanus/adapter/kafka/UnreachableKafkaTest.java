@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
 class UnreachableKafkaTest {
   private static final PChannel CHANNEL = PChannel.of("gone", 0);
-  private static final List<Epoch> EPOCHS = List.of(new Epoch(1, 1, 0));
+  private static final List<WriterEpoch> EPOCHS = List.of(new WriterEpoch(1, 1, 0));
 
   /// Nobody listens on port 1.
   private static final KafkaConfig CONFIG =
@@ -32,7 +32,7 @@ class UnreachableKafkaTest {
           Settings.of(
               Map.of("kafka.brokerList", "127.0.0.1:1", "elanus.kafka.requestTimeout", "1s")));
 
-  private final Clients clients = new Clients(CONFIG);
+  private final KafkaClientFactory clients = new KafkaClientFactory(CONFIG);
 
   private static void assertEndsRetriably(ThrowingCallable read) {
     assertThatExceptionOfType(DbException.class)
@@ -45,7 +45,7 @@ class UnreachableKafkaTest {
 
   @Test
   void searchingForTheEndsOfALogEndsInARetriableError() {
-    LogEnds ends = new LogEnds(clients, CHANNEL, EPOCHS);
+    OffsetFinder ends = new OffsetFinder(clients, CHANNEL, EPOCHS);
 
     assertEndsRetriably(ends::begin);
     assertEndsRetriably(() -> ends.first(0, 5));

@@ -2,11 +2,11 @@ package io.elanus.adapter.s3;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.storage.object.CloseShieldChannel;
 import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.storage.object.ObjectWriter;
-import io.elanus.engine.storage.object.OpenChannel;
 import io.elanus.engine.storage.object.TempFiles;
 import java.io.IOException;
 import java.io.InputStream;
@@ -41,8 +41,8 @@ import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/// The [io.elanus.engine.storage.object.ObjectStore] of a cluster: a bucket of S3, or of a service
-/// that speaks its protocol and knows conditional writes.
+/// The [ObjectStore] of a cluster: a bucket of S3, or of a service that speaks its protocol and
+/// knows conditional writes.
 ///
 /// Content that is produced piece by piece goes through a temporary file; large files go in parts,
 /// which are given up when one fails. [#map] copies the object into a file that is deleted as soon
@@ -60,14 +60,14 @@ public final class S3ObjectStore implements ObjectStore {
   private final S3Config config;
   private final TempFiles temp;
   private final S3Client client;
-  private final MultipartUpload multipart;
+  private final S3FileUploader multipart;
   private final String root;
 
   private S3ObjectStore(S3Config config, TempFiles temp, S3Client client) {
     this.config = config;
     this.temp = temp;
     this.client = client;
-    this.multipart = new MultipartUpload(client, config.bucket());
+    this.multipart = new S3FileUploader(client, config.bucket());
     this.root = config.rootPath().isEmpty() ? "" : config.rootPath() + "/";
   }
 
@@ -196,7 +196,7 @@ public final class S3ObjectStore implements ObjectStore {
     try {
       try (FileChannel out =
           FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-        writer.writeTo(new OpenChannel(out));
+        writer.writeTo(new CloseShieldChannel(out));
       }
       of(
           key,
@@ -316,7 +316,8 @@ public final class S3ObjectStore implements ObjectStore {
                 key,
                 "reading",
                 () -> client.getObject(request -> request.bucket(config.bucket()).key(stored)))) {
-          in.transferTo(java.nio.channels.Channels.newOutputStream(new OpenChannel(channel)));
+          in.transferTo(
+              java.nio.channels.Channels.newOutputStream(new CloseShieldChannel(channel)));
         }
         return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena);
       }

@@ -45,7 +45,7 @@ public final class WalErrors {
         .asRetriable();
   }
 
-  static DbException damaged(String file, long offset, String what) {
+  public static DbException damaged(String file, long offset, String what) {
     return DbException.described(
         ErrorCode.DATA_INTEGRITY,
         "log file "

@@ -34,12 +34,12 @@ final class OwnedChannel {
   private final PChannelSequencer sequencer;
   private final Flusher flusher;
   private final AppendAdmission admission;
-  private final Checkpointer checkpointer;
+  private final RecoveryCheckpointer checkpointer;
   private final HybridTs lastTick;
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-  private OwnedChannel(NodeParts node, RecoveryStore store, WalLog log, Recovered recovered) {
+  private OwnedChannel(ChannelDeps node, RecoveryStore store, WalLog log, Recovered recovered) {
     Threads threads = node.threads();
     ChannelState state = recovered.state();
     this.log = log;
@@ -65,8 +65,8 @@ final class OwnedChannel {
     this.admission = new AppendAdmission(node.memory(), tail, sequencer, threads);
     MessageId storedPosition = recovered.stored().state().position();
     this.checkpointer =
-        new Checkpointer(
-            new Checkpointer.Parts(log, sequencer, tail, flusher, store),
+        new RecoveryCheckpointer(
+            new RecoveryCheckpointer.Parts(log, sequencer, tail, flusher, store),
             storedPosition,
             storedPosition.equals(end),
             threads.blockingLoop("streaming/checkpoint/" + log.pchannel(), 1024),
@@ -76,7 +76,7 @@ final class OwnedChannel {
 
   private record Recovered(Stored stored, ChannelState state) {}
 
-  static CompletableFuture<OwnedChannel> open(NodeParts node, PChannel pchannel, long term) {
+  static CompletableFuture<OwnedChannel> open(ChannelDeps node, PChannel pchannel, long term) {
     RecoveryStore store = new RecoveryStore(node.engines().meta(), pchannel, term);
     long startNanos = node.threads().clock().nanoTime();
     return store
@@ -95,7 +95,7 @@ final class OwnedChannel {
   }
 
   private static OwnedChannel recover(
-      NodeParts node, RecoveryStore store, Stored stored, WalLog log, long startNanos) {
+      ChannelDeps node, RecoveryStore store, Stored stored, WalLog log, long startNanos) {
     try {
       ChannelState state = LogReplay.run(stored.state(), log);
       OwnedChannel channel = new OwnedChannel(node, store, log, new Recovered(stored, state));

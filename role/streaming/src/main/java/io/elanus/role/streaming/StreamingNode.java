@@ -41,7 +41,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   private static final Logger LOG = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
 
-  private final NodeParts parts;
+  private final ChannelDeps parts;
   private final Object lock = new Object();
 
   /// The channel of each PChannel that serves; read without the lock.
@@ -57,7 +57,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   private record Slot(long term, CompletableFuture<OwnedChannel> channel) {}
 
   public StreamingNode(StreamingDeps deps) {
-    this.parts = NodeParts.of(deps);
+    this.parts = ChannelDeps.of(deps);
   }
 
   // ---- StreamingService

@@ -1,13 +1,13 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.PCHANNEL;
-import static io.elanus.role.streaming.Samples.broadcast;
-import static io.elanus.role.streaming.Samples.collection;
-import static io.elanus.role.streaming.Samples.delete;
-import static io.elanus.role.streaming.Samples.drop;
-import static io.elanus.role.streaming.Samples.insert;
-import static io.elanus.role.streaming.Samples.manualFlush;
-import static io.elanus.role.streaming.Samples.vchannel;
+import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
+import static io.elanus.role.streaming.StreamingFixtures.broadcast;
+import static io.elanus.role.streaming.StreamingFixtures.collection;
+import static io.elanus.role.streaming.StreamingFixtures.delete;
+import static io.elanus.role.streaming.StreamingFixtures.drop;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
+import static io.elanus.role.streaming.StreamingFixtures.manualFlush;
+import static io.elanus.role.streaming.StreamingFixtures.vchannel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,7 +33,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class AppendTest {
-  private final Harness h = new Harness();
+  private final StreamingHarness h = new StreamingHarness();
 
   @AfterEach
   void noFaults() {
@@ -62,7 +62,7 @@ final class AppendTest {
   @Test
   void answersOnlyWhenTheLogHasAnswered() {
     h.open().createCollection(1);
-    Reader reader = h.readAll(1);
+    RecordingReader reader = h.readAll(1);
     h.log.holdAnswers();
 
     CompletableFuture<AppendReply> reply = h.append(false, insert(1, 1, 1));
@@ -80,7 +80,7 @@ final class AppendTest {
   void aTraceShowsTheAppendAndTheWriteOfItsBatch() {
     h.open().createCollection(1);
     RecordedTraces traces = new RecordedTraces();
-    CallContext context = Harness.CALL.within(traces.begin("client", null));
+    CallContext context = StreamingHarness.CALL.within(traces.begin("client", null));
     WalMessage message = insert(1, 1, 1);
     h.log.holdAnswers();
 
@@ -125,7 +125,7 @@ final class AppendTest {
     h.tso.hold();
     List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
     for (int id = 1; id <= 16; id++) {
-      WalMessage create = Samples.create(collection(id));
+      WalMessage create = StreamingFixtures.create(collection(id));
       replies.add(h.append(false, broadcast(id, create)));
       replies.add(
           h.append(false, broadcast(id, WalMessage.of(PCHANNEL.controlChannel(), create.body()))));
@@ -146,7 +146,7 @@ final class AppendTest {
     assertThat(results)
         .extracting(AppendResult::timeTick)
         .containsOnly(results.getFirst().timeTick());
-    Reader reader = h.readAll(1);
+    RecordingReader reader = h.readAll(1);
     assertThat(reader.types())
         .containsExactly("CREATE_COLLECTION", "CREATE_SEGMENT", "DELETE", "INSERT", "INSERT");
     assertThat(reader.messages.subList(2, 5))
@@ -162,7 +162,7 @@ final class AppendTest {
     CompletableFuture<AppendReply> noPartition =
         h.append(false, insert(1, new PartitionId(99), 1, 1, 1));
     CompletableFuture<AppendReply> oldSchema =
-        h.append(false, insert(1, Samples.PARTITION, 7, 1, 1));
+        h.append(false, insert(1, StreamingFixtures.PARTITION, 7, 1, 1));
     CompletableFuture<AppendReply> selfMade =
         h.append(false, WalMessage.of(vchannel(1), new Message.TimeTick()));
     h.threads.pump();
@@ -187,11 +187,11 @@ final class AppendTest {
     h.open();
 
     assertThatThrownBy(
-            () -> h.threads.await(h.node.open(Harness.CALL, new OpenChannel(PCHANNEL, 1))))
+            () -> h.threads.await(h.node.open(StreamingHarness.CALL, new OpenChannel(PCHANNEL, 1))))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE));
-    assertThat(h.threads.await(h.node.open(Harness.CALL, new OpenChannel(PCHANNEL, 2))))
+    assertThat(h.threads.await(h.node.open(StreamingHarness.CALL, new OpenChannel(PCHANNEL, 2))))
         .isNotNull();
   }
 
@@ -212,7 +212,7 @@ final class AppendTest {
   @Test
   void aRepeatedBroadcastIsAnsweredWithItsFirstPosition() {
     h.open();
-    WalMessage message = broadcast(77, Samples.create(collection(1)));
+    WalMessage message = broadcast(77, StreamingFixtures.create(collection(1)));
     h.log.holdAnswers();
     CompletableFuture<AppendReply> first = h.append(false, message);
     CompletableFuture<AppendReply> whileInFlight = h.append(false, message);
@@ -231,7 +231,7 @@ final class AppendTest {
   @Test
   void aRepeatedBroadcastIsKnownAfterACrashAndUntilItIsForgotten() {
     h.open();
-    WalMessage message = broadcast(77, Samples.create(collection(1)));
+    WalMessage message = broadcast(77, StreamingFixtures.create(collection(1)));
     AppendResult first = h.appendOne(message);
 
     h.crash();
@@ -239,7 +239,7 @@ final class AppendTest {
 
     h.threads.await(
         h.node.forgetBroadcast(
-            Harness.CALL, new ForgetBroadcast(new BroadcastId(77), List.of(vchannel(1)))));
+            StreamingHarness.CALL, new ForgetBroadcast(new BroadcastId(77), List.of(vchannel(1)))));
     assertThat(h.appendOne(message).id()).isGreaterThan(first.id());
   }
 
@@ -253,7 +253,7 @@ final class AppendTest {
     h.appendOne(insert(1, 2, 1));
 
     assertThat(codeOf(failed)).isEqualTo(ErrorCode.IO_FAILED);
-    Reader reader = h.readAll(1);
+    RecordingReader reader = h.readAll(1);
     assertThat(reader.types()).containsExactly("CREATE_COLLECTION", "CREATE_SEGMENT", "INSERT");
     assertThat(reader.insertedKeys()).containsExactly(2L);
   }
@@ -262,7 +262,8 @@ final class AppendTest {
   void aBatchThatWaitsBehindAFailedOneIsJudgedAnew() {
     h.open();
     h.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
-    CompletableFuture<AppendReply> create = h.append(false, Samples.create(collection(1)));
+    CompletableFuture<AppendReply> create =
+        h.append(false, StreamingFixtures.create(collection(1)));
     CompletableFuture<AppendReply> insert = h.append(false, insert(1, 1, 1));
 
     h.threads.pump();
@@ -274,7 +275,7 @@ final class AppendTest {
   @Test
   void aFencedOwnerStopsAndTellsItsReaders() {
     h.open().createCollection(1);
-    Reader reader = h.readAll(1);
+    RecordingReader reader = h.readAll(1);
     h.wal.open(PCHANNEL, 9, io.elanus.engine.log.WalOpenOptions.DEFAULT).join();
 
     CompletableFuture<AppendReply> reply = h.append(false, insert(1, 1, 1));
@@ -289,7 +290,7 @@ final class AppendTest {
   @Test
   void anOwnerThatWasDeposedPublishesNoTick() {
     h.open().createCollection(1);
-    Reader reader = h.readAll(1);
+    RecordingReader reader = h.readAll(1);
     var seen = reader.tick;
     h.tso.raiseTerm(PCHANNEL, 5);
 
@@ -350,7 +351,7 @@ final class AppendTest {
   void manualFlushSealsAndNamesSegmentsWithRows() {
     h.open().createCollection(1);
     h.appendOne(insert(1, 1, 1));
-    h.appendOne(insert(1, Samples.OTHER_PARTITION, 1, 2, 1));
+    h.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 2, 1));
 
     AppendResult flush = h.appendOne(manualFlush(1));
     h.appendOne(insert(1, 3, 1));
@@ -378,7 +379,7 @@ final class AppendTest {
     h.threads.pump();
     var closing =
         h.node.close(
-            Harness.CALL,
+            StreamingHarness.CALL,
             new io.elanus.wire.service.StreamingService.CloseChannel(PCHANNEL, h.term));
     h.threads.pump();
     CompletableFuture<AppendReply> late = h.append(false, insert(1, 2, 1));
@@ -394,13 +395,14 @@ final class AppendTest {
   @Test
   void partitionsComeAndGo() {
     h.open().createCollection(1);
-    h.appendOne(insert(1, Samples.OTHER_PARTITION, 1, 2, 1));
+    h.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 2, 1));
     h.appendOne(
         WalMessage.of(
-            vchannel(1), new Message.DropPartition(new CollectionId(1), Samples.OTHER_PARTITION)));
+            vchannel(1),
+            new Message.DropPartition(new CollectionId(1), StreamingFixtures.OTHER_PARTITION)));
 
     CompletableFuture<AppendReply> reply =
-        h.append(false, insert(1, Samples.OTHER_PARTITION, 1, 3, 1));
+        h.append(false, insert(1, StreamingFixtures.OTHER_PARTITION, 1, 3, 1));
     h.threads.pump();
 
     assertThat(codeOf(reply)).isEqualTo(ErrorCode.PARTITION_NOT_FOUND);

@@ -1,9 +1,9 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.delete;
-import static io.elanus.role.streaming.Samples.drop;
-import static io.elanus.role.streaming.Samples.insert;
-import static io.elanus.role.streaming.Samples.manualFlush;
+import static io.elanus.role.streaming.StreamingFixtures.delete;
+import static io.elanus.role.streaming.StreamingFixtures.drop;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
+import static io.elanus.role.streaming.StreamingFixtures.manualFlush;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -21,8 +21,9 @@ import org.junit.jupiter.api.Test;
 final class BackpressureTest {
   private static final int ROWS = 10_000;
 
-  private final FlushTest.FullDisk disk = new FlushTest.FullDisk();
-  private final Harness h = new Harness().withObjects(disk).withMemory(8, 8).open();
+  private final FlusherTest.FullDisk disk = new FlusherTest.FullDisk();
+  private final StreamingHarness h =
+      new StreamingHarness().withObjects(disk).withMemory(8, 8).open();
   private long acknowledged;
 
   @BeforeEach

@@ -1,9 +1,9 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.delete;
-import static io.elanus.role.streaming.Samples.insert;
-import static io.elanus.role.streaming.Samples.vchannel;
-import static io.elanus.role.streaming.Samples.write;
+import static io.elanus.role.streaming.StreamingFixtures.delete;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
+import static io.elanus.role.streaming.StreamingFixtures.vchannel;
+import static io.elanus.role.streaming.StreamingFixtures.write;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 final class ConditionalAppendTest {
   private static final Duration LEASE = Duration.ofSeconds(2);
 
-  private final Harness h = new Harness().withMemory(64, 64);
+  private final StreamingHarness h = new StreamingHarness().withMemory(64, 64);
   private final Set<Long> attempted = new TreeSet<>();
 
   @BeforeEach
@@ -60,7 +60,7 @@ final class ConditionalAppendTest {
             write(of(writer), insert(1, firstKey, count)));
     CompletableFuture<AppendReply> reply =
         h.node.append(
-            Harness.CALL,
+            StreamingHarness.CALL,
             new AppendRequest(
                 vchannel(1),
                 messages,
@@ -116,7 +116,7 @@ final class ConditionalAppendTest {
   void conflictsWithATruncationEvenUnderALock() {
     lock(1, 1);
     HybridTs readTs = read();
-    h.appendOne(Samples.truncate(9, vchannel(1), 1));
+    h.appendOne(StreamingFixtures.truncate(9, vchannel(1), 1));
 
     assertConflict(update(1, readTs, 1, 1));
     assertConflict(update(2, readTs, 2, 1));
@@ -190,13 +190,15 @@ final class ConditionalAppendTest {
     CompletableFuture<AppendReply> first = plain(3, delete(1, 1));
     CompletableFuture<AppendReply> second = plain(4, delete(1, 2));
 
-    h.threads.await(h.node.unlockKeys(Harness.CALL, new UnlockKeys(vchannel(1), of(1))));
+    h.threads.await(h.node.unlockKeys(StreamingHarness.CALL, new UnlockKeys(vchannel(1), of(1))));
     h.threads.pump();
     assertThat(first).isCompleted();
     assertThat(second).isNotDone();
 
     h.threads.await(
-        h.node.close(Harness.CALL, new StreamingService.CloseChannel(Samples.PCHANNEL, h.term)));
+        h.node.close(
+            StreamingHarness.CALL,
+            new StreamingService.CloseChannel(StreamingFixtures.PCHANNEL, h.term)));
     assertThat(second).isCompletedExceptionally();
   }
 

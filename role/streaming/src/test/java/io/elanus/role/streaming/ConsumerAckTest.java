@@ -1,11 +1,11 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.PCHANNEL;
-import static io.elanus.role.streaming.Samples.delete;
-import static io.elanus.role.streaming.Samples.insert;
-import static io.elanus.role.streaming.Samples.manualFlush;
-import static io.elanus.role.streaming.Samples.truncate;
-import static io.elanus.role.streaming.Samples.vchannel;
+import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
+import static io.elanus.role.streaming.StreamingFixtures.delete;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
+import static io.elanus.role.streaming.StreamingFixtures.manualFlush;
+import static io.elanus.role.streaming.StreamingFixtures.truncate;
+import static io.elanus.role.streaming.StreamingFixtures.vchannel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.BroadcastId;
@@ -25,7 +25,7 @@ class ConsumerAckTest {
 
   @Test
   void aTruncationIsAcknowledgedOnceItsRowsAreGoneAndARestartBeginsBehindIt() {
-    try (Harness h = new Harness().open()) {
+    try (StreamingHarness h = new StreamingHarness().open()) {
       h.createCollection(1);
       h.appendOne(insert(1, 1, 3));
       h.appendOne(delete(1, 2));
@@ -52,7 +52,7 @@ class ConsumerAckTest {
 
   @Test
   void itIsRepeatedUntilItIsAnsweredAlsoAfterACrash() {
-    try (Harness h = new Harness().open()) {
+    try (StreamingHarness h = new StreamingHarness().open()) {
       h.createCollection(1);
       h.coord.acknowledges = false;
       h.appendOne(truncate(5, CONTROL, 1));
@@ -73,7 +73,7 @@ class ConsumerAckTest {
 
   @Test
   void aCrashBetweenTheCheckpointAndTheAnswerLosesNoAcknowledgement() {
-    try (Harness h = new Harness().open()) {
+    try (StreamingHarness h = new StreamingHarness().open()) {
       h.createCollection(1);
       h.coord.acknowledges = false;
       AppendResult truncated = h.appendOne(truncate(5, vchannel(1), 1));
@@ -91,13 +91,14 @@ class ConsumerAckTest {
 
   @Test
   void whatTheBroadcasterForgotIsNotAcknowledgedAgain() {
-    try (Harness h = new Harness().open()) {
+    try (StreamingHarness h = new StreamingHarness().open()) {
       h.createCollection(1);
       h.appendOne(truncate(5, vchannel(1), 1));
       h.threads.pump();
       h.threads.await(
           h.node.forgetBroadcast(
-              Harness.CALL, new ForgetBroadcast(new BroadcastId(5), List.of(vchannel(1)))));
+              StreamingHarness.CALL,
+              new ForgetBroadcast(new BroadcastId(5), List.of(vchannel(1)))));
       h.threads.advance(Duration.ofMinutes(3));
 
       h.crash();

@@ -1,7 +1,7 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.PCHANNEL;
-import static io.elanus.role.streaming.Samples.insert;
+import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -27,7 +27,7 @@ final class ReplicatedAppendTest {
       new ReplicateConfig(List.of(OTHER, OWN), List.of(new Link("other", "by-dev")));
   private static final ReplicateConfig ALONE = new ReplicateConfig(List.of(OWN), List.of());
 
-  private final Harness h = new Harness();
+  private final StreamingHarness h = new StreamingHarness();
 
   @AfterEach
   void noFaults() {

@@ -6,8 +6,8 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.MemoryMetaStore;
 import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
@@ -24,17 +24,17 @@ class StoredStateTest {
 
   private final TestThreads threads = new TestThreads();
   private final MemoryMetaStore meta = new MemoryMetaStore(threads.clock(), threads.timers());
-  private final RecoveryStore store = new RecoveryStore(meta, Samples.PCHANNEL, 1);
+  private final RecoveryStore store = new RecoveryStore(meta, StreamingFixtures.PCHANNEL, 1);
 
   private static ChannelState.Snapshot stateOf(int collections) {
     List<ShardState.Snapshot> shards =
         IntStream.range(0, collections)
             .mapToObj(i ->
                 new ShardState.Snapshot(
-                    Samples.vchannel(i),
+                    StreamingFixtures.vchannel(i),
                     new MessageId(i + 1),
-                    Samples.collection(i),
-                    List.of(Samples.PARTITION),
+                    StreamingFixtures.collection(i),
+                    List.of(StreamingFixtures.PARTITION),
                     List.of()))
             .toList();
     return new ChannelState.Snapshot(
@@ -67,7 +67,7 @@ class StoredStateTest {
   @Test
   void theTextOfEarlierVersionsIsRead() {
     ChannelState.Snapshot state = stateOf(2);
-    String key = "streaming/" + Samples.PCHANNEL.name() + "/state";
+    String key = "streaming/" + StreamingFixtures.PCHANNEL.name() + "/state";
     threads.await(meta.txn(Txn.builder().put(key, WireJson.write(state)).build()));
 
     assertThat(threads.await(store.claim()).state()).isEqualTo(state);

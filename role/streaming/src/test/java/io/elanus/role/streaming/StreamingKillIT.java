@@ -1,8 +1,8 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.PCHANNEL;
-import static io.elanus.role.streaming.Samples.insert;
-import static io.elanus.role.streaming.Samples.manualFlush;
+import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
+import static io.elanus.role.streaming.StreamingFixtures.manualFlush;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.SegmentId;
@@ -38,12 +38,13 @@ final class StreamingKillIT {
     private Writer() {}
 
     public static void main(String[] args) throws Exception {
-      RealNode node = new RealNode(Path.of(args[0]), SETTINGS);
+      OnDiskStreamingNode node = new OnDiskStreamingNode(Path.of(args[0]), SETTINGS);
       long term = Long.parseLong(args[1]);
-      node.coord.add(Samples.collection(1));
+      node.coord.add(StreamingFixtures.collection(1));
       node.open(PCHANNEL, term).get(30, TimeUnit.SECONDS);
       if (term == 1) {
-        node.append(false, Samples.create(Samples.collection(1))).get(30, TimeUnit.SECONDS);
+        node.append(false, StreamingFixtures.create(StreamingFixtures.collection(1)))
+            .get(30, TimeUnit.SECONDS);
       }
       System.out.println("open");
       for (int i = 0; ; i++) {
@@ -93,8 +94,8 @@ final class StreamingKillIT {
       acknowledged += runAndKill(term, 40 + 17 * term);
     }
 
-    try (RealNode node = new RealNode(folder, SETTINGS)) {
-      node.coord.add(Samples.collection(1));
+    try (OnDiskStreamingNode node = new OnDiskStreamingNode(folder, SETTINGS)) {
+      node.coord.add(StreamingFixtures.collection(1));
       node.open(PCHANNEL, 100).get(30, TimeUnit.SECONDS);
       node.append(false, insert(1, 1, 2)).get(30, TimeUnit.SECONDS);
       SegmentId last =

@@ -1,12 +1,12 @@
 package io.elanus.role.streaming;
 
-import static io.elanus.role.streaming.Samples.PARTITION;
-import static io.elanus.role.streaming.Samples.PCHANNEL;
-import static io.elanus.role.streaming.Samples.collection;
-import static io.elanus.role.streaming.Samples.delete;
-import static io.elanus.role.streaming.Samples.drop;
-import static io.elanus.role.streaming.Samples.insert;
-import static io.elanus.role.streaming.Samples.vchannel;
+import static io.elanus.role.streaming.StreamingFixtures.PARTITION;
+import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
+import static io.elanus.role.streaming.StreamingFixtures.collection;
+import static io.elanus.role.streaming.StreamingFixtures.delete;
+import static io.elanus.role.streaming.StreamingFixtures.drop;
+import static io.elanus.role.streaming.StreamingFixtures.insert;
+import static io.elanus.role.streaming.StreamingFixtures.vchannel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Transactions of several appends (rule W-07), and what a message's header promises a reader (rule
 /// W-06).
 final class TxnTest {
-  private final Harness h = new Harness();
+  private final StreamingHarness h = new StreamingHarness();
 
   @AfterEach
   void noFaults() {
@@ -52,7 +52,7 @@ final class TxnTest {
 
   private long begin(Duration keepalive) {
     return h.threads
-        .await(h.node.beginTxn(Harness.CALL, new BeginTxn(vchannel(1), keepalive)))
+        .await(h.node.beginTxn(StreamingHarness.CALL, new BeginTxn(vchannel(1), keepalive)))
         .txnId();
   }
 
@@ -61,12 +61,13 @@ final class TxnTest {
   }
 
   private CompletableFuture<Done> add(long txn, WalMessage... messages) {
-    return h.node.appendToTxn(Harness.CALL, new TxnMessages(vchannel(1), txn, List.of(messages)));
+    return h.node.appendToTxn(
+        StreamingHarness.CALL, new TxnMessages(vchannel(1), txn, List.of(messages)));
   }
 
   private CompletableFuture<AppendReply> commit(long txn) {
     CompletableFuture<AppendReply> reply =
-        h.node.commitTxn(Harness.CALL, new EndTxn(vchannel(1), txn));
+        h.node.commitTxn(StreamingHarness.CALL, new EndTxn(vchannel(1), txn));
     h.threads.pump();
     return reply;
   }
@@ -87,7 +88,7 @@ final class TxnTest {
     assertThat(h.readAll(1).insertedKeys()).containsExactly(100L);
     List<AppendResult> results = h.threads.await(commit(txn)).results();
 
-    Reader reader = h.readAll(1);
+    RecordingReader reader = h.readAll(1);
     assertThat(reader.insertedKeys()).containsExactly(100L, 5L, 6L, 7L);
     assertThat(results).hasSize(3);
     assertThat(results)
@@ -104,7 +105,7 @@ final class TxnTest {
     long txn = begin();
     h.threads.await(add(txn, insert(1, 1, 1)));
 
-    h.threads.await(h.node.rollbackTxn(Harness.CALL, new EndTxn(vchannel(1), txn)));
+    h.threads.await(h.node.rollbackTxn(StreamingHarness.CALL, new EndTxn(vchannel(1), txn)));
 
     assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
     assertThat(h.readAll(1).insertedKeys()).isEmpty();
@@ -135,18 +136,20 @@ final class TxnTest {
     h.threads.await(add(met, insert(1, 1, 1)));
     long elsewhere =
         h.threads
-            .await(h.node.beginTxn(Harness.CALL, new BeginTxn(vchannel(2), Duration.ZERO)))
+            .await(h.node.beginTxn(StreamingHarness.CALL, new BeginTxn(vchannel(2), Duration.ZERO)))
             .txnId();
     h.threads.await(
         h.node.appendToTxn(
-            Harness.CALL, new TxnMessages(vchannel(2), elsewhere, List.of(insert(2, 7, 1)))));
+            StreamingHarness.CALL,
+            new TxnMessages(vchannel(2), elsewhere, List.of(insert(2, 7, 1)))));
 
     h.appendOne(
         WalMessage.of(
-            vchannel(1), new Message.DropPartition(collection(1).id(), Samples.OTHER_PARTITION)));
+            vchannel(1),
+            new Message.DropPartition(collection(1).id(), StreamingFixtures.OTHER_PARTITION)));
 
     assertThat(codeOf(commit(met))).isEqualTo(ErrorCode.CANCELED);
-    h.threads.await(h.node.commitTxn(Harness.CALL, new EndTxn(vchannel(2), elsewhere)));
+    h.threads.await(h.node.commitTxn(StreamingHarness.CALL, new EndTxn(vchannel(2), elsewhere)));
     assertThat(h.readAll(1).insertedKeys()).isEmpty();
     assertThat(h.readAll(2).insertedKeys()).containsExactly(7L);
   }
@@ -160,17 +163,19 @@ final class TxnTest {
     for (int id : List.of(1, 2)) {
       long txn =
           h.threads
-              .await(h.node.beginTxn(Harness.CALL, new BeginTxn(vchannel(id), Duration.ZERO)))
+              .await(
+                  h.node.beginTxn(StreamingHarness.CALL, new BeginTxn(vchannel(id), Duration.ZERO)))
               .txnId();
       h.threads.await(
           h.node.appendToTxn(
-              Harness.CALL, new TxnMessages(vchannel(id), txn, List.of(insert(id, 1, 1)))));
+              StreamingHarness.CALL,
+              new TxnMessages(vchannel(id), txn, List.of(insert(id, 1, 1)))));
       open.put(id, new EndTxn(vchannel(id), txn));
     }
     h.appendOne(message);
     List<Integer> committed = new ArrayList<>();
     open.forEach((id, end) -> {
-      CompletableFuture<AppendReply> reply = h.node.commitTxn(Harness.CALL, end);
+      CompletableFuture<AppendReply> reply = h.node.commitTxn(StreamingHarness.CALL, end);
       if (h.threads.await(reply.handle((_, failure) -> failure == null))) {
         committed.add(id);
       } else {
@@ -191,7 +196,10 @@ final class TxnTest {
   }
 
   static Stream<WalMessage> collectionDdl() {
-    return Stream.of(Samples.drop(1), Samples.manualFlush(1), Samples.truncate(7, vchannel(1), 1));
+    return Stream.of(
+        StreamingFixtures.drop(1),
+        StreamingFixtures.manualFlush(1),
+        StreamingFixtures.truncate(7, vchannel(1), 1));
   }
 
   @ParameterizedTest
@@ -204,7 +212,7 @@ final class TxnTest {
   void pchannelMessageIsExclusiveOnEveryVChannel() {
     assertThat(
             transactionsSurviving(
-                WalMessage.of(Samples.PCHANNEL.controlChannel(), new Message.FlushAll())))
+                WalMessage.of(StreamingFixtures.PCHANNEL.controlChannel(), new Message.FlushAll())))
         .isEmpty();
   }
 
@@ -226,7 +234,7 @@ final class TxnTest {
   void aClosedChannelRefusesTransactions() {
     h.open().createCollection(1);
     long txn = begin();
-    h.threads.await(h.node.open(Harness.CALL, new OpenChannel(PCHANNEL, ++h.term)));
+    h.threads.await(h.node.open(StreamingHarness.CALL, new OpenChannel(PCHANNEL, ++h.term)));
 
     assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
   }
@@ -251,7 +259,9 @@ final class TxnTest {
     assertThat(codeOf(add(txn, drop(1)))).isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(codeOf(add(txn, insert(2, 1, 1)))).isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(
-            codeOf(h.node.beginTxn(Harness.CALL, new BeginTxn(vchannel(1), Duration.ofHours(1)))))
+            codeOf(
+                h.node.beginTxn(
+                    StreamingHarness.CALL, new BeginTxn(vchannel(1), Duration.ofHours(1)))))
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(h.threads.await(commit(txn)).results()).isEmpty();
   }

@@ -1,7 +1,7 @@
 package io.elanus.bench.streaming;
 
-import io.elanus.engine.log.LogFile;
-import io.elanus.engine.log.LogFiles;
+import io.elanus.base.fs.FileDirectory;
+import io.elanus.base.fs.FileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -10,15 +10,15 @@ import java.util.List;
 /// A disk that notes how many bytes the log writes with each fsync, in order.
 ///
 /// Confined to the log's writer, save for [#take], which is called while nobody appends.
-final class GroupSizes implements LogFiles {
-  private final LogFiles disk;
+final class GroupSizes implements FileDirectory {
+  private final FileDirectory disk;
   private final List<Integer> sizes;
 
-  GroupSizes(LogFiles disk) {
+  GroupSizes(FileDirectory disk) {
     this(disk, new ArrayList<>());
   }
 
-  private GroupSizes(LogFiles disk, List<Integer> sizes) {
+  private GroupSizes(FileDirectory disk, List<Integer> sizes) {
     this.disk = disk;
     this.sizes = sizes;
   }
@@ -30,11 +30,11 @@ final class GroupSizes implements LogFiles {
     return taken;
   }
 
-  private final class Noting implements LogFile {
-    private final LogFile file;
+  private final class Noting implements FileHandle {
+    private final FileHandle file;
     private int written;
 
-    Noting(LogFile file) {
+    Noting(FileHandle file) {
       this.file = file;
     }
 
@@ -73,7 +73,7 @@ final class GroupSizes implements LogFiles {
   }
 
   @Override
-  public LogFiles folder(String name) throws IOException {
+  public FileDirectory folder(String name) throws IOException {
     return new GroupSizes(disk.folder(name), sizes);
   }
 
@@ -88,12 +88,12 @@ final class GroupSizes implements LogFiles {
   }
 
   @Override
-  public LogFile create(String name) throws IOException {
+  public FileHandle create(String name) throws IOException {
     return new Noting(disk.create(name));
   }
 
   @Override
-  public LogFile open(String name) throws IOException {
+  public FileHandle open(String name) throws IOException {
     return new Noting(disk.open(name));
   }
 

@@ -1,15 +1,15 @@
 package io.elanus.bench.streaming;
 
+import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.SystemThreads;
-import io.elanus.engine.log.DiskFiles;
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
 import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -53,7 +53,7 @@ public final class LogBench {
     int seconds = args.length > 1 ? Integer.parseInt(args[1]) : 3;
     int rounds = args.length > 2 ? Integer.parseInt(args[2]) : 5;
     Path directory = Files.createTempDirectory(Path.of("."), "bench-");
-    GroupSizes groups = new GroupSizes(DiskFiles.at(directory.resolve("wal")));
+    GroupSizes groups = new GroupSizes(LocalDirectory.at(directory.resolve("wal")));
     RocksDB.loadLibrary();
     try (SystemThreads threads =
             new SystemThreads("bench", (where, fault) -> System.err.println(where + fault));

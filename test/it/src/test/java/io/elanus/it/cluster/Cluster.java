@@ -2,7 +2,7 @@ package io.elanus.it.cluster;
 
 import io.elanus.dist.Main;
 import io.elanus.testkit.S3Server;
-import io.elanus.testkit.Servers;
+import io.elanus.testkit.ServerProcesses;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -37,8 +37,8 @@ final class Cluster implements AutoCloseable {
 
     private Member(String command) throws IOException {
       this.command = command;
-      this.clients = command.equals("proxy") ? Servers.freePort() : -1;
-      this.status = Servers.freePort();
+      this.clients = command.equals("proxy") ? ServerProcesses.freePort() : -1;
+      this.status = ServerProcesses.freePort();
       this.process = launch();
     }
 

@@ -1,9 +1,9 @@
 package io.elanus.it.crash;
 
 import io.elanus.base.loop.SystemThreads;
-import io.elanus.engine.log.EmbeddedWal;
-import io.elanus.engine.log.EmbeddedWalOptions;
-import io.elanus.engine.storage.meta.RocksMetaStore;
+import io.elanus.engine.log.embedded.EmbeddedWal;
+import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.engine.storage.object.LocalObjectStore;
 import io.elanus.server.node.Engines;
 import java.nio.file.Path;

@@ -16,7 +16,7 @@ public record KeyRange(String from, @Nullable String to) {
 
   /// Keys that start with `prefix`; all keys when it is empty.
   public static KeyRange prefix(String prefix) {
-    return new KeyRange(prefix, Keys.prefixEnd(prefix));
+    return new KeyRange(prefix, MetaStoreKeys.prefixEnd(prefix));
   }
 
   public static KeyRange between(String from, String to) {
@@ -29,7 +29,7 @@ public record KeyRange(String from, @Nullable String to) {
   }
 
   /// Whether no key but `from` can lie in it.
-  boolean isSingle() {
+  public boolean isSingle() {
     return to != null
         && to.length() == from.length() + 1
         && to.charAt(from.length()) == '\0'
@@ -37,6 +37,7 @@ public record KeyRange(String from, @Nullable String to) {
   }
 
   public boolean contains(String key) {
-    return Keys.compare(key, from) >= 0 && (to == null || Keys.compare(key, to) < 0);
+    return MetaStoreKeys.compare(key, from) >= 0
+        && (to == null || MetaStoreKeys.compare(key, to) < 0);
   }
 }

@@ -5,7 +5,7 @@ package io.elanus.engine.storage.meta;
 /// Immutable.
 public record Put(String key, byte[] value, LeaseId lease) {
   public Put {
-    Keys.valid(key);
+    MetaStoreKeys.valid(key);
   }
 
   public Put(String key, byte[] value) {

@@ -22,7 +22,7 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
     for (Put put : puts) {
       keys.add(put.key());
     }
-    keys.sort(Keys::compare);
+    keys.sort(MetaStoreKeys::compare);
     for (int i = 1; i < keys.size(); i++) {
       if (keys.get(i).equals(keys.get(i - 1))) {
         throw DbException.invalid("transaction puts key " + keys.get(i) + " twice");

@@ -39,7 +39,7 @@ public final class WatchQueue implements AutoCloseable {
   }
 
   /// Adds the events of whole transactions; true when [#schedule] has to be called.
-  boolean add(List<WatchEvent> events) {
+  public boolean add(List<WatchEvent> events) {
     synchronized (lock) {
       if (closed) {
         return false;
@@ -90,7 +90,7 @@ public final class WatchQueue implements AutoCloseable {
     }
   }
 
-  void schedule() {
+  public void schedule() {
     try {
       executor.execute(this::deliver);
     } catch (RejectedExecutionException e) {

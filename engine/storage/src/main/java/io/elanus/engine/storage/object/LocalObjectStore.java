@@ -130,7 +130,7 @@ public final class LocalObjectStore implements ObjectStore {
     Path file = temp.next();
     try (FileChannel out =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      writer.writeTo(new OpenChannel(out));
+      writer.writeTo(new CloseShieldChannel(out));
       out.force(true);
       return file;
     } catch (IOException e) {

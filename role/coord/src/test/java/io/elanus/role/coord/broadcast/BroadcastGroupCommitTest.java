@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.engine.storage.meta.RocksMetaStore;
 import io.elanus.engine.storage.meta.WatchEvent;
 import io.elanus.engine.storage.meta.WatchListener;
+import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
 import io.elanus.testkit.TestThreads;
 import java.nio.file.Path;

@@ -8,7 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.SystemThreads;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.storage.meta.MemoryMetaStore;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.context.Leadership;
 import io.elanus.testkit.FaultyMetaStore;

@@ -85,13 +85,13 @@ public final class Flusher {
   private final Loop loop;
   private final Executor writers;
   private final String name;
-  private final Retry retry;
-  private final SegmentFiles files;
+  private final FlushRetrier retry;
+  private final FlushFileWriter files;
   private volatile MessageId needed = MessageId.NONE;
   private volatile HybridTs seen;
 
   // Everything below is touched on the loop only.
-  private final TreeMap<VChannel, ShardFlush> shards = new TreeMap<>();
+  private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
   private final TreeSet<VChannel> recoveredShards = new TreeSet<>();
   private final MessageId recoveredEnd;
   private final List<VChannel> dropped = new ArrayList<>();
@@ -138,8 +138,9 @@ public final class Flusher {
     this.loop = services.threads().blockingLoop(name, MAILBOX);
     this.writers = services.writers();
     this.retry =
-        new Retry(name, loop, timers, services.rng().split(name), config.retryMax(), metrics);
-    this.files = new SegmentFiles(services.objects(), memory.budget());
+        new FlushRetrier(
+            name, loop, timers, services.rng().split(name), config.retryMax(), metrics);
+    this.files = new FlushFileWriter(services.objects(), memory.budget());
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
@@ -147,7 +148,7 @@ public final class Flusher {
       from = least(from, start);
       recoveredShards.add(shard.vchannel());
       if (point != null) {
-        shards.put(shard.vchannel(), ShardFlush.recovered(point, memory));
+        shards.put(shard.vchannel(), ShardFlushState.recovered(point, memory));
       }
     }
     for (VChannel vchannel : points.keySet()) {
@@ -178,7 +179,7 @@ public final class Flusher {
     loop.execute(() -> {
       gauge = metrics.watch(pchannel(), () -> seen.physicalMs());
       List<CompletableFuture<?>> asked = new ArrayList<>();
-      for (ShardFlush shard : shards.values()) {
+      for (ShardFlushState shard : shards.values()) {
         if (shard.start().compareTo(tail.end()) <= 0) {
           asked.add(askStored(shard));
         }
@@ -188,11 +189,11 @@ public final class Flusher {
     });
   }
 
-  private CompletableFuture<?> askStored(ShardFlush shard) {
+  private CompletableFuture<?> askStored(ShardFlushState shard) {
     return retry
         .until(
             "asking what of " + shard.vchannel() + " is stored",
-            Retry::isGone,
+            FlushRetrier::isGone,
             () -> dataCoord.channelRecovery(context(), new FindChannelRecovery(shard.vchannel())))
         .thenAccept(
             recovery -> shard.addStored(recovery.segments().stream().map(SegmentMeta::id).toList()))
@@ -239,7 +240,7 @@ public final class Flusher {
       metrics.unwatch(gauge);
       gauge = null;
     }
-    shards.values().forEach(ShardFlush::discard);
+    shards.values().forEach(ShardFlushState::discard);
     shards.clear();
     pending.clear();
     uncachePending();
@@ -392,7 +393,7 @@ public final class Flusher {
   private CompletableFuture<?> periodic() {
     CompletableFuture<?> chain = CompletableFuture.completedFuture(null);
     long oldestMs = clock.wallMs() - config.deltaMaxAge().toMillis();
-    for (ShardFlush shard : List.copyOf(shards.values())) {
+    for (ShardFlushState shard : List.copyOf(shards.values())) {
       DeltaBuffer deltas = shard.deltas();
       if (!deltas.isEmpty() && deltas.firstTick().physicalMs() <= oldestMs) {
         chain = then(chain, () -> storeDeltas(shard));
@@ -403,9 +404,9 @@ public final class Flusher {
 
   /// The points of shards that stored something, all at once.
   private CompletableFuture<?> saveDue() {
-    List<ShardFlush> moved = new ArrayList<>();
+    List<ShardFlushState> moved = new ArrayList<>();
     for (VChannel vchannel : due) {
-      ShardFlush shard = shards.get(vchannel);
+      ShardFlushState shard = shards.get(vchannel);
       if (shard != null) {
         moved.add(shard);
       }
@@ -465,14 +466,15 @@ public final class Flusher {
     if (vchannel.isControlChannel()) {
       return null;
     }
-    ShardFlush shard = shards.get(vchannel);
+    ShardFlushState shard = shards.get(vchannel);
     if (message.body() instanceof Message.CreateCollection create) {
       boolean droppedLater =
           !item.id().isAfter(recoveredEnd) && !recoveredShards.contains(vchannel);
       if (shard != null || droppedLater) {
         return null;
       }
-      shards.put(vchannel, ShardFlush.created(vchannel, item.id(), create.collection(), memory));
+      shards.put(
+          vchannel, ShardFlushState.created(vchannel, item.id(), create.collection(), memory));
       return null;
     }
     if (shard == null || shard.start().isAfter(item.unit().first())) {
@@ -488,7 +490,7 @@ public final class Flusher {
         shards.values().stream().map(this::storeDeltas).toArray(CompletableFuture[]::new));
   }
 
-  private @Nullable CompletableFuture<?> store(ShardFlush shard, Item item) {
+  private @Nullable CompletableFuture<?> store(ShardFlushState shard, Item item) {
     WalUnit unit = item.unit();
     switch (item.message().body()) {
       case Message.Insert insert -> {
@@ -525,7 +527,7 @@ public final class Flusher {
   }
 
   /// Not within a unit: all its deletes have one tick, by which those that are stored are known.
-  private @Nullable CompletableFuture<?> storeFullDeltas(ShardFlush shard, Item item) {
+  private @Nullable CompletableFuture<?> storeFullDeltas(ShardFlushState shard, Item item) {
     boolean full =
         shard.deltas().entries() >= config.deltaMaxRows()
             || shard.deltas().bytes() >= config.deltaMaxBytes();
@@ -538,7 +540,7 @@ public final class Flusher {
   /// Flushes the largest delete buffer if the node holds too many deletes and this channel has a
   /// noticeable share of them.
   private @Nullable CompletableFuture<?> storeDeltasForMemory() {
-    ToLongFunction<ShardFlush> size = shard -> shard.deltas().bytes();
+    ToLongFunction<ShardFlushState> size = shard -> shard.deltas().bytes();
     if (memory.deletes().bytes() <= memory.maxDeleteBytes()
         || shards.values().stream().mapToLong(size).sum() <= memory.maxDeleteBytes() / 16) {
       return null;
@@ -547,7 +549,7 @@ public final class Flusher {
   }
 
   /// Completes at once, unless memory and disk are both full.
-  private CompletableFuture<?> buffer(ShardFlush shard, Message.Insert insert, WalUnit unit) {
+  private CompletableFuture<?> buffer(ShardFlushState shard, Message.Insert insert, WalUnit unit) {
     return obsoleteIsFine(
         shard,
         retry.until(
@@ -561,7 +563,7 @@ public final class Flusher {
 
   // ---- storing
 
-  private @Nullable CompletableFuture<?> flushSegment(ShardFlush shard, SegmentId id) {
+  private @Nullable CompletableFuture<?> flushSegment(ShardFlushState shard, SegmentId id) {
     SegmentBuffer buffer = shard.buffer(id);
     if (buffer == null) {
       return null; // Stored before, or it never got a row.
@@ -578,7 +580,7 @@ public final class Flusher {
   /// Stores and reports a segment. When that takes so long that the coordinator has removed its
   /// files as nobody's, it is written again, into a folder of its own: the removal may still go on.
   private CompletableFuture<?> store(
-      ShardFlush shard, SegmentBuffer buffer, long startedNanos, int lost) {
+      ShardFlushState shard, SegmentBuffer buffer, long startedNanos, int lost) {
     return retry
         .until(
             "storing segment " + buffer.id(),
@@ -609,7 +611,7 @@ public final class Flusher {
         .log("segment stored");
   }
 
-  private CompletableFuture<?> storeDeltas(ShardFlush shard) {
+  private CompletableFuture<?> storeDeltas(ShardFlushState shard) {
     DeltaBuffer deltas = shard.deltas();
     if (deltas.isEmpty()) {
       return CompletableFuture.completedFuture(null);
@@ -628,7 +630,7 @@ public final class Flusher {
   }
 
   /// Stores and reports deletes, again when the coordinator has removed the file as nobody's.
-  private CompletableFuture<?> store(ShardFlush shard, DeltaBuffer deltas) {
+  private CompletableFuture<?> store(ShardFlushState shard, DeltaBuffer deltas) {
     return retry
         .until("an id for a delta log", _ -> false, () -> tso.allocId(context(), new AllocId(1)))
         .thenCompose(range ->
@@ -663,10 +665,10 @@ public final class Flusher {
 
   /// Reports and stores the flush points that moved; the log may be shortened up to them
   /// afterwards.
-  private CompletableFuture<?> savePoints(List<ShardFlush> of) {
+  private CompletableFuture<?> savePoints(List<ShardFlushState> of) {
     List<FlushPoint> moved = new ArrayList<>();
     List<CompletableFuture<Boolean>> reports = new ArrayList<>();
-    for (ShardFlush shard : of) {
+    for (ShardFlushState shard : of) {
       if (shard.start().isAfter(next)) {
         continue; // Nothing of it has been read yet.
       }
@@ -686,7 +688,7 @@ public final class Flusher {
     return retry
         .until(
             "reporting the checkpoint of " + point.vchannel(),
-            Retry::isGone,
+            FlushRetrier::isGone,
             () ->
                 dataCoord.reportCheckpoint(
                     context(),
@@ -713,7 +715,7 @@ public final class Flusher {
             () -> store.saveFlushPoints(known, gone)),
         () -> {
           for (FlushPoint point : known) {
-            ShardFlush shard = shards.get(point.vchannel());
+            ShardFlushState shard = shards.get(point.vchannel());
             if (shard != null) {
               shard.saved(point);
             }
@@ -726,7 +728,7 @@ public final class Flusher {
 
   private void refreshNeeded() {
     MessageId least = acknowledging == null ? next : acknowledging;
-    for (ShardFlush shard : shards.values()) {
+    for (ShardFlushState shard : shards.values()) {
       least = least(least, shard.savedPosition());
     }
     needed = least;
@@ -734,15 +736,15 @@ public final class Flusher {
 
   /// The same report would be refused again: the collection is gone, or the files are.
   private static boolean isFinal(DbException e) {
-    return Retry.isGone(e) || e.code() == ErrorCode.IO_KEY_NOT_FOUND;
+    return FlushRetrier.isGone(e) || e.code() == ErrorCode.IO_KEY_NOT_FOUND;
   }
 
-  private CompletableFuture<?> obsoleteIsFine(ShardFlush shard, CompletableFuture<?> work) {
+  private CompletableFuture<?> obsoleteIsFine(ShardFlushState shard, CompletableFuture<?> work) {
     return work.handle((value, failure) -> {
       Throwable cause = failure == null ? null : Futures.unwrap(failure);
       if (cause == null
           || (cause instanceof DbException e
-              && (Retry.isGone(e) || tail.isDropped(shard.vchannel())))) {
+              && (FlushRetrier.isGone(e) || tail.isDropped(shard.vchannel())))) {
         return value;
       }
       throw new CompletionException(cause);

@@ -21,8 +21,8 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Stamps appends one after another into a [Batch], using up a range of ticks: segments, ticks,
-/// last confirmed position, transaction ids. Applies what it stamps to the working state.
+/// Stamps appends one after another into a [AppendBatch], using up a range of ticks: segments,
+/// ticks, last confirmed position, transaction ids. Applies what it stamps to the working state.
 ///
 /// Owned by: the sequencer's loop.
 final class BatchStamper {
@@ -31,9 +31,9 @@ final class BatchStamper {
   private final ChannelState working;
   private final TickWatermark ticks;
   private final SegmentAssigner assigner;
-  private final SegmentIds ids;
+  private final SegmentIdPool ids;
   private final MessageId lastConfirmed;
-  private final Batch batch = new Batch();
+  private final AppendBatch batch = new AppendBatch();
   private HybridTs next;
   private int left;
 
@@ -41,7 +41,7 @@ final class BatchStamper {
       ChannelState working,
       TickWatermark ticks,
       SegmentAssigner assigner,
-      SegmentIds ids,
+      SegmentIdPool ids,
       MessageId lastConfirmed,
       TimestampRange range) {
     this.working = working;
@@ -53,7 +53,7 @@ final class BatchStamper {
     this.left = range.count();
   }
 
-  Batch batch() {
+  AppendBatch batch() {
     return batch;
   }
 

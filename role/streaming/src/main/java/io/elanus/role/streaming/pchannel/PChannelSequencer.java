@@ -72,7 +72,7 @@ public final class PChannelSequencer {
   private final ChannelTail tail;
   private final TsoService tso;
   private final SegmentAssigner assigner;
-  private final AutoSeals seals;
+  private final AutoSealer seals;
   private final FaultHandler faults;
   private final SequencerMetrics metrics;
   private final Clock clock;
@@ -81,7 +81,7 @@ public final class PChannelSequencer {
   private final String name;
   private final ChannelTerm owner;
   private final AppendQueue queue;
-  private final OpenTxns txns;
+  private final TxnManager txns;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
   private final AtomicLong demanded = new AtomicLong();
   private final CompletableFuture<Throwable> closed = new CompletableFuture<>();
@@ -94,8 +94,8 @@ public final class PChannelSequencer {
   private final TickWatermark ticks;
   private final TickDemand demand = new TickDemand();
   private final WriteConflicts conflicts;
-  private final SegmentIds ids;
-  private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
+  private final SegmentIdPool ids;
+  private final ArrayDeque<AppendBatch> inFlight = new ArrayDeque<>();
   private final List<Meter> gauges;
   private final Timers.Cancellable sealTimer;
   private Timers.@Nullable Cancellable interval;
@@ -125,14 +125,14 @@ public final class PChannelSequencer {
     this.faults = services.faults();
     this.metrics = services.metrics();
     this.clock = services.threads().clock();
-    this.seals = new AutoSeals(services.sealing(), clock);
+    this.seals = new AutoSealer(services.sealing(), clock);
     this.timers = services.threads().timers();
     this.name = "streaming/sequencer/" + log.pchannel();
     this.loop = services.threads().loop(name, MAILBOX);
     this.owner = new ChannelTerm(log.pchannel(), log.term());
     this.queue = new AppendQueue(config.maxQueuedAppends());
     this.txns =
-        new OpenTxns(log.term(), services.threads(), config, services.memory(), this::append);
+        new TxnManager(log.term(), services.threads(), config, services.memory(), this::append);
     this.confirmed = deps.channel().recovered();
     this.working = confirmed.copy();
     this.ticks = new TickWatermark(confirmed.lastTick());
@@ -140,7 +140,7 @@ public final class PChannelSequencer {
         new WriteConflicts(
             confirmed.lastTick(),
             (delay, task) -> timers.after(delay, loop, guarded(() -> runAndPump(task))));
-    this.ids = new SegmentIds(tso);
+    this.ids = new SegmentIdPool(tso);
     this.gauges = metrics.watch(log.pchannel(), ticks);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }
@@ -165,7 +165,7 @@ public final class PChannelSequencer {
     PendingAppend append =
         new PendingAppend(context, request, reply, PendingAppend.sizeOf(request), clock.nanoTime());
     try {
-      AppendChecks.checkShape(request);
+      AppendValidator.checkShape(request);
       Throwable reason = closeReason;
       DbException rejected = reason != null ? notHere(reason) : queue.offer(append);
       if (rejected != null) {
@@ -311,7 +311,7 @@ public final class PChannelSequencer {
   }
 
   private boolean barrierInFlight() {
-    for (Batch batch : inFlight) {
+    for (AppendBatch batch : inFlight) {
       if (batch.isBarrier()) {
         return true;
       }
@@ -434,7 +434,7 @@ public final class PChannelSequencer {
       }
       stampQueued(stamper);
     }
-    Batch batch = stamper.batch();
+    AppendBatch batch = stamper.batch();
     if (given.tick()) {
       ticks.allocate(range.last());
       batch.grant(range.last());
@@ -449,7 +449,7 @@ public final class PChannelSequencer {
   }
 
   private void stampQueued(BatchStamper stamper) {
-    Batch batch = stamper.batch();
+    AppendBatch batch = stamper.batch();
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
       if (batch.bytes() > config.maxBatchBytes()
           || batch.excludes(head.vchannel())
@@ -479,7 +479,7 @@ public final class PChannelSequencer {
   private boolean passesChecks(PendingAppend append) {
     try {
       for (WalMessage message : append.request().messages()) {
-        AppendChecks.checkState(message, working);
+        AppendValidator.checkState(message, working);
       }
       assigner.checkRoom(working.shard(append.vchannel()), append.request().messages());
       return conflicts.admit(append, working);
@@ -508,7 +508,7 @@ public final class PChannelSequencer {
 
   // ---- in flight
 
-  private void send(Batch batch) {
+  private void send(AppendBatch batch) {
     inFlight.add(batch);
     CompletableFuture<List<MessageId>> appended = log.append(batch.encoded());
     appended.whenComplete((positions, failure) ->
@@ -529,7 +529,9 @@ public final class PChannelSequencer {
     }
     confirming = true;
     try {
-      for (Batch head = inFlight.peek(); head != null && head.isDone(); head = inFlight.peek()) {
+      for (AppendBatch head = inFlight.peek();
+          head != null && head.isDone();
+          head = inFlight.peek()) {
         Throwable failure = head.failure();
         if (failure == null) {
           confirm(head);
@@ -546,7 +548,7 @@ public final class PChannelSequencer {
     }
   }
 
-  private void confirm(Batch batch) {
+  private void confirm(AppendBatch batch) {
     ticks.confirm(batch.lastTick());
     List<WalUnit> units = batch.size() == 0 ? List.of() : batch.units();
     for (WalUnit unit : units) {
@@ -566,7 +568,7 @@ public final class PChannelSequencer {
     }
   }
 
-  private void publish(Batch batch, List<WalUnit> units) {
+  private void publish(AppendBatch batch, List<WalUnit> units) {
     HybridTs tick = batch.lastTick();
     ticks.sync(tick);
     if (units.isEmpty()) {
@@ -592,7 +594,7 @@ public final class PChannelSequencer {
     }
   }
 
-  private void failed(Batch batch, Throwable failure) {
+  private void failed(AppendBatch batch, Throwable failure) {
     metrics.failed();
     rework = true;
     ticks.confirm(batch.lastTick());
@@ -721,7 +723,7 @@ public final class PChannelSequencer {
     crashed = true;
     shut(cause);
     log.close();
-    for (Batch batch : inFlight) {
+    for (AppendBatch batch : inFlight) {
       for (PendingAppend append : batch.appends()) {
         append.reply().completeExceptionally(notHere(cause));
       }

@@ -16,7 +16,7 @@ final class RecentWrites {
   /// The size of an entry's objects, in keys.
   private static final int ENTRY_OVERHEAD = 16;
 
-  private record Entry(VChannel vchannel, @Nullable KeyHashes keys, HybridTs tick) {
+  private record Entry(VChannel vchannel, @Nullable WriteKeyHashes keys, HybridTs tick) {
     int weight() {
       return ENTRY_OVERHEAD + (keys == null ? 0 : keys.size());
     }
@@ -31,7 +31,7 @@ final class RecentWrites {
   }
 
   /// Records the next write; null `keys` stands for every key of the VChannel.
-  void add(VChannel vchannel, @Nullable KeyHashes keys, HybridTs tick) {
+  void add(VChannel vchannel, @Nullable WriteKeyHashes keys, HybridTs tick) {
     Entry entry = new Entry(vchannel, keys, tick);
     entries.addLast(entry);
     weight += entry.weight();
@@ -42,7 +42,7 @@ final class RecentWrites {
     }
   }
 
-  boolean mayHaveChanged(KeyHashes keys, HybridTs since) {
+  boolean mayHaveChanged(WriteKeyHashes keys, HybridTs since) {
     if (unknownUpTo.isAfter(since)) {
       return true;
     }
@@ -50,7 +50,7 @@ final class RecentWrites {
       if (!entry.tick().isAfter(since)) {
         break;
       }
-      KeyHashes written = entry.keys();
+      WriteKeyHashes written = entry.keys();
       if (written == null ? entry.vchannel().equals(keys.vchannel()) : written.overlaps(keys)) {
         return true;
       }

@@ -43,9 +43,9 @@ final class WriteConflicts {
   }
 
   /// None of `keys` was written after `since`.
-  private record KeyLock(KeyHashes keys, HybridTs since, Timers.Cancellable expiry) {}
+  private record KeyLock(WriteKeyHashes keys, HybridTs since, Timers.Cancellable expiry) {}
 
-  private record Waiter(PendingAppend append, KeyHashes keys) {}
+  private record Waiter(PendingAppend append, WriteKeyHashes keys) {}
 
   private final RecentWrites recent;
   private final Scheduler scheduler;
@@ -56,7 +56,7 @@ final class WriteConflicts {
 
   /// By the identity of the reply. Saves hashing a large append each time it is requeued. Weak,
   /// because the sequencer may reject a requeued append before it comes back here.
-  private final Map<Object, KeyHashes> requeuedKeys = new WeakHashMap<>();
+  private final Map<Object, WriteKeyHashes> requeuedKeys = new WeakHashMap<>();
 
   private long lockedKeys;
   private boolean unlocked;
@@ -83,8 +83,8 @@ final class WriteConflicts {
       }
       return true;
     }
-    KeyHashes cached = requeuedKeys.remove(append.reply());
-    KeyHashes keys = cached != null ? cached : KeyHashes.of(append, shard);
+    WriteKeyHashes cached = requeuedKeys.remove(append.reply());
+    WriteKeyHashes keys = cached != null ? cached : WriteKeyHashes.of(append, shard);
     Owner owner = Owner.of(write);
     KeyLock held = locks.get(owner);
     if (held != null && precondition != null && held.keys().containsAll(keys)) {
@@ -107,12 +107,12 @@ final class WriteConflicts {
   }
 
   /// Earlier waiters block too, or a batch could wait forever for its keys to be free at once.
-  private boolean isBlocked(KeyHashes keys) {
+  private boolean isBlocked(WriteKeyHashes keys) {
     return locks.values().stream().anyMatch(lock -> lock.keys().overlaps(keys))
         || waiters.stream().anyMatch(waiter -> waiter.keys().overlaps(keys));
   }
 
-  private boolean tryLock(Owner owner, KeyHashes keys, HybridTs since, long leaseMs) {
+  private boolean tryLock(Owner owner, WriteKeyHashes keys, HybridTs since, long leaseMs) {
     if (locks.size() >= MAX_LOCKS
         || (!locks.isEmpty() && lockedKeys + keys.size() > MAX_LOCKED_KEYS)) {
       return false;
@@ -133,12 +133,13 @@ final class WriteConflicts {
   /// later, the record only causes a needless retry.
   void stamped(PendingAppend append, ChannelState state) {
     ShardState shard = state.shard(append.vchannel());
-    int count = KeyHashes.count(append);
+    int count = WriteKeyHashes.count(append);
     if (shard == null || (count == 0 && !removesRows(append))) {
       return;
     }
     boolean listed = count > 0 && count < RecentWrites.CAPACITY;
-    recent.add(append.vchannel(), listed ? KeyHashes.of(append, shard) : null, state.lastTick());
+    recent.add(
+        append.vchannel(), listed ? WriteKeyHashes.of(append, shard) : null, state.lastTick());
     if (locks.isEmpty()) {
       return;
     }

@@ -26,7 +26,7 @@ public final class LogReplay {
     if (!end.isAfter(snapshot.position())) {
       return state;
     }
-    try (LogUnits units = LogUnits.open(log, from(snapshot))) {
+    try (WalUnitReader units = WalUnitReader.open(log, from(snapshot))) {
       while (!units.isDone(end)) {
         for (WalUnit unit : units.next(BATCH_BYTES, end)) {
           state.apply(unit);

@@ -7,7 +7,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.memory.MemoryGate;
-import io.elanus.role.streaming.recovery.LogUnits;
+import io.elanus.role.streaming.recovery.WalUnitReader;
 import io.elanus.role.streaming.txn.WalUnit;
 import io.elanus.wire.service.WalTail;
 import java.time.Duration;
@@ -39,7 +39,7 @@ public final class TailCursor implements WalTail.Subscription {
   private final Loop loop;
   private final UnitListener listener;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
-  private final Backlog backlog;
+  private final CursorBacklog backlog;
 
   /// The last position that may concern this reader and is not in the tail's memory.
   private volatile MessageId lastEvicted;
@@ -56,7 +56,7 @@ public final class TailCursor implements WalTail.Subscription {
   private final AtomicBoolean readerBusy = new AtomicBoolean();
 
   // Touched while `readerBusy` is held only.
-  private @Nullable LogUnits reader;
+  private @Nullable WalUnitReader reader;
 
   TailCursor(
       ChannelTail tail,
@@ -70,10 +70,10 @@ public final class TailCursor implements WalTail.Subscription {
     this.loop = loop;
     this.listener = listener;
     this.lastEvicted = tail.end();
-    this.backlog = new Backlog(lastEvicted);
+    this.backlog = new CursorBacklog(lastEvicted);
   }
 
-  Backlog backlog() {
+  CursorBacklog backlog() {
     return backlog;
   }
 
@@ -210,13 +210,13 @@ public final class TailCursor implements WalTail.Subscription {
 
   private Runnable read(MessageId from, MessageId limit, MemoryGate.Permit permit) {
     try {
-      LogUnits units = reader;
+      WalUnitReader units = reader;
       if (units != null && !units.resume().equals(from)) {
         closeReader(); // Memory has served the cursor since: it is further than this reader.
         units = null;
       }
       if (units == null) {
-        units = LogUnits.open(tail.log(), from);
+        units = WalUnitReader.open(tail.log(), from);
         reader = units;
       }
       List<WalUnit> found = units.next(tail.config().readChunkBytes(), limit);
@@ -292,7 +292,7 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   private void closeReader() {
-    LogUnits open = reader;
+    WalUnitReader open = reader;
     if (open != null) {
       reader = null;
       open.close();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
-import io.elanus.engine.storage.meta.MemoryMetaStore;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.testkit.FaultyMetaStore;
 import io.elanus.testkit.TestThreads;
 import java.util.List;

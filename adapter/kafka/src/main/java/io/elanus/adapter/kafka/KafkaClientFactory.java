@@ -1,0 +1,129 @@
+package io.elanus.adapter.kafka;
+
+import io.elanus.base.id.PChannel;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.serialization.ByteArrayDeserializer;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+
+/// Makes Kafka's clients with the settings that the log relies on.
+///
+/// Immutable.
+final class KafkaClientFactory {
+  /// An opener that died amidst its transaction holds readers up for no longer.
+  private static final int TRANSACTION_TIMEOUT_MS = 10_000;
+
+  /// What is sent and not acknowledged, of all logs together, beside two of the largest records.
+  private static final long BUFFER_BYTES = 64L << 20;
+
+  private final KafkaConfig config;
+
+  KafkaClientFactory(KafkaConfig config) {
+    this.config = config;
+  }
+
+  private Map<String, Object> common() {
+    Map<String, Object> settings = new HashMap<>();
+    int timeoutMs = Math.toIntExact(config.requestTimeout().toMillis());
+    settings.put("bootstrap.servers", config.brokers());
+    settings.put("request.timeout.ms", Math.min(timeoutMs, 10_000));
+    settings.put("default.api.timeout.ms", timeoutMs);
+    settings.put("reconnect.backoff.max.ms", 500);
+    settings.put("retry.backoff.ms", 20);
+    settings.put("enable.metrics.push", false);
+    if (!config.securityProtocol().isEmpty()) {
+      settings.put("security.protocol", config.securityProtocol());
+    }
+    if (!config.saslMechanism().isEmpty()) {
+      boolean scram = config.saslMechanism().startsWith("SCRAM");
+      settings.put("sasl.mechanism", config.saslMechanism());
+      settings.put(
+          "sasl.jaas.config",
+          (scram
+                  ? "org.apache.kafka.common.security.scram.ScramLoginModule"
+                  : "org.apache.kafka.common.security.plain.PlainLoginModule")
+              + " required username=\""
+              + quoted(config.saslUsername())
+              + "\" password=\""
+              + quoted(config.saslPassword())
+              + "\";");
+    }
+    return settings;
+  }
+
+  private static String quoted(String text) {
+    return text.replace("\\", "\\\\").replace("\"", "\\\"");
+  }
+
+  private Map<String, Object> producing() {
+    Map<String, Object> settings = common();
+    settings.remove("default.api.timeout.ms");
+    settings.put("acks", "all");
+    settings.put("enable.idempotence", true);
+    settings.put("linger.ms", 0);
+    settings.put("batch.size", 1 << 20);
+    settings.put("max.request.size", config.maxMessageBytes());
+    settings.put("buffer.memory", 2L * config.maxRecordBytes() + BUFFER_BYTES);
+    settings.put("max.block.ms", config.requestTimeout().toMillis());
+    settings.put(
+        "delivery.timeout.ms",
+        Math.toIntExact(Math.max(config.requestTimeout().toMillis(), 10_001)));
+    return settings;
+  }
+
+  /// For records: idempotent, in order, without transactions.
+  KafkaProducer<byte[], byte[]> producer() {
+    return new KafkaProducer<>(producing(), new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  /// For opening a log: whoever makes the next one for `pchannel` cuts this one off.
+  KafkaProducer<byte[], byte[]> opener(PChannel pchannel) {
+    Map<String, Object> settings = producing();
+    settings.put("transactional.id", "elanus-" + pchannel.name());
+    settings.put("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS);
+    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
+  }
+
+  /// A consumer of records that are known to exist. Its fetches barely wait, because closing or
+  /// seeking queues behind the prefetch that it sends past the end of the log.
+  ///
+  /// @param committed whether records of open transactions hold it up
+  KafkaConsumer<byte[], byte[]> consumer(boolean committed) {
+    return consumer(committed, Duration.ofMillis(10));
+  }
+
+  /// A consumer whose fetches wait at the broker for up to `fetchWait` for new records.
+  KafkaConsumer<byte[], byte[]> consumer(boolean committed, Duration fetchWait) {
+    Map<String, Object> settings = common();
+    settings.put("isolation.level", committed ? "read_committed" : "read_uncommitted");
+    settings.put("enable.auto.commit", false);
+    settings.put("auto.offset.reset", "none");
+    settings.put("allow.auto.create.topics", false);
+    settings.put("fetch.min.bytes", 1);
+    settings.put("fetch.max.wait.ms", Math.toIntExact(fetchWait.toMillis()));
+    return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
+  }
+
+  /// What comes next in `partition`, the only one that `consumer` reads; nothing when only Kafka's
+  /// own records lie there. Fails when the brokers don't give it in the time of a request.
+  ConsumerRecords<byte[], byte[]> next(
+      KafkaConsumer<byte[], byte[]> consumer, TopicPartition partition) {
+    long from = consumer.position(partition);
+    ConsumerRecords<byte[], byte[]> records = consumer.poll(config.requestTimeout());
+    if (consumer.position(partition) == from) {
+      throw new TimeoutException("nothing came from " + partition + " at " + from);
+    }
+    return records;
+  }
+
+  Admin admin() {
+    return Admin.create(common());
+  }
+}

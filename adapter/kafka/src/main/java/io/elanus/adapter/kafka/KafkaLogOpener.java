@@ -1,0 +1,239 @@
+package io.elanus.adapter.kafka;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.loop.Futures;
+import io.elanus.engine.log.WalErrors;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.clients.producer.RecordMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.ProducerFencedException;
+import org.apache.kafka.common.errors.TopicExistsException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Becomes the writer of a log: a transaction writes the mark of a new epoch into the log's topic
+/// and the list of all epochs into a topic beside it. Its transactional id is the channel's, so of
+/// two openers at a time the later one cuts the earlier one off.
+///
+/// Confined to the caller; blocks.
+final class KafkaLogOpener {
+  private static final Logger LOG = LoggerFactory.getLogger(KafkaLogOpener.class);
+  private static final byte[] KEY = "epochs".getBytes(StandardCharsets.US_ASCII);
+
+  private static final String MAX_BYTES = "max.message.bytes";
+
+  /// So many epochs before the log's beginning are kept.
+  private static final int OLD_EPOCHS = 1;
+
+  private final KafkaClientFactory clients;
+  private final Admin admin;
+  private final KafkaConfig config;
+  private final PChannel pchannel;
+
+  KafkaLogOpener(KafkaClientFactory clients, Admin admin, KafkaConfig config, PChannel pchannel) {
+    this.clients = clients;
+    this.admin = admin;
+    this.config = config;
+    this.pchannel = pchannel;
+  }
+
+  static TopicPartition partition(PChannel pchannel) {
+    return new TopicPartition(pchannel.name(), 0);
+  }
+
+  private TopicPartition epochsPartition() {
+    return new TopicPartition(pchannel.name() + "_epochs", 0);
+  }
+
+  /// All epochs of the log, this opening's the last.
+  List<WriterEpoch> run(long term, MessageId highWater) {
+    try {
+      ensureTopics(highWater);
+      refuseOlder(readEpochs(), term);
+      try (KafkaProducer<byte[], byte[]> opener = clients.opener(pchannel)) {
+        opener.initTransactions();
+        return begin(opener, term);
+      }
+    } catch (ProducerFencedException | InvalidProducerEpochException e) {
+      throw WalErrors.fenced(pchannel, term).causedBy(e);
+    } catch (KafkaException | ExecutionException | TimeoutException e) {
+      throw failed("can't be opened", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw WalErrors.closed(pchannel);
+    }
+  }
+
+  private DbException failed(String what, Exception e) {
+    Throwable cause = Futures.unwrap(e);
+    if (cause instanceof ProducerFencedException
+        || cause instanceof InvalidProducerEpochException) {
+      return DbException.described(
+              ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + " was opened by another writer")
+          .causedBy(cause);
+    }
+    return WalErrors.io(pchannel, what, cause);
+  }
+
+  /// From the moment of `initTransactions` on no earlier opener can commit, so what is read here is
+  /// the last word.
+  private List<WriterEpoch> begin(KafkaProducer<byte[], byte[]> opener, long term)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    List<WriterEpoch> epochs = new ArrayList<>(readEpochs());
+    refuseOlder(epochs, term);
+    long number = epochs.isEmpty() ? 1 : epochs.getLast().number() + 1;
+    opener.beginTransaction();
+    ProducerRecord<byte[], byte[]> mark =
+        new ProducerRecord<>(partition(pchannel).topic(), 0, KEY, new byte[0]);
+    WriterEpoch.markInto(mark.headers(), number);
+    RecordMetadata marked =
+        opener.send(mark).get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
+    if (!epochs.isEmpty()) {
+      long gap = new OffsetFinder(clients, pchannel, epochs).gap(marked.offset());
+      if (gap >= 0) {
+        epochs.add(epochs.getLast().cutAt(gap));
+      }
+    }
+    epochs.add(new WriterEpoch(number, term, marked.offset()));
+    opener.send(
+        new ProducerRecord<>(
+            epochsPartition().topic(), 0, KEY, WriterEpoch.encode(trimmed(epochs))));
+    opener.commitTransaction();
+    return epochs;
+  }
+
+  /// Without the epochs that lie wholly before the log's beginning.
+  private List<WriterEpoch> trimmed(List<WriterEpoch> epochs) {
+    long begin = new OffsetFinder(clients, pchannel, epochs).begin();
+    int before = (int) epochs.stream().filter(epoch -> epoch.offset() < begin).count();
+    return epochs.subList(Math.max(0, before - OLD_EPOCHS), epochs.size());
+  }
+
+  private void refuseOlder(List<WriterEpoch> epochs, long term) {
+    if (!epochs.isEmpty() && epochs.getLast().term() > term) {
+      throw WalErrors.fenced(pchannel, term);
+    }
+  }
+
+  /// Makes the topics of a log that was never written; one that should have records is damaged.
+  private void ensureTopics(MessageId highWater)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    long limitMs = config.requestTimeout().toMillis();
+    Set<String> present = admin.listTopics().names().get(limitMs, TimeUnit.MILLISECONDS);
+    String topic = partition(pchannel).topic();
+    boolean whole = present.contains(topic) && present.contains(epochsPartition().topic());
+    if (whole) {
+      ensureRoom();
+      return;
+    }
+    if (!highWater.isNone()) {
+      throw WalErrors.endsEarly(pchannel, MessageId.NONE.value(), highWater);
+    }
+    // The log's topic last: without its epochs it would be read as empty.
+    create(
+        new NewTopic(epochsPartition().topic(), Optional.of(1), replicas())
+            .configs(Map.of("cleanup.policy", "compact")));
+    create(
+        new NewTopic(topic, Optional.of(1), replicas())
+            .configs(
+                Map.of(
+                    "cleanup.policy",
+                    "delete",
+                    "retention.ms",
+                    "-1",
+                    "retention.bytes",
+                    "-1",
+                    MAX_BYTES,
+                    Integer.toString(config.maxMessageBytes()),
+                    "message.timestamp.type",
+                    "CreateTime")));
+  }
+
+  /// Raises the topic's limit to that of the settings, which may have grown: a record that Kafka
+  /// refuses ends the log. Without the right to do so the log opens all the same.
+  private void ensureRoom() throws InterruptedException, TimeoutException {
+    long limitMs = config.requestTimeout().toMillis();
+    ConfigResource topic =
+        new ConfigResource(ConfigResource.Type.TOPIC, partition(pchannel).topic());
+    ConfigEntry wanted = new ConfigEntry(MAX_BYTES, Integer.toString(config.maxMessageBytes()));
+    try {
+      Collection<Config> present =
+          admin.describeConfigs(List.of(topic)).all().get(limitMs, TimeUnit.MILLISECONDS).values();
+      if (Integer.parseInt(present.iterator().next().get(MAX_BYTES).value())
+          < config.maxMessageBytes()) {
+        admin
+            .incrementalAlterConfigs(
+                Map.of(topic, List.of(new AlterConfigOp(wanted, AlterConfigOp.OpType.SET))))
+            .all()
+            .get(limitMs, TimeUnit.MILLISECONDS);
+      }
+    } catch (ExecutionException e) {
+      LOG.atWarn()
+          .addKeyValue("topic", topic.name())
+          .addKeyValue(MAX_BYTES, wanted.value())
+          .setCause(e.getCause())
+          .log("limit of records not ensured");
+    }
+  }
+
+  private Optional<Short> replicas() {
+    return config.replicationFactor() < 0
+        ? Optional.empty()
+        : Optional.of((short) config.replicationFactor());
+  }
+
+  private void create(NewTopic topic)
+      throws InterruptedException, ExecutionException, TimeoutException {
+    try {
+      admin
+          .createTopics(List.of(topic))
+          .all()
+          .get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      if (!(e.getCause() instanceof TopicExistsException)) {
+        throw e;
+      }
+    }
+  }
+
+  /// The newest list that was committed.
+  private List<WriterEpoch> readEpochs() {
+    TopicPartition partition = epochsPartition();
+    List<WriterEpoch> newest = List.of();
+    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(true)) {
+      consumer.assign(List.of(partition));
+      consumer.seekToBeginning(List.of(partition));
+      long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
+      while (consumer.position(partition) < end) {
+        for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
+          newest = WriterEpoch.decode(record.value());
+        }
+      }
+    }
+    return newest;
+  }
+}

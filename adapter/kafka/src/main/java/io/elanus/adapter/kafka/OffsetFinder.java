@@ -1,0 +1,141 @@
+package io.elanus.adapter.kafka;
+
+import io.elanus.base.id.PChannel;
+import io.elanus.engine.log.WalErrors;
+import java.util.List;
+import java.util.function.ToLongFunction;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.TopicPartition;
+
+/// Where the records of a log begin and end. Marks, records of deposed writers and Kafka's own lie
+/// between them and don't count.
+///
+/// Confined to the caller; blocks.
+final class OffsetFinder {
+  /// Small: records can be large, and the last one lies nearly always right before the end.
+  private static final long FIRST_STEP_BACK = 4;
+
+  private static final long NONE = -1;
+
+  private final KafkaClientFactory clients;
+  private final PChannel pchannel;
+  private final TopicPartition partition;
+  private final List<WriterEpoch> epochs;
+
+  OffsetFinder(KafkaClientFactory clients, PChannel pchannel, List<WriterEpoch> epochs) {
+    this.clients = clients;
+    this.pchannel = pchannel;
+    this.partition = KafkaLogOpener.partition(pchannel);
+    this.epochs = List.copyOf(epochs);
+  }
+
+  /// Offset below which everything was truncated.
+  long begin() {
+    return ask(
+        consumer -> consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L));
+  }
+
+  /// The first record at or behind `from` and before `end`; -1 when there is none.
+  long first(long from, long end) {
+    return ask(consumer -> {
+      consumer.seek(partition, from);
+      while (consumer.position(partition) < end) {
+        for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
+          if (record.offset() < end && counts(record)) {
+            return record.offset();
+          }
+        }
+      }
+      return NONE;
+    });
+  }
+
+  /// The last record in `[begin, end)`; -1 when there is none.
+  long last(long begin, long end) {
+    return ask(consumer -> last(consumer, begin, end));
+  }
+
+  private long last(KafkaConsumer<byte[], byte[]> consumer, long begin, long end) {
+    long to = end;
+    for (long step = FIRST_STEP_BACK; to > begin; step *= 8) {
+      long from = Math.max(begin, to - step);
+      long found = lastIn(consumer, from, to);
+      if (found != NONE) {
+        return found;
+      }
+      to = from;
+    }
+    return NONE;
+  }
+
+  /// The first record of the last epoch, which ended at `end`, that lies behind a failed send; -1
+  /// when there is none. What was acknowledged lies before it, so only what was in flight is read.
+  long gap(long end) {
+    return ask(consumer -> {
+      long start = epochs.getLast().offset() + 1;
+      long begin =
+          Math.max(
+              start, consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L));
+      long last = last(consumer, begin, end);
+      if (last == NONE) {
+        return NONE;
+      }
+      consumer.seek(partition, last);
+      long acknowledged =
+          WriterEpoch.acknowledgedBefore(
+              clients.next(consumer, partition).iterator().next().headers());
+      long from = Math.max(begin, acknowledged);
+      return gap(consumer, from, last, from == start ? 0 : NONE);
+    });
+  }
+
+  /// @param first place of the first record; -1 for whichever it has
+  private long gap(KafkaConsumer<byte[], byte[]> consumer, long from, long last, long first) {
+    long expected = first;
+    consumer.seek(partition, from);
+    while (consumer.position(partition) <= last) {
+      for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
+        if (record.offset() > last || !counts(record)) {
+          continue;
+        }
+        long place = WriterEpoch.placeOf(record.headers());
+        if (place == NONE) {
+          return NONE;
+        }
+        if (expected != NONE && place != expected) {
+          return record.offset();
+        }
+        expected = place + 1;
+      }
+    }
+    return NONE;
+  }
+
+  private long ask(ToLongFunction<KafkaConsumer<byte[], byte[]>> question) {
+    try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(false)) {
+      consumer.assign(List.of(partition));
+      return question.applyAsLong(consumer);
+    } catch (KafkaException e) {
+      throw WalErrors.io(pchannel, "can't be read", e);
+    }
+  }
+
+  private long lastIn(KafkaConsumer<byte[], byte[]> consumer, long from, long to) {
+    long found = NONE;
+    consumer.seek(partition, from);
+    while (consumer.position(partition) < to) {
+      for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
+        if (record.offset() < to && counts(record)) {
+          found = record.offset();
+        }
+      }
+    }
+    return found;
+  }
+
+  private boolean counts(ConsumerRecord<byte[], byte[]> record) {
+    return WriterEpoch.counts(epochs, record.offset(), WriterEpoch.writerOf(record.headers()));
+  }
+}

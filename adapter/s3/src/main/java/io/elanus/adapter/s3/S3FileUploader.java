@@ -1,0 +1,95 @@
+package io.elanus.adapter.s3;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.core.exception.SdkException;
+import software.amazon.awssdk.core.sync.RequestBody;
+import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.CompletedPart;
+
+/// Stores files: small ones at once, large ones in parts.
+///
+/// Thread-safe: stateless.
+final class S3FileUploader {
+  private static final Logger log = LoggerFactory.getLogger(S3FileUploader.class);
+  private static final int PART_BYTES = 32 << 20;
+
+  /// Larger parts above this size keep below the limit of 10,000 parts.
+  private static final int MOST_PARTS = 9_000;
+
+  private final S3Client client;
+  private final String bucket;
+
+  S3FileUploader(S3Client client, String bucket) {
+    this.client = client;
+    this.bucket = bucket;
+  }
+
+  /// Throws what the client's library throws; nothing is stored then, and no part stays.
+  void upload(String key, Path file) {
+    try {
+      long size = Files.size(file);
+      if (size <= PART_BYTES) {
+        client.putObject(request -> request.bucket(bucket).key(key), RequestBody.fromFile(file));
+        return;
+      }
+      uploadParts(key, file, size);
+    } catch (IOException e) {
+      throw software.amazon.awssdk.core.exception.SdkClientException.create(
+          "temporary file " + file + " can't be read: " + e, e);
+    }
+  }
+
+  private void uploadParts(String key, Path file, long size) throws IOException {
+    String upload =
+        client.createMultipartUpload(request -> request.bucket(bucket).key(key)).uploadId();
+    try (FileChannel in = FileChannel.open(file)) {
+      int partBytes = Math.toIntExact(Math.max(PART_BYTES, size / MOST_PARTS));
+      List<CompletedPart> parts = new ArrayList<>();
+      for (long at = 0; at < size; at += partBytes) {
+        int number = parts.size() + 1;
+        ByteBuffer part = read(in, at, (int) Math.min(partBytes, size - at));
+        String tag =
+            client
+                .uploadPart(
+                    request -> request.bucket(bucket).key(key).uploadId(upload).partNumber(number),
+                    RequestBody.fromRemainingByteBuffer(part))
+                .eTag();
+        parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
+      }
+      client.completeMultipartUpload(request ->
+          request
+              .bucket(bucket)
+              .key(key)
+              .uploadId(upload)
+              .multipartUpload(whole -> whole.parts(parts)));
+    } catch (SdkException | IOException e) {
+      giveUp(key, upload);
+      throw e;
+    }
+  }
+
+  private static ByteBuffer read(FileChannel in, long at, int length) throws IOException {
+    ByteBuffer part = ByteBuffer.allocate(length);
+    int count = 0;
+    while (part.hasRemaining() && count >= 0) {
+      count = in.read(part, at + part.position());
+    }
+    return part.flip();
+  }
+
+  private void giveUp(String key, String upload) {
+    try {
+      client.abortMultipartUpload(request -> request.bucket(bucket).key(key).uploadId(upload));
+    } catch (SdkException e) {
+      log.atWarn().addKeyValue("key", key).setCause(e).log("parts of an upload stay behind");
+    }
+  }
+}

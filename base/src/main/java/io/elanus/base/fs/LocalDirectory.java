@@ -1,0 +1,148 @@
+package io.elanus.base.fs;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// [FileDirectory] on a real folder.
+///
+/// Thread-safe: stateless.
+public final class LocalDirectory implements FileDirectory {
+  private final Path root;
+
+  private LocalDirectory(Path root) {
+    this.root = root;
+  }
+
+  /// The files of `root`, which is created when it is missing. Its name is durable afterwards.
+  public static LocalDirectory at(Path root) throws IOException {
+    if (Files.isDirectory(root)) {
+      forceName(root);
+    } else {
+      createFolders(root);
+    }
+    return new LocalDirectory(root);
+  }
+
+  /// A process that was killed may have made the folder and not synced its name. In a parent that
+  /// can't be read it was made by somebody else.
+  private static void forceName(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent != null && Files.isReadable(parent)) {
+      force(parent);
+    }
+  }
+
+  private static void createFolders(Path directory) throws IOException {
+    if (Files.isDirectory(directory)) {
+      return;
+    }
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent != null) {
+      createFolders(parent);
+    }
+    try {
+      Files.createDirectory(directory);
+    } catch (FileAlreadyExistsException e) {
+      if (!Files.isDirectory(directory)) {
+        throw e;
+      }
+    }
+    if (parent != null) {
+      force(parent);
+    }
+  }
+
+  private static void force(Path directory) throws IOException {
+    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+
+  @Override
+  public FileDirectory folder(String name) throws IOException {
+    return at(root.resolve(name));
+  }
+
+  @Override
+  public String describe(String name) {
+    return root.resolve(name).toString();
+  }
+
+  @Override
+  public List<String> names() throws IOException {
+    List<String> names = new ArrayList<>();
+    try (Stream<Path> files = Files.list(root)) {
+      files.filter(Files::isRegularFile).forEach(file -> names.add(file.getFileName().toString()));
+    }
+    return names;
+  }
+
+  @Override
+  public FileHandle create(String name) throws IOException {
+    return new DiskFile(
+        FileChannel.open(
+            root.resolve(name),
+            StandardOpenOption.CREATE_NEW,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE));
+  }
+
+  @Override
+  public FileHandle open(String name) throws IOException {
+    return new DiskFile(
+        FileChannel.open(root.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE));
+  }
+
+  @Override
+  public void delete(String name) throws IOException {
+    Files.deleteIfExists(root.resolve(name));
+  }
+
+  @Override
+  public void forceFolder() throws IOException {
+    force(root);
+  }
+
+  private record DiskFile(FileChannel channel) implements FileHandle {
+    @Override
+    public long size() throws IOException {
+      return channel.size();
+    }
+
+    @Override
+    public int read(ByteBuffer target, long position) throws IOException {
+      return channel.read(target, position);
+    }
+
+    @Override
+    public void write(ByteBuffer source, long position) throws IOException {
+      long at = position;
+      while (source.hasRemaining()) {
+        at += channel.write(source, at);
+      }
+    }
+
+    @Override
+    public void force() throws IOException {
+      channel.force(false);
+    }
+
+    @Override
+    public void truncate(long size) throws IOException {
+      channel.truncate(size);
+    }
+
+    @Override
+    public void close() throws IOException {
+      channel.close();
+    }
+  }
+}

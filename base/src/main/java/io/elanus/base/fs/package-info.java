@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.base.fs;
+
+import org.jspecify.annotations.NullMarked;

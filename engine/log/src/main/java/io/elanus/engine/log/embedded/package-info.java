@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.log.embedded;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,161 @@
+package io.elanus.engine.storage.meta.embedded;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Timers;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.KeyValue;
+import io.elanus.engine.storage.meta.LeaseId;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.MetaStoreKeys;
+import io.elanus.engine.storage.meta.RangeResult;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.engine.storage.meta.TxnResult;
+import io.elanus.engine.storage.meta.Watch;
+import io.elanus.engine.storage.meta.WatchListener;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/// A [MetaStore] that keeps nothing beyond its own life; for tests and throw-away databases.
+/// Futures complete before the call returns.
+///
+/// Thread-safe: guarded by `lock`.
+public final class MemoryMetaStore implements MetaStore {
+  private final Object lock = new Object();
+  private final LeaseTable leases;
+  private final WatchRegistry watches = new WatchRegistry(0);
+
+  @GuardedBy("lock")
+  private final TreeMap<String, KeyValue> entries = new TreeMap<>(MetaStoreKeys::compare);
+
+  @GuardedBy("lock")
+  private final TxnCommitter core;
+
+  @GuardedBy("lock")
+  private boolean closed;
+
+  /// `clock` and `timers` drive the leases.
+  public MemoryMetaStore(Clock clock, Timers timers) {
+    this.leases = new LeaseTable(clock, timers, this::revokeLease);
+    this.core = new TxnCommitter(new TreeBacking(), leases, watches, 0);
+  }
+
+  /// Entries in the map; called by the core, always under `lock`.
+  @SuppressWarnings("GuardedBy")
+  private final class TreeBacking implements EntryStore {
+    @Override
+    public @Nullable KeyValue get(String key) {
+      return entries.get(key);
+    }
+
+    @Override
+    public List<KeyValue> range(KeyRange range, int limit) {
+      List<KeyValue> found = new ArrayList<>();
+      for (KeyValue entry : entries.tailMap(range.from()).values()) {
+        if (found.size() >= limit || !range.contains(entry.key())) {
+          break;
+        }
+        found.add(entry);
+      }
+      return found;
+    }
+
+    @Override
+    public void write(SortedMap<String, CommitGroup.Change> changes, long revision) {
+      changes.forEach((key, change) -> {
+        KeyValue entry = change.entry();
+        if (entry == null) {
+          entries.remove(key);
+        } else {
+          entries.put(key, entry);
+        }
+      });
+    }
+  }
+
+  @GuardedBy("lock")
+  private void checkOpen() {
+    if (closed) {
+      throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
+    }
+  }
+
+  @Override
+  public CompletableFuture<Optional<KeyValue>> get(String key) {
+    return ImmediateFutures.of(() -> {
+      synchronized (lock) {
+        checkOpen();
+        return Optional.ofNullable(entries.get(MetaStoreKeys.valid(key)));
+      }
+    });
+  }
+
+  @Override
+  public CompletableFuture<RangeResult> range(KeyRange range, int limit) {
+    return ImmediateFutures.of(() -> {
+      synchronized (lock) {
+        checkOpen();
+        int wanted = limit == Integer.MAX_VALUE ? limit : limit + 1;
+        List<KeyValue> found = new TreeBacking().range(range, wanted);
+        boolean more = found.size() > limit;
+        return new RangeResult(more ? found.subList(0, limit) : found, core.revision(), more);
+      }
+    });
+  }
+
+  @Override
+  public CompletableFuture<TxnResult> txn(Txn txn) {
+    CompletableFuture<TxnResult> future = new CompletableFuture<>();
+    return run(new TxnCommitter.TxnOp(txn, future));
+  }
+
+  private CompletableFuture<TxnResult> run(TxnCommitter.Op op) {
+    List<Runnable> answers;
+    synchronized (lock) {
+      if (closed) {
+        return ImmediateFutures.failed(
+            DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
+      }
+      answers = core.commit(List.of(op));
+    }
+    answers.forEach(Runnable::run);
+    return op.future();
+  }
+
+  @Override
+  public CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener) {
+    return ImmediateFutures.of(() -> watches.add(prefix, executor, listener));
+  }
+
+  @Override
+  public CompletableFuture<LeaseId> grantLease(Duration ttl) {
+    return ImmediateFutures.of(() -> leases.grant(ttl));
+  }
+
+  @Override
+  public CompletableFuture<Void> keepAlive(LeaseId lease) {
+    return ImmediateFutures.run(() -> leases.keepAlive(lease));
+  }
+
+  @Override
+  public CompletableFuture<Void> revokeLease(LeaseId lease) {
+    return run(new TxnCommitter.RevokeOp(lease, new CompletableFuture<>())).thenAccept(_ -> {});
+  }
+
+  @Override
+  public void close() {
+    synchronized (lock) {
+      closed = true;
+    }
+    leases.close();
+  }
+}

@@ -1,0 +1,84 @@
+package io.elanus.engine.storage.meta.embedded;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.engine.storage.meta.KeyRange;
+import io.elanus.engine.storage.meta.Watch;
+import io.elanus.engine.storage.meta.WatchEvent;
+import io.elanus.engine.storage.meta.WatchListener;
+import io.elanus.engine.storage.meta.WatchQueue;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+
+/// The watches of an in-process store.
+///
+/// Thread-safe: guarded by `lock`; listeners run on their executors, never under it.
+final class WatchRegistry {
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final List<Follower> followers = new ArrayList<>();
+
+  @GuardedBy("lock")
+  private long publishedRevision;
+
+  WatchRegistry(long revision) {
+    this.publishedRevision = revision;
+  }
+
+  Watch add(String prefix, Executor executor, WatchListener listener) {
+    synchronized (lock) {
+      Follower follower =
+          new Follower(
+              KeyRange.prefix(prefix), new WatchQueue(executor, listener), publishedRevision);
+      followers.add(follower);
+      return follower;
+    }
+  }
+
+  /// Hands the events of whole transactions to the followers; `revision` is the last one's.
+  void publish(List<WatchEvent> events, long revision) {
+    List<Follower> woken = new ArrayList<>();
+    synchronized (lock) {
+      publishedRevision = revision;
+      for (Follower follower : followers) {
+        List<WatchEvent> wanted = new ArrayList<>();
+        for (WatchEvent event : events) {
+          if (follower.range.contains(event.key())) {
+            wanted.add(event);
+          }
+        }
+        if (!wanted.isEmpty() && follower.queue.add(wanted)) {
+          woken.add(follower);
+        }
+      }
+    }
+    woken.forEach(follower -> follower.queue.schedule());
+  }
+
+  /// One watch.
+  private final class Follower implements Watch {
+    private final KeyRange range;
+    private final WatchQueue queue;
+    private final long startRevision;
+
+    Follower(KeyRange range, WatchQueue queue, long startRevision) {
+      this.range = range;
+      this.queue = queue;
+      this.startRevision = startRevision;
+    }
+
+    @Override
+    public long startRevision() {
+      return startRevision;
+    }
+
+    @Override
+    public void close() {
+      queue.close();
+      synchronized (lock) {
+        followers.remove(this);
+      }
+    }
+  }
+}

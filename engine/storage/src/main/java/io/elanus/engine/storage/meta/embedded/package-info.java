@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.storage.meta.embedded;
+
+import org.jspecify.annotations.NullMarked;

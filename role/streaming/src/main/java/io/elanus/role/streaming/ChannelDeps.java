@@ -1,0 +1,69 @@
+package io.elanus.role.streaming;
+
+import io.elanus.base.loop.Threads;
+import io.elanus.role.streaming.flush.FlushMetrics;
+import io.elanus.role.streaming.flush.FlusherDeps;
+import io.elanus.role.streaming.memory.WalMemory;
+import io.elanus.role.streaming.pchannel.SequencerDeps;
+import io.elanus.role.streaming.pchannel.SequencerMetrics;
+import io.elanus.role.streaming.shard.GrowingBudget;
+import io.elanus.role.streaming.shard.SegmentAssigner;
+import io.elanus.role.streaming.tail.TailMetrics;
+
+/// What the channels of a node share.
+///
+/// Immutable.
+record ChannelDeps(
+    StreamingDeps deps,
+    SequencerDeps.Services sequencerServices,
+    FlusherDeps.Services flushServices,
+    TailMetrics tailMetrics) {
+
+  static ChannelDeps of(StreamingDeps deps) {
+    StreamingDeps.Process process = deps.process();
+    WalMemory memory = new WalMemory(process.memory());
+    return new ChannelDeps(
+        deps,
+        new SequencerDeps.Services(
+            process.threads(),
+            deps.coordinator().tso(),
+            new SequencerDeps.Sealing(
+                new SegmentAssigner(deps.config().seal(), memory),
+                new GrowingBudget(memory.maxGrowingBytes())),
+            memory,
+            process.faults(),
+            new SequencerMetrics(process.metrics())),
+        new FlusherDeps.Services(
+            process.threads(),
+            // Sorting and analyzing on virtual threads would keep the log writers from their
+            // carriers.
+            process
+                .threads()
+                .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),
+            process.rng().split("streaming/flush"),
+            deps.engines().objects(),
+            new FlusherDeps.Coordinator(
+                deps.coordinator().dataCoord(),
+                deps.coordinator().tso(),
+                deps.coordinator().broadcasts()),
+            process.faults(),
+            new FlusherDeps.Memory(memory, new FlushMetrics(process.metrics(), memory))),
+        new TailMetrics(process.metrics()));
+  }
+
+  Threads threads() {
+    return deps.process().threads();
+  }
+
+  StreamingDeps.Engines engines() {
+    return deps.engines();
+  }
+
+  StreamingConfig config() {
+    return deps.config();
+  }
+
+  WalMemory memory() {
+    return sequencerServices.memory();
+  }
+}

@@ -1,0 +1,57 @@
+package io.elanus.role.streaming.flush;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.segment.DeltaLog;
+import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+
+/// Writes segments and delta logs to the object store. Calls block.
+///
+/// Thread-safe: stateless.
+final class FlushFileWriter {
+
+  private final ObjectStore objects;
+  private final MemoryBudget budget;
+
+  FlushFileWriter(ObjectStore objects, MemoryBudget budget) {
+    this.budget = budget;
+    this.objects = objects;
+  }
+
+  /// Stores the segment. `lost` says how often files of it were removed before they were reported.
+  SegmentMeta write(ShardFlushState shard, SegmentBuffer buffer, int lost) {
+    SegmentMeta.Place place =
+        new SegmentMeta.Place(shard.collectionId(), buffer.partition(), shard.vchannel());
+    String path = place.folder(buffer.id()) + (lost == 0 ? "" : "." + lost);
+    SegmentWriter writer = new SegmentWriter(objects, path, shard.collection().schema());
+    buffer.addTo(writer);
+    Invariant.check(
+        writer.rows() == buffer.rows(),
+        "segment %s took %s rows, %s were found",
+        buffer.id(),
+        buffer.rows(),
+        writer.rows());
+    try (Workspace scratch = Workspace.open(budget, "a flush", Cancellation.NONE)) {
+      return SegmentMeta.written(buffer.id(), place, path, writer.finish(scratch));
+    }
+  }
+
+  /// Stores deletes as delta log `id`.
+  DeltaLogMeta write(ShardFlushState shard, DeltaBuffer deltas, long id) {
+    String path = "deltas/" + shard.collectionId() + "/" + shard.vchannel() + "/" + id;
+    DeltaLog.Written written = deltas.toDeltaLog().write(objects, path);
+    return new DeltaLogMeta(
+        id,
+        shard.collectionId(),
+        shard.vchannel(),
+        path,
+        written.entries(),
+        written.minTs(),
+        written.maxTs());
+  }
+}

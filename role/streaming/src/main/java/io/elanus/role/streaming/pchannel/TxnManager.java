@@ -1,0 +1,243 @@
+package io.elanus.role.streaming.pchannel;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.time.Timers;
+import io.elanus.role.streaming.memory.WalMemory;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.TxnService;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// The transactions of a PChannel that are not committed yet (rule W-07). Their messages wait here,
+/// not on the log: a commit is one append, so the log holds each transaction in one piece and a
+/// reader, a checkpoint or a recovery never meets an open one (docs/internals/decisions/0007).
+///
+/// Thread-safe: guarded by `lock`.
+final class TxnManager implements TxnService {
+  private static final Duration KEEPALIVE_LIMIT = Duration.ofMinutes(10);
+
+  private final long term;
+  private final Threads threads;
+  private final SequencerConfig config;
+  private final Reservation reservation;
+  private final long maxBytes;
+  private final BiFunction<CallContext, AppendRequest, CompletableFuture<AppendReply>> appender;
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final TreeMap<Long, Session> sessions = new TreeMap<>();
+
+  @GuardedBy("lock")
+  private int begun;
+
+  @GuardedBy("lock")
+  private @Nullable DbException closed;
+
+  /// @param term of the owner: no id of an earlier owner is ever taken for one of this one
+  /// @param appender where commits go
+  TxnManager(
+      long term,
+      Threads threads,
+      SequencerConfig config,
+      WalMemory memory,
+      BiFunction<CallContext, AppendRequest, CompletableFuture<AppendReply>> appender) {
+    this.term = term;
+    this.threads = threads;
+    this.config = config;
+    this.reservation = memory.budget().pool(MemoryUse.WAL).open("open transactions");
+    this.maxBytes = memory.maxAppendBytes();
+    this.appender = appender;
+  }
+
+  private static final class Session {
+    final VChannel vchannel;
+    final Duration keepalive;
+    final List<WalMessage> messages = new ArrayList<>();
+    long bytes;
+    long endsAtNanos;
+    Timers.@Nullable Cancellable timer;
+
+    Session(VChannel vchannel, Duration keepalive) {
+      this.vchannel = vchannel;
+      this.keepalive = keepalive;
+    }
+  }
+
+  @Override
+  public CompletableFuture<TxnBegun> beginTxn(CallContext context, BeginTxn request) {
+    Duration asked = request.keepalive();
+    if (asked.isNegative() || asked.compareTo(KEEPALIVE_LIMIT) > 0) {
+      return CompletableFuture.failedFuture(
+          DbException.invalid("keepalive", "at most " + KEEPALIVE_LIMIT, asked));
+    }
+    Session session =
+        new Session(request.vchannel(), asked.isZero() ? config.txnKeepalive() : asked);
+    synchronized (lock) {
+      if (closed != null) {
+        return CompletableFuture.failedFuture(closed);
+      }
+      long id = term << 32 | begun++;
+      sessions.put(id, session);
+      renew(session);
+      arm(id, session, session.keepalive);
+      return CompletableFuture.completedFuture(
+          new TxnBegun(session.vchannel, id, session.keepalive));
+    }
+  }
+
+  @Override
+  public CompletableFuture<Done> appendToTxn(CallContext context, TxnMessages request) {
+    AppendRequest part = new AppendRequest(request.vchannel(), request.messages(), true);
+    long size = PendingAppend.sizeOf(part);
+    try {
+      AppendValidator.checkTxnPart(part);
+      synchronized (lock) {
+        Session session = find(request.vchannel(), request.txnId());
+        long bytes = reservation.bytes();
+        if (bytes + size > maxBytes || !reservation.tryGrow(size)) {
+          throw DbException.of(
+              ErrorCode.TOO_MANY_REQUESTS,
+              "open transactions of "
+                  + request.vchannel().pchannel()
+                  + " hold "
+                  + bytes
+                  + " bytes, which is all that "
+                  + MemoryBudget.SETTING
+                  + " allows now");
+        }
+        session.messages.addAll(request.messages());
+        session.bytes += size;
+        renew(session);
+      }
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return CompletableFuture.completedFuture(Done.INSTANCE);
+  }
+
+  @Override
+  public CompletableFuture<AppendReply> commitTxn(CallContext context, EndTxn request) {
+    Session session;
+    try {
+      synchronized (lock) {
+        session = find(request.vchannel(), request.txnId());
+        remove(request.txnId(), session);
+      }
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    if (session.messages.isEmpty()) {
+      return CompletableFuture.completedFuture(new AppendReply(List.of()));
+    }
+    return appender.apply(context, new AppendRequest(session.vchannel, session.messages, true));
+  }
+
+  @Override
+  public CompletableFuture<Done> rollbackTxn(CallContext context, EndTxn request) {
+    synchronized (lock) {
+      Session session = sessions.get(request.txnId());
+      if (session != null && session.vchannel.equals(request.vchannel())) {
+        remove(request.txnId(), session);
+      }
+    }
+    return CompletableFuture.completedFuture(Done.INSTANCE);
+  }
+
+  /// A message took `vchannel` for itself: transactions open there fail.
+  void fail(VChannel vchannel) {
+    dropThose(session -> session.vchannel.equals(vchannel));
+  }
+
+  /// A message took the PChannel for itself.
+  void failAll() {
+    dropThose(_ -> true);
+  }
+
+  /// Every transaction fails, and later ones are refused with `reason`.
+  void close(DbException reason) {
+    synchronized (lock) {
+      closed = reason;
+    }
+    dropThose(_ -> true);
+  }
+
+  private void dropThose(Predicate<Session> which) {
+    synchronized (lock) {
+      for (Long id : List.copyOf(sessions.keySet())) {
+        Session session = sessions.get(id);
+        if (session != null && which.test(session)) {
+          remove(id, session);
+        }
+      }
+    }
+  }
+
+  @GuardedBy("lock")
+  private Session find(VChannel vchannel, long id) {
+    Session session = sessions.get(id);
+    if (session == null || !session.vchannel.equals(vchannel)) {
+      if (closed != null) {
+        throw closed;
+      }
+      throw DbException.described(
+          ErrorCode.CANCELED,
+          "transaction "
+              + id
+              + " is not open on "
+              + vchannel
+              + ": it has ended, got no message in time, met a schema change, or its channel moved;"
+              + " begin another one");
+    }
+    return session;
+  }
+
+  @GuardedBy("lock")
+  private void remove(long id, Session session) {
+    sessions.remove(id);
+    reservation.shrink(session.bytes);
+    if (session.timer != null) {
+      session.timer.cancel();
+    }
+  }
+
+  @GuardedBy("lock")
+  private void renew(Session session) {
+    session.endsAtNanos = threads.clock().nanoTime() + session.keepalive.toNanos();
+  }
+
+  @GuardedBy("lock")
+  private void arm(long id, Session session, Duration pause) {
+    session.timer = threads.timers().after(pause, Runnable::run, () -> check(id, session));
+  }
+
+  private void check(long id, Session session) {
+    synchronized (lock) {
+      if (sessions.get(id) != session) {
+        return;
+      }
+      long left = session.endsAtNanos - threads.clock().nanoTime();
+      if (left > 0) {
+        arm(id, session, Duration.ofNanos(left));
+      } else {
+        remove(id, session);
+      }
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package io.elanus.role.streaming;
+
+import static io.elanus.role.streaming.StreamingFixtures.PCHANNEL;
+
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.FaultHandler;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.log.WalBackend;
+import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.testkit.FaultyWal;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.StreamingService.AppendReply;
+import io.elanus.wire.service.StreamingService.AppendRequest;
+import io.elanus.wire.service.StreamingService.AppendResult;
+import io.elanus.wire.service.StreamingService.OpenChannel;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// A StreamingNode on pumped threads over engines that outlive it: `crash` leaves everything as it
+/// is and starts another node with the next term.
+final class StreamingHarness implements AutoCloseable {
+  static final CallContext CALL = CallContext.background("test");
+
+  final WalBackend wal;
+  final FaultyWal log;
+  final MetaStore meta;
+  final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  final FakeDataCoord coord;
+  ObjectStore objects;
+  MemoryBudget memory = MemoryBudget.unlimited();
+  FakeTso tso;
+  TestThreads threads;
+  StreamingNode node;
+  long term;
+  final List<Throwable> faults = new ArrayList<>();
+  private final Map<String, String> settings = new TreeMap<>();
+  private final @Nullable Rng rng;
+
+  StreamingHarness() {
+    this(new MemoryWal(), null);
+  }
+
+  StreamingHarness(WalBackend wal, @Nullable Rng rng) {
+    this.rng = rng;
+    this.wal = wal;
+    this.log = new FaultyWal(wal);
+    this.threads = threads();
+    this.meta = new MemoryMetaStore(threads.clock(), threads.timers());
+    this.objects = new MemoryObjectStore();
+    this.coord = new FakeDataCoord();
+    this.tso = new FakeTso(threads.clock());
+    this.node = build();
+  }
+
+  private TestThreads threads() {
+    return rng == null ? new TestThreads() : new TestThreads(rng.split("threads" + term));
+  }
+
+  StreamingHarness with(String key, String value) {
+    settings.put(key, value);
+    node = build();
+    return this;
+  }
+
+  StreamingHarness withMemory(long heapMb, long offHeapMb) {
+    memory = new MemoryBudget(heapMb << 20, offHeapMb << 20);
+    node = build();
+    return this;
+  }
+
+  StreamingHarness withObjects(ObjectStore store) {
+    objects = store;
+    node = build();
+    return this;
+  }
+
+  private StreamingNode build() {
+    FaultHandler handler = (_, fault) -> faults.add(fault);
+    return new StreamingNode(
+        new StreamingDeps(
+            new StreamingDeps.Engines(log, meta, objects),
+            new StreamingDeps.Coordinator(tso, coord, coord),
+            new StreamingDeps.Process(threads, new Rng(7), handler, meters, memory),
+            StreamingConfig.bind(Settings.of(settings))));
+  }
+
+  StreamingHarness open() {
+    term++;
+    threads.await(node.open(CALL, new OpenChannel(PCHANNEL, term)));
+    return this;
+  }
+
+  /// The process is gone; another one opens the channel.
+  void crash() {
+    threads = threads();
+    FakeTso before = tso;
+    tso = new FakeTso(threads.clock());
+    tso.idsAfter(before);
+    while (!tso.now().isAfter(before.now())) {
+      threads.clock().advance(java.time.Duration.ofMillis(1));
+    }
+    node = build();
+    open();
+  }
+
+  CollectionMeta createCollection(long id) {
+    CollectionMeta collection = StreamingFixtures.collection(id);
+    appendOne(StreamingFixtures.create(collection));
+    coord.add(collection);
+    return collection;
+  }
+
+  CompletableFuture<AppendReply> append(boolean atomic, WalMessage... messages) {
+    return node.append(CALL, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
+  }
+
+  AppendResult appendOne(WalMessage message) {
+    return threads.await(append(false, message)).results().getFirst();
+  }
+
+  List<AppendResult> appendTxn(WalMessage... messages) {
+    return threads.await(append(true, messages)).results();
+  }
+
+  RecordingReader read(long collection, MessageId from) {
+    RecordingReader reader = new RecordingReader();
+    node.subscribe(
+        StreamingFixtures.vchannel(collection), from, threads.loop("reader", 1 << 16), reader);
+    return reader;
+  }
+
+  /// A reader that has seen everything up to now.
+  RecordingReader readAll(long collection) {
+    RecordingReader reader = read(collection, MessageId.NONE);
+    HybridTs now = tso.now();
+    node.demandTick(StreamingFixtures.vchannel(collection), now);
+    threads.pump();
+    if (!reader.tick.isAtLeast(now)) {
+      throw new AssertionError("reader is at " + reader.tick + ", wanted " + now);
+    }
+    return reader;
+  }
+
+  @Override
+  public void close() {
+    if (!faults.isEmpty()) {
+      throw new AssertionError("faults were reported", faults.getFirst());
+    }
+  }
+}

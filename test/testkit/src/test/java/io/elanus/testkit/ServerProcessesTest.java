@@ -1,0 +1,43 @@
+package io.elanus.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+class ServerProcessesTest {
+  @Test
+  void noOutgoingConnectionTakesAFreePort() throws IOException {
+    Path range = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
+    String ends = Files.readAllLines(range).getFirst();
+    int firstOutgoing = Integer.parseInt(ends.split("\\s+", -1)[0]);
+    Set<Integer> ports = new HashSet<>();
+    for (int i = 0; i < 50; i++) {
+      ports.add(ServerProcesses.freePort());
+    }
+    assertThat(ports).hasSize(50).allMatch(port -> port < firstOutgoing);
+  }
+
+  @Test
+  void skipsPortsThatSomebodyListensOn() throws IOException {
+    int next = ServerProcesses.freePort() + 1;
+    try (ServerSocket taken = new ServerSocket(next, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(ServerProcesses.freePort()).isNotEqualTo(taken.getLocalPort());
+    }
+  }
+
+  @Test
+  void aMissingProgramFailsWithAnInstallHint() {
+    assertThatIOException()
+        .isThrownBy(
+            () -> ServerProcesses.program("ELANUS_ABSENT", "elanus-absent", "apt-get install it"))
+        .withMessageContainingAll("elanus-absent", "$ELANUS_ABSENT", "apt-get install it");
+  }
+}

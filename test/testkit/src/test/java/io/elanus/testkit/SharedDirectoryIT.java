@@ -1,0 +1,79 @@
+package io.elanus.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.engine.storage.object.LocalObjectStore;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Two processes store objects in one folder.
+@Timeout(120)
+class SharedDirectoryIT {
+  @TempDir Path folder;
+
+  /// The other process: stores an object, and says when it has written half of it.
+  static final class Writer {
+    private Writer() {}
+
+    public static void main(String[] args) {
+      try (LocalObjectStore store = new LocalObjectStore(Path.of(args[0]));
+          LocalObjectStore _ = new LocalObjectStore(Path.of(args[0]))) {
+        store.put(
+            "a",
+            out -> {
+              out.write(ByteBuffer.wrap(new byte[] {1}));
+              System.out.write('h');
+              System.out.flush();
+              System.in.read();
+              out.write(ByteBuffer.wrap(new byte[] {2}));
+            });
+      }
+    }
+  }
+
+  private Process writeHalf() throws IOException {
+    Process process =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-Xmx64m",
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                Writer.class.getName(),
+                folder.toString())
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    assertThat(process.getInputStream().read()).isEqualTo('h');
+    return process;
+  }
+
+  private long temporaryFiles() throws IOException {
+    try (Stream<Path> files = Files.list(folder.resolve(".tmp"))) {
+      return files.count();
+    }
+  }
+
+  @Test
+  void aLivingProcessKeepsItsTemporaryFilesAndAKilledOneLosesThem() throws Exception {
+    Process living = writeHalf();
+    new LocalObjectStore(folder).close();
+    try (LocalObjectStore store = new LocalObjectStore(folder)) {
+      store.put("b", ByteBuffer.allocate(1));
+      living.getOutputStream().close();
+      assertThat(living.waitFor()).isZero();
+      assertThat(store.get("a")).containsExactly(1, 2);
+    }
+
+    Process killed = writeHalf();
+    killed.destroyForcibly().waitFor();
+    assertThat(temporaryFiles()).isEqualTo(3);
+    new LocalObjectStore(folder).close();
+    assertThat(temporaryFiles()).isZero();
+  }
+}
