@@ -99,7 +99,7 @@ public final class ClusterProcess implements AutoCloseable {
   private final @Nullable Coordinator coordinator;
   private final @Nullable ProxyNode proxy;
 
-  /// @param id this process's own ([Session#newNodeId])
+  /// @param id this process's own ([io.elanus.server.cluster.Session#newNodeId])
   /// @param ttl after which a silent process counts as gone
   public ClusterProcess(
       Host host,

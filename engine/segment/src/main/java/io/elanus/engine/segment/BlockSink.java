@@ -23,11 +23,11 @@ final class BlockSink {
 
   private final WritableByteChannel out;
   private final byte[] block = new byte[SegmentFormat.BLOCK_BYTES];
-  private final byte[] number = new byte[8];
+  private final byte[] scratch = new byte[8];
   private final CRC32C crc = new CRC32C();
   private int used;
   private long flushed;
-  private int[] sums = new int[4];
+  private int[] checksums = new int[4];
   private int blocks;
 
   BlockSink(WritableByteChannel out) {
@@ -40,13 +40,13 @@ final class BlockSink {
   }
 
   void i32(int value) throws IOException {
-    INT.set(number, 0, value);
-    bytes(number, 0, 4);
+    INT.set(scratch, 0, value);
+    bytes(scratch, 0, 4);
   }
 
   void i64(long value) throws IOException {
-    LONG.set(number, 0, value);
-    bytes(number, 0, 8);
+    LONG.set(scratch, 0, value);
+    bytes(scratch, 0, 8);
   }
 
   void bytes(byte[] from, int offset, int length) throws IOException {
@@ -59,10 +59,10 @@ final class BlockSink {
       if (used == block.length) {
         flush();
       }
-      int part = (int) Math.min(block.length - used, length - done);
-      MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset + done, block, used, part);
-      used += part;
-      done += part;
+      int count = (int) Math.min(block.length - used, length - done);
+      MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset + done, block, used, count);
+      used += count;
+      done += count;
     }
   }
 
@@ -82,10 +82,10 @@ final class BlockSink {
     }
     crc.reset();
     crc.update(block, 0, used);
-    if (blocks == sums.length) {
-      sums = Arrays.copyOf(sums, 2 * blocks);
+    if (blocks == checksums.length) {
+      checksums = Arrays.copyOf(checksums, 2 * blocks);
     }
-    sums[blocks++] = (int) crc.getValue();
+    checksums[blocks++] = (int) crc.getValue();
     ByteBuffer buffer = ByteBuffer.wrap(block, 0, used);
     while (buffer.hasRemaining()) {
       out.write(buffer);
@@ -97,6 +97,6 @@ final class BlockSink {
   /// Writes what is left and answers the checksums of all blocks.
   int[] finish() throws IOException {
     flush();
-    return Arrays.copyOf(sums, blocks);
+    return Arrays.copyOf(checksums, blocks);
   }
 }

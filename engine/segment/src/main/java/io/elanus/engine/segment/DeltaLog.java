@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
 /// Deletes as an object: keys and when each was deleted. `partitions[i]` is where key `i` was
 /// deleted, -1 = in all partitions.
 ///
-/// Bytes: magic `ELDL` i32, version i32, keys as in [io.elanus.base.column.ColumnCodec], then per
-/// key tick i64 and partition i64; at the end the CRC32C of everything before, i32.
+/// Bytes: magic `ELDL` i32, version i32, keys as in [ColumnCodec], then per key tick i64 and
+/// partition i64; at the end the CRC32C of everything before, i32.
 ///
 /// Immutable; arrays may not be written.
 public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
@@ -30,10 +30,10 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
   }
 
   /// What was written.
-  public record Written(int entries, long sizeBytes, HybridTs minTs, HybridTs maxTs) {}
+  public record WriteResult(int entries, long sizeBytes, HybridTs minTs, HybridTs maxTs) {}
 
   /// Stores the deletes under `key`. Blocks.
-  public Written write(ObjectStore store, String key) {
+  public WriteResult write(ObjectStore store, String key) {
     ByteWriter out = new ByteWriter(32 + 24 * ticks.length);
     out.i32(MAGIC).i32(VERSION);
     ColumnCodec.write(keys, out);
@@ -50,22 +50,22 @@ public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {
     out.i32((int) crc.getValue());
     byte[] bytes = out.toArray();
     store.put(key, bytes);
-    return new Written(ticks.length, bytes.length, ticks.length == 0 ? max : min, max);
+    return new WriteResult(ticks.length, bytes.length, ticks.length == 0 ? max : min, max);
   }
 
   /// Reads a delta log. Blocks. Errors: SEGMENT_LOAD_FAILED when it is missing, DATA_INTEGRITY when
   /// it is damaged, OPERATION_UNSUPPORTED when a newer version wrote it; all name the object.
   public static DeltaLog read(ObjectStore store, String key) {
-    byte[] bytes = ColumnFiles.getOrFail(store, key);
+    byte[] bytes = SegmentObjects.getOrFail(store, key);
     int body = bytes.length - 4;
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, Math.max(0, body));
     if (body < 8 || new ByteReader(bytes, body, bytes.length).i32() != (int) crc.getValue()) {
-      throw SegmentManifest.damaged(key, "checksum of the delta log does not match");
+      throw SegmentManifest.corrupt(key, "checksum of the delta log does not match");
     }
     ByteReader in = new ByteReader(bytes, 0, body);
     if (in.i32() != MAGIC) {
-      throw SegmentManifest.damaged(key, "no delta log");
+      throw SegmentManifest.corrupt(key, "no delta log");
     }
     SegmentManifest.checkVersion(key, in.i32(), VERSION);
     PrimaryKeys keys = ColumnCodec.readKeys(in);

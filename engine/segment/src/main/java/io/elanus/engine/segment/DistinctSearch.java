@@ -14,7 +14,7 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 public final class DistinctSearch {
-  private static final int DEEPENING = 4;
+  private static final int GROWTH_FACTOR = 4;
   private static final int MAX_DEPTH = 1 << 29;
   private static final int BLOCK_HITS = 1024;
 
@@ -35,17 +35,17 @@ public final class DistinctSearch {
     if (spec.k() == 1 || selection.isEmpty()) {
       return;
     }
-    HitIdMapping places = segment.places(spec);
+    HitIdMapping mapping = segment.hitMapping(spec);
     for (int q = fromQuery; q < toQuery; q++) {
       try (var _ = WorkScope.temporary()) {
-        if (!mayRepeatKey(segment, places, outs[q])) {
+        if (!mayHaveDuplicateKeys(segment, mapping, outs[q])) {
           continue;
         }
         int depth = spec.k();
         boolean mayHaveMore = outs[q].size() == depth;
-        while (keepDistinct(segment, spec, places, outs[q]) < spec.k() && mayHaveMore) {
-          depth = (int) Math.min((long) DEEPENING * depth, MAX_DEPTH);
-          segment.search(spec.deepened(depth), selection, q, q + 1, outs);
+        while (keepDistinct(segment, spec, mapping, outs[q]) < spec.k() && mayHaveMore) {
+          depth = (int) Math.min((long) GROWTH_FACTOR * depth, MAX_DEPTH);
+          segment.search(spec.withK(depth), selection, q, q + 1, outs);
           mayHaveMore = outs[q].size() == depth && depth < MAX_DEPTH;
         }
         outs[q].trim();
@@ -54,14 +54,14 @@ public final class DistinctSearch {
   }
 
   /// A quick test by hashes, because every search pays for it.
-  private static boolean mayRepeatKey(Segment segment, HitIdMapping places, TopK hits) {
+  private static boolean mayHaveDuplicateKeys(Segment segment, HitIdMapping mapping, TopK hits) {
     int size = hits.size();
     if (size < 2) {
       return false;
     }
     int[] rows = new int[size];
     for (int i = 0; i < size; i++) {
-      rows[i] = places.rowOf(hits.rowAt(i));
+      rows[i] = mapping.rowOf(hits.rowAt(i));
     }
     int slots = Integer.highestOneBit(size) * 4;
     WorkScope.reserve(8L * (slots + size));
@@ -74,7 +74,7 @@ public final class DistinctSearch {
             case PrimaryKeys.Texts(String[] values) -> values[i].hashCode();
           };
       long hash =
-          ((key ^ ((long) places.elementOf(hits.rowAt(i)) << 40)) * 0x9E3779B97F4A7C15L) | 1;
+          ((key ^ ((long) mapping.elementOf(hits.rowAt(i)) << 40)) * 0x9E3779B97F4A7C15L) | 1;
       int slot = (int) (hash >>> Long.numberOfLeadingZeros(table.length - 1L));
       for (; table[slot] != 0; slot = (slot + 1) & (table.length - 1)) {
         if (table[slot] == hash) {
@@ -88,29 +88,29 @@ public final class DistinctSearch {
 
   /// Reduces `hits` to the first `k` distinct ones and returns their number.
   private static int keepDistinct(
-      Segment segment, SearchSpec spec, HitIdMapping places, TopK hits) {
-    int most = Math.min(spec.k(), hits.size());
-    WorkScope.reserve(ENTRY_BYTES * most);
-    int[] kept = new int[most];
-    float[] scores = new float[most];
+      Segment segment, SearchSpec spec, HitIdMapping mapping, TopK hits) {
+    int max = Math.min(spec.k(), hits.size());
+    WorkScope.reserve(ENTRY_BYTES * max);
+    int[] kept = new int[max];
+    float[] scores = new float[max];
     Map<Object, Integer> ranks = new HashMap<>();
-    for (int from = 0; from < hits.size() && ranks.size() < most; from += BLOCK_HITS) {
+    for (int from = 0; from < hits.size() && ranks.size() < max; from += BLOCK_HITS) {
       int[] block = new int[Math.min(BLOCK_HITS, hits.size() - from)];
       for (int i = 0; i < block.length; i++) {
         block[i] = hits.rowAt(from + i);
       }
-      Object[] identities = identities(segment, places, block);
+      Object[] identities = identities(segment, mapping, block);
       for (int i = 0; i < block.length; i++) {
         Integer rank = ranks.get(identities[i]);
         float score = hits.scoreAt(from + i);
-        if (rank == null && ranks.size() < most) {
+        if (rank == null && ranks.size() < max) {
           kept[ranks.size()] = block[i];
           scores[ranks.size()] = score;
           ranks.put(identities[i], ranks.size());
         } else if (rank != null && scores[rank] == score) {
-          int row = places.rowOf(block[i]);
+          int row = mapping.rowOf(block[i]);
           kept[rank] =
-              KeyedRows.newer(segment, places.rowOf(kept[rank]), row) == row
+              PrimaryKeyRows.newer(segment, mapping.rowOf(kept[rank]), row) == row
                   ? block[i]
                   : kept[rank];
         }
@@ -124,19 +124,19 @@ public final class DistinctSearch {
     for (int i = 0; i < ranks.size(); i++) {
       hits.replaceRow(i, kept[i]);
     }
-    WorkScope.release(ENTRY_BYTES * most);
+    WorkScope.release(ENTRY_BYTES * max);
     return ranks.size();
   }
 
   /// Returns for each hit an object that is equal for the same key and element.
-  static Object[] identities(Segment segment, HitIdMapping places, int[] hits) {
-    PrimaryKeys keys = segment.keysAt(places.rowsOf(hits));
+  static Object[] identities(Segment segment, HitIdMapping mapping, int[] hits) {
+    PrimaryKeys keys = segment.keysAt(mapping.rowsOf(hits));
     Object[] identities = new Object[hits.length];
     Arrays.setAll(
         identities,
         i ->
-            places.areElements()
-                ? List.of(keys.keyAt(i), places.elementOf(hits[i]))
+            mapping.areElements()
+                ? List.of(keys.keyAt(i), mapping.elementOf(hits[i]))
                 : keys.keyAt(i));
     return identities;
   }

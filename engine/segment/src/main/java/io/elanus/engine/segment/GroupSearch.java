@@ -27,23 +27,24 @@ public final class GroupSearch {
 
   private final GroupKey key;
   private final int size;
-  private final @Nullable List<Set<Object>> wanted;
+  private final @Nullable List<Set<Object>> targetGroups;
 
-  private GroupSearch(GroupKey key, int size, @Nullable List<Set<Object>> wanted) {
+  private GroupSearch(GroupKey key, int size, @Nullable List<Set<Object>> targetGroups) {
     this.key = key;
     this.size = size;
-    this.wanted = wanted;
+    this.targetGroups = targetGroups;
   }
 
   /// The best hit of each of the best groups, as many as the search's `k` says.
-  public static GroupSearch leaders(GroupKey key) {
+  public static GroupSearch topGroups(GroupKey key) {
     return new GroupSearch(key, 1, null);
   }
 
-  /// The best `size` hits of each group in `wanted`, which has a set for every query; groups are as
-  /// [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
-  public static GroupSearch members(GroupKey key, int size, List<Set<Object>> wanted) {
-    return new GroupSearch(key, size, List.copyOf(wanted));
+  /// The best `size` hits of each group in `targetGroups`, which has a set for every query; groups
+  /// are as [GroupKey#valueAt] has them.
+  public static GroupSearch topHitsPerGroup(
+      GroupKey key, int size, List<Set<Object>> targetGroups) {
+    return new GroupSearch(key, size, List.copyOf(targetGroups));
   }
 
   public GroupKey key() {
@@ -55,9 +56,9 @@ public final class GroupSearch {
     return size;
   }
 
-  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
+  /// The groups of rows, as [GroupKey#valueAt] has them.
   public Object[] groupsOf(Segment segment, int[] rows) {
-    return RowGroups.valuesOf(segment, key, rows);
+    return GroupOrdinals.valuesOf(segment, key, rows);
   }
 
   /// As [Segment#search], but with the hits of groups.
@@ -68,9 +69,9 @@ public final class GroupSearch {
       int fromQuery,
       int toQuery,
       TopK[] outs) {
-    if (wanted == null) {
+    if (targetGroups == null) {
       int depth = depth(spec.k());
-      segment.search(spec.deepened(depth), selection, fromQuery, toQuery, outs);
+      segment.search(spec.withK(depth), selection, fromQuery, toQuery, outs);
       for (int q = fromQuery; q < toQuery; q++) {
         try (var _ = WorkScope.temporary()) {
           new Query(segment, spec, outs, q, spec.k()).run(selection, depth);
@@ -79,11 +80,11 @@ public final class GroupSearch {
       return;
     }
     for (int q = fromQuery; q < toQuery; q++) {
-      Set<Object> groups = wanted.get(q);
+      Set<Object> groups = targetGroups.get(q);
       try (var _ = WorkScope.temporary()) {
-        Selection members = RowGroups.of(segment, key).narrow(selection, groups, false);
+        Selection members = GroupOrdinals.of(segment, key).narrow(selection, groups, false);
         int depth = depth(groups.size());
-        segment.search(spec.deepened(depth), members, q, q + 1, outs);
+        segment.search(spec.withK(depth), members, q, q + 1, outs);
         new Query(segment, spec, outs, q, groups.size()).run(members, depth);
       }
       WorkScope.reserve(outs[q].sizeBytes());
@@ -104,10 +105,10 @@ public final class GroupSearch {
     private final int query;
     private final int groups;
     private final Map<Object, Integer> counts = new HashMap<>();
-    private final Set<Object> full = new HashSet<>();
-    private final List<Hit> taken = new ArrayList<>();
+    private final Set<Object> fullGroups = new HashSet<>();
+    private final List<Hit> collected = new ArrayList<>();
     private final Set<Object> seen = new HashSet<>();
-    private final HitIdMapping places;
+    private final HitIdMapping mapping;
 
     Query(Segment segment, SearchSpec spec, TopK[] outs, int query, int groups) {
       this.segment = segment;
@@ -115,53 +116,53 @@ public final class GroupSearch {
       this.outs = outs;
       this.query = query;
       this.groups = groups;
-      this.places = segment.places(spec);
+      this.mapping = segment.hitMapping(spec);
     }
 
     /// Whether a search for more hits may find some. A row may be several hits: of elements it is
     /// only known when a search ends before its limit.
-    private boolean mayFindMore(Selection left, int depth) {
-      return places.areElements()
-          ? outs[query].size() == depth && !left.isEmpty()
-          : depth < left.cardinality();
+    private boolean mayFindMore(Selection remaining, int depth) {
+      return mapping.areElements()
+          ? outs[query].size() == depth && !remaining.isEmpty()
+          : depth < remaining.cardinality();
     }
 
     void run(Selection selection, int firstDepth) {
-      Selection left = selection;
+      Selection remaining = selection;
       int depth = firstDepth;
-      take(outs[query]);
-      while (full.size() < groups && mayFindMore(left, depth)) {
-        left = RowGroups.of(segment, key).narrow(left, full, true);
+      collect(outs[query]);
+      while (fullGroups.size() < groups && mayFindMore(remaining, depth)) {
+        remaining = GroupOrdinals.of(segment, key).narrow(remaining, fullGroups, true);
         depth = (int) Math.min(2L * depth, Integer.MAX_VALUE);
-        segment.search(spec.deepened(depth), left, query, query + 1, outs);
-        take(outs[query]);
+        segment.search(spec.withK(depth), remaining, query, query + 1, outs);
+        collect(outs[query]);
       }
       TopK out = outs[query];
-      out.reset(taken.size(), spec.metric());
-      for (Hit hit : taken) {
+      out.reset(collected.size(), spec.metric());
+      for (Hit hit : collected) {
         out.offer(hit.row, hit.score);
       }
       out.finish();
-      KeyTies.order(segment, places, out);
+      HitTieBreaker.breakTies(segment, mapping, out);
       out.trim();
     }
 
-    private void take(TopK hits) {
+    private void collect(TopK hits) {
       int[] rows = new int[hits.size()];
       for (int i = 0; i < rows.length; i++) {
         rows[i] = hits.rowAt(i);
       }
       WorkScope.reserve(24L * rows.length);
-      Object[] identities = DistinctSearch.identities(segment, places, rows);
-      Object[] values = RowGroups.valuesOf(segment, key, places.rowsOf(rows));
-      for (int i = 0; i < rows.length && full.size() < groups; i++) {
-        if (full.contains(values[i]) || !seen.add(identities[i])) {
+      Object[] identities = DistinctSearch.identities(segment, mapping, rows);
+      Object[] values = GroupOrdinals.valuesOf(segment, key, mapping.rowsOf(rows));
+      for (int i = 0; i < rows.length && fullGroups.size() < groups; i++) {
+        if (fullGroups.contains(values[i]) || !seen.add(identities[i])) {
           continue;
         }
         WorkScope.reserve(HIT_BYTES);
-        taken.add(new Hit(rows[i], hits.scoreAt(i)));
+        collected.add(new Hit(rows[i], hits.scoreAt(i)));
         if (counts.merge(values[i], 1, Integer::sum) == size) {
-          full.add(values[i]);
+          fullGroups.add(values[i]);
         }
       }
     }

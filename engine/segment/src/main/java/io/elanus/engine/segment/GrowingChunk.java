@@ -30,7 +30,7 @@ final class GrowingChunk {
   private final GrowingColumn[] columns;
   private final MemorySegment timestamps;
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
-  private final Map<FieldId, GrowingPart> parts = new ConcurrentHashMap<>();
+  private final Map<FieldId, InterimIndexSlot> indexSlots = new ConcurrentHashMap<>();
 
   GrowingChunk(List<FieldSchema> fields, int firstRow, int capacity, SegmentAllocator arena) {
     this.arena = arena;
@@ -49,30 +49,30 @@ final class GrowingChunk {
     for (int i = 0; i < columns.length; i++) {
       Column source = batch.column(ids[i]);
       if (source == null) {
-        Column filler = Defaults.column(fields.get(i), slice.count);
-        columns[i].append(filler, 0, slice.count, slice.at);
+        Column filler = DefaultColumns.column(fields.get(i), slice.count);
+        columns[i].append(filler, 0, slice.count, slice.offset);
       } else {
-        columns[i].append(source, slice.from, slice.count, slice.at);
+        columns[i].append(source, slice.from, slice.count, slice.offset);
       }
     }
     for (int i = 0; i < slice.count; i++) {
-      timestamps.set(LONG, 8L * (slice.at + i), ts);
+      timestamps.set(LONG, 8L * (slice.offset + i), ts);
     }
   }
 
-  /// Rows `from .. from + count` of a batch go to `at` within the chunk.
-  record Slice(int from, int count, int at) {}
+  /// Rows `from .. from + count` of a batch go to `offset` within the chunk.
+  record Slice(int from, int count, int offset) {}
 
   long tsAt(int index) {
     return timestamps.get(LONG, 8L * index);
   }
 
-  int slotOf(FieldId field) {
+  int columnIndexOf(FieldId field) {
     return Arrays.binarySearch(ids, field);
   }
 
-  GrowingColumn column(int slot) {
-    return columns[slot];
+  GrowingColumn column(int columnIndex) {
+    return columns[columnIndex];
   }
 
   /// The first `rows` rows, in place.
@@ -85,19 +85,19 @@ final class GrowingChunk {
   }
 
   /// A vector field of the chunk, which is full.
-  GrowingPart part(FieldId field) {
-    return parts.computeIfAbsent(
-        field, id -> new GrowingPart(firstRow, columns[slotOf(id)].view(capacity)));
+  InterimIndexSlot indexSlot(FieldId field) {
+    return indexSlots.computeIfAbsent(
+        field, id -> new InterimIndexSlot(firstRow, columns[columnIndexOf(id)].view(capacity)));
   }
 
-  long bytesHeld() {
+  long sizeBytes() {
     long total = timestamps.byteSize();
-    for (GrowingPart part : parts.values()) {
-      VectorIndex index = part.index();
+    for (InterimIndexSlot indexSlot : indexSlots.values()) {
+      VectorIndex index = indexSlot.index();
       total += index == null ? 0 : index.sizeBytes();
     }
     for (GrowingColumn column : columns) {
-      total += column.bytesHeld();
+      total += column.sizeBytes();
     }
     for (TermIndex index : terms.values()) {
       total += index.sizeBytes();
@@ -115,8 +115,8 @@ final class GrowingChunk {
 
       @Override
       public @Nullable Column column(FieldId id) {
-        int slot = slotOf(id);
-        return slot < 0 ? null : columns[slot].view(rows);
+        int columnIndex = columnIndexOf(id);
+        return columnIndex < 0 ? null : columns[columnIndex].view(rows);
       }
 
       @Override

@@ -4,8 +4,8 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.VectorOrdinals;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.index.vector.ChunkScanner;
 import io.elanus.engine.index.vector.NormWriter;
-import io.elanus.engine.index.vector.PartialScan;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;
@@ -13,8 +13,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// One field of one chunk, off-heap, in the layout of [io.elanus.base.column.Column] with room
-/// behind the last row.
+/// One field of one chunk, off-heap, in the layout of [Column] with room behind the last row.
 ///
 /// Thread-safe: one writer appends; readers use rows that were published after their append. Where
 /// a buffer is replaced by a larger one, the old one stays readable until the arena is closed.
@@ -35,9 +34,9 @@ final class GrowingColumn {
   private volatile @Nullable MemorySegment norms;
   private volatile MemorySegment data;
   private @Nullable MemorySegment validity;
-  private int places;
-  private int room;
-  private long bytesHeld;
+  private int vectorCount;
+  private int allocatedRows;
+  private long sizeBytes;
 
   /// Creates an empty column.
   ///
@@ -48,14 +47,14 @@ final class GrowingColumn {
     this.dim = field.dim();
     this.capacity = capacity;
     this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
-    boolean hasGaps = type.isVector() && width > 0 && field.isNullable();
-    this.vectorsBefore = hasGaps ? allocate(4L * (capacity / 64 + 1)) : null;
-    this.room = hasGaps || (type.isVector() && !expectFull) ? 1 : capacity;
-    long bytes = width == 0 ? (long) VARIABLE_HINT_BYTES * capacity : (long) width * room;
+    boolean omitsNulls = type.isVector() && width > 0 && field.isNullable();
+    this.vectorsBefore = omitsNulls ? allocate(4L * (capacity / 64 + 1)) : null;
+    this.allocatedRows = omitsNulls || (type.isVector() && !expectFull) ? 1 : capacity;
+    long bytes = width == 0 ? (long) VARIABLE_HINT_BYTES * capacity : (long) width * allocatedRows;
     this.data = allocate(bytes);
     this.offsets = width == 0 ? allocate(4L * (capacity + 1)) : null;
     if (NormWriter.isNeeded(type)) {
-      this.norms = allocate(4L * room);
+      this.norms = allocate(4L * allocatedRows);
       this.normWriter = new NormWriter(type, allocate(4L * dim).address());
     } else {
       this.norms = null;
@@ -68,107 +67,109 @@ final class GrowingColumn {
 
   private MemorySegment allocate(long bytes) {
     long size = Math.max(8, bytes);
-    bytesHeld += size;
+    sizeBytes += size;
     return arena.allocate(size, ALIGNMENT);
   }
 
-  long bytesHeld() {
-    return bytesHeld;
+  long sizeBytes() {
+    return sizeBytes;
   }
 
-  /// Copies rows `from .. from + count` of `source` behind the `at` rows that are here.
-  void append(Column source, int from, int count, int at) {
+  /// Copies rows `from .. from + count` of `source` behind the `targetRow` rows that are here.
+  void append(Column source, int from, int count, int targetRow) {
     if (vectorsBefore != null) {
       int first = source.placeAt(from);
       int vectors = source.placeAt(from + count) - first;
-      makeRoom(places + vectors);
-      appendFixed(source, first, vectors, places);
-      places += vectors;
+      ensureCapacity(vectorCount + vectors);
+      appendFixed(source, first, vectors, vectorCount);
+      vectorCount += vectors;
     } else if (offsets == null) {
-      makeRoom(at + count);
-      appendFixed(source, from, count, at);
+      ensureCapacity(targetRow + count);
+      appendFixed(source, from, count, targetRow);
     } else {
-      appendVariable(offsets, source, from, count, at);
+      appendVariable(offsets, source, from, count, targetRow);
     }
     if (validity != null || source.hasNulls()) {
-      appendValidity(source, from, count, at);
+      appendValidity(source, from, count, targetRow);
     }
     if (vectorsBefore != null) {
-      countVectors(vectorsBefore, source, from, count, at);
+      updateRankTable(vectorsBefore, source, from, count, targetRow);
     }
   }
 
-  private void appendFixed(Column source, int from, int count, int at) {
+  private void appendFixed(Column source, int from, int count, int targetRow) {
     long w = width;
-    MemorySegment.copy(source.data(), w * from, data, w * at, w * count);
+    MemorySegment.copy(source.data(), w * from, data, w * targetRow, w * count);
     if (norms != null && normWriter != null) {
-      RowMatrix rows = new RowMatrix(data.address(), width, dim, at + count);
-      normWriter.write(rows, at, count, norms.address() + 4L * at);
+      RowMatrix rows = new RowMatrix(data.address(), width, dim, targetRow + count);
+      normWriter.write(rows, targetRow, count, norms.address() + 4L * targetRow);
     }
   }
 
-  private void makeRoom(int vectors) {
-    if (vectors <= room) {
+  private void ensureCapacity(int vectors) {
+    if (vectors <= allocatedRows) {
       return;
     }
-    room = Math.min(capacity, Math.max(vectors, 2 * room));
+    allocatedRows = Math.min(capacity, Math.max(vectors, 2 * allocatedRows));
     MemorySegment old = data;
-    data = allocate((long) width * room).copyFrom(old);
-    MemorySegment known = norms;
-    if (known != null) {
-      norms = allocate(4L * room).copyFrom(known);
+    data = allocate((long) width * allocatedRows).copyFrom(old);
+    MemorySegment oldNorms = norms;
+    if (oldNorms != null) {
+      norms = allocate(4L * allocatedRows).copyFrom(oldNorms);
     }
   }
 
-  /// Keeps how many vectors lie before every 64th row, see [io.elanus.base.column.VectorOrdinals].
-  private void countVectors(MemorySegment before, Column source, int from, int count, int at) {
-    int start = places - (source.placeAt(from + count) - source.placeAt(from));
-    for (int row = (at + 63) & -64; row <= at + count; row += 64) {
-      int more = source.placeAt(from + row - at) - source.placeAt(from);
-      before.set(INT, 4L * (row >> 6), start + more);
+  /// Keeps how many vectors lie before every 64th row, see [VectorOrdinals].
+  private void updateRankTable(
+      MemorySegment before, Column source, int from, int count, int targetRow) {
+    int start = vectorCount - (source.placeAt(from + count) - source.placeAt(from));
+    for (int row = (targetRow + 63) & -64; row <= targetRow + count; row += 64) {
+      int added = source.placeAt(from + row - targetRow) - source.placeAt(from);
+      before.set(INT, 4L * (row >> 6), start + added);
     }
   }
 
-  private void appendVariable(MemorySegment ends, Column source, int from, int count, int at) {
+  private void appendVariable(
+      MemorySegment ends, Column source, int from, int count, int targetRow) {
     int start = source.offsetAt(from);
     int bytes = source.offsetAt(from + count) - start;
-    int base = ends.get(INT, 4L * at);
-    long need = (long) base + bytes;
-    if (need > Integer.MAX_VALUE) {
+    int base = ends.get(INT, 4L * targetRow);
+    long requiredBytes = (long) base + bytes;
+    if (requiredBytes > Integer.MAX_VALUE) {
       throw new IllegalStateException("a chunk's column of 2 GiB or more");
     }
-    if (need > data.byteSize()) {
+    if (requiredBytes > data.byteSize()) {
       MemorySegment larger =
-          allocate(Math.min(Integer.MAX_VALUE, Math.max(need, 2 * data.byteSize())));
+          allocate(Math.min(Integer.MAX_VALUE, Math.max(requiredBytes, 2 * data.byteSize())));
       MemorySegment.copy(data, 0, larger, 0, base);
       data = larger;
     }
     MemorySegment.copy(source.data(), start, data, base, bytes);
     for (int i = 1; i <= count; i++) {
-      ends.set(INT, 4L * (at + i), base + source.offsetAt(from + i) - start);
+      ends.set(INT, 4L * (targetRow + i), base + source.offsetAt(from + i) - start);
     }
   }
 
-  private void appendValidity(Column source, int from, int count, int at) {
+  private void appendValidity(Column source, int from, int count, int targetRow) {
     MemorySegment bits = validity;
     if (bits == null) {
       bits = allocate((capacity + 7) / 8);
-      for (int i = 0; i < at; i++) {
+      for (int i = 0; i < targetRow; i++) {
         set(bits, i);
       }
       validity = bits;
     }
     for (int i = 0; i < count; i++) {
       if (!source.isNull(from + i)) {
-        set(bits, at + i);
+        set(bits, targetRow + i);
       }
     }
   }
 
   private static void set(MemorySegment bits, int row) {
-    long at = row >> 3;
-    byte old = bits.get(ValueLayout.JAVA_BYTE, at);
-    bits.set(ValueLayout.JAVA_BYTE, at, (byte) (old | 1 << (row & 7)));
+    long targetRow = row >> 3;
+    byte old = bits.get(ValueLayout.JAVA_BYTE, targetRow);
+    bits.set(ValueLayout.JAVA_BYTE, targetRow, (byte) (old | 1 << (row & 7)));
   }
 
   /// The first `rows` rows as a column, in place.
@@ -186,7 +187,7 @@ final class GrowingColumn {
 
   /// The first `rows` rows of a vector column, for a scan; they are those from `firstRow` on of the
   /// segment.
-  PartialScan.Rows forScan(int rows, int firstRow) {
-    return new PartialScan.Rows(view(rows), norms, firstRow);
+  ChunkScanner.Rows forScan(int rows, int firstRow) {
+    return new ChunkScanner.Rows(view(rows), norms, firstRow);
   }
 }

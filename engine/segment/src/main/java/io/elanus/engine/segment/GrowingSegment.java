@@ -16,16 +16,16 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.engine.index.vector.ChunkScanner;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.ListOffsets;
-import io.elanus.engine.index.vector.PartialScan;
+import io.elanus.engine.index.vector.MaxSimSearcher;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
-import io.elanus.engine.index.vector.VectorLists;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -38,7 +38,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /// Rows as they arrive, in off-heap chunks that double in size. Searches scan them, but for full
-/// chunks that have got an index ([GrowingPart]).
+/// chunks that have got an index ([InterimIndexSlot]).
 ///
 /// Rows and deletes come in the order of their ticks: a delete hits rows that are here already and
 /// are older than it; a row that comes later is never older. So the rows visible at a timestamp are
@@ -49,23 +49,23 @@ public final class GrowingSegment implements Segment {
   private static final int FIRST_CHUNK_ROWS = 256;
   private static final int MAX_CHUNK_ROWS = 1 << 16;
 
-  final RowGroups.Cache groups = new RowGroups.Cache();
+  final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
   private final CollectionSchema schema;
   private final List<FieldSchema> fields;
   private final FieldSchema keyField;
-  private final boolean textKeys;
+  private final boolean stringKeys;
   private final SegmentArena arena;
   private final Cancellation retired = new Cancellation();
   private final Queue<Workspace> indexMemory = new ConcurrentLinkedQueue<>();
   private final MemoryBudget budget;
-  private final Pins pins = new Pins(this::free);
-  private final KeyTable keys;
-  private final DeleteTicks deletes;
-  private final LateOutputs late;
+  private final SegmentRefCount refCount = new SegmentRefCount(this::free);
+  private final KeyHashTable keys;
+  private final DeletedRows deletes;
+  private final FunctionBackfill backfill;
   private volatile GrowingChunk[] chunks = {};
   private volatile int rows;
   private long lastTs;
-  private long lastDeleteTick;
+  private long lastDeleteTs;
 
   /// An empty segment with the fields of `schema`.
   public GrowingSegment(CollectionSchema schema) {
@@ -76,15 +76,15 @@ public final class GrowingSegment implements Segment {
   public GrowingSegment(CollectionSchema schema, MemoryBudget budget) {
     this.budget = budget;
     this.arena = new SegmentArena(budget);
-    this.keys = new KeyTable(arena);
-    this.deletes = new DeleteTicks(arena);
-    this.late = new LateOutputs(_ -> batches(), arena, Cancellation.NONE);
+    this.keys = new KeyHashTable(arena);
+    this.deletes = new DeletedRows(arena);
+    this.backfill = new FunctionBackfill(_ -> batches(), arena, Cancellation.NONE);
     this.schema = schema;
     List<FieldSchema> sorted = new ArrayList<>(schema.fields());
     sorted.sort(Comparator.comparing(FieldSchema::id));
     this.fields = List.copyOf(sorted);
     this.keyField = schema.primaryKey();
-    this.textKeys = keyField.type() != DataType.INT64;
+    this.stringKeys = keyField.type() != DataType.INT64;
   }
 
   private void free() {
@@ -110,8 +110,8 @@ public final class GrowingSegment implements Segment {
 
   /// A change of the schema seals the segment: no rows come after it.
   @Override
-  public void follow(CollectionSchema newer) {
-    late.add(newer, id -> schema.field(id) != null);
+  public void updateSchema(CollectionSchema newer) {
+    backfill.register(newer, id -> schema.field(id) != null);
   }
 
   private List<ColumnBatch> batches() {
@@ -125,7 +125,7 @@ public final class GrowingSegment implements Segment {
 
   private @Nullable FieldSchema field(FieldId id) {
     FieldSchema own = schema.field(id);
-    return own == null ? late.field(id) : own;
+    return own == null ? backfill.field(id) : own;
   }
 
   @Override
@@ -135,39 +135,39 @@ public final class GrowingSegment implements Segment {
 
   @Override
   public boolean retain() {
-    return pins.retain();
+    return refCount.retain();
   }
 
   @Override
   public void release() {
-    pins.release();
+    refCount.release();
   }
 
   @Override
   public long memoryBytes() {
-    long total = keys.sizeBytes() + deletes.sizeBytes() + late.sizeBytes();
+    long total = keys.sizeBytes() + deletes.sizeBytes() + backfill.sizeBytes();
     for (GrowingChunk chunk : chunks) {
-      total += chunk.bytesHeld();
+      total += chunk.sizeBytes();
     }
     return total;
   }
 
   /// Copies rows that become visible at `ts`, which is not below that of earlier rows and deletes.
   /// Writer only.
-  public void append(ColumnBatch given, HybridTs ts) {
-    ColumnBatch batch = LateOutputs.complete(given, schema);
+  public void append(ColumnBatch input, HybridTs ts) {
+    ColumnBatch batch = FunctionBackfill.complete(input, schema);
     boolean inOrder =
         Long.compareUnsigned(ts.value(), lastTs) >= 0
-            && Long.compareUnsigned(ts.value(), lastDeleteTick) >= 0;
+            && Long.compareUnsigned(ts.value(), lastDeleteTs) >= 0;
     Invariant.check(inOrder, "rows at %s behind rows at %s", ts, new HybridTs(lastTs));
     lastTs = ts.value();
     int first = rows;
     int done = 0;
     while (done < batch.rows()) {
       GrowingChunk chunk = chunkFor(first + done);
-      int at = first + done - chunk.firstRow;
-      int count = Math.min(batch.rows() - done, chunk.capacity - at);
-      chunk.append(batch, fields, new GrowingChunk.Slice(done, count, at), ts.value());
+      int position = first + done - chunk.firstRow;
+      int count = Math.min(batch.rows() - done, chunk.capacity - position);
+      chunk.append(batch, fields, new GrowingChunk.Slice(done, count, position), ts.value());
       done += count;
     }
     Column keyColumn = batch.column(keyField.id());
@@ -175,15 +175,15 @@ public final class GrowingSegment implements Segment {
       throw DbException.described(ErrorCode.SERVICE_INTERNAL, "rows without primary keys");
     }
     for (int i = 0; i < batch.rows(); i++) {
-      keys.add(textKeys ? hash(keyColumn, i) : keyColumn.longAt(i), first + i);
+      keys.add(stringKeys ? hash(keyColumn, i) : keyColumn.longAt(i), first + i);
     }
     rows = first + batch.rows();
   }
 
   private GrowingChunk chunkFor(int row) {
-    GrowingChunk[] now = chunks;
-    if (now.length > 0) {
-      GrowingChunk last = now[now.length - 1];
+    GrowingChunk[] current = chunks;
+    if (current.length > 0) {
+      GrowingChunk last = current[current.length - 1];
       if (row < last.firstRow + last.capacity) {
         return last;
       }
@@ -191,8 +191,8 @@ public final class GrowingSegment implements Segment {
     int capacity = Math.clamp(row, FIRST_CHUNK_ROWS, MAX_CHUNK_ROWS);
     GrowingChunk next = new GrowingChunk(fields, row, capacity, arena);
     arena.addColumns(fields.size());
-    GrowingChunk[] more = Arrays.copyOf(now, now.length + 1);
-    more[now.length] = next;
+    GrowingChunk[] more = Arrays.copyOf(current, current.length + 1);
+    more[current.length] = next;
     chunks = more;
     return next;
   }
@@ -217,18 +217,18 @@ public final class GrowingSegment implements Segment {
   }
 
   private GrowingChunk chunkOf(int row) {
-    GrowingChunk[] now = chunks;
+    GrowingChunk[] current = chunks;
     int low = 0;
-    int high = now.length - 1;
+    int high = current.length - 1;
     while (low < high) {
       int middle = (low + high + 1) >>> 1;
-      if (now[middle].firstRow <= row) {
+      if (current[middle].firstRow <= row) {
         low = middle;
       } else {
         high = middle - 1;
       }
     }
-    return now[low];
+    return current[low];
   }
 
   /// Writer only, like [#append].
@@ -236,13 +236,13 @@ public final class GrowingSegment implements Segment {
   public void applyDeletes(PrimaryKeys deleted, long[] ticks) {
     for (int i = 0; i < ticks.length; i++) {
       long tick = ticks[i];
-      if (Long.compareUnsigned(tick, lastDeleteTick) > 0) {
-        lastDeleteTick = tick;
+      if (Long.compareUnsigned(tick, lastDeleteTs) > 0) {
+        lastDeleteTs = tick;
       }
       Lookup lookup = new Lookup(deleted, i);
       for (int row = lookup.next(); row >= 0; row = lookup.next()) {
-        long known = deletes.tickOf(row);
-        if (known != 0 && Long.compareUnsigned(known, tick) <= 0) {
+        long cached = deletes.deleteTs(row);
+        if (cached != 0 && Long.compareUnsigned(cached, tick) <= 0) {
           break; // Older rows of the key were hit by that delete too.
         }
         if (Long.compareUnsigned(rowTsAt(row), tick) < 0) {
@@ -281,19 +281,19 @@ public final class GrowingSegment implements Segment {
       return -1;
     }
 
-    private boolean isText(int found, byte[] wanted) {
+    private boolean isText(int found, byte[] expected) {
       GrowingChunk chunk = chunkOf(found);
       int index = found - chunk.firstRow;
-      Column column = chunk.column(chunk.slotOf(keyField.id())).view(index + 1);
+      Column column = chunk.column(chunk.columnIndexOf(keyField.id())).view(index + 1);
       long from = column.offsetAt(index);
-      return column.lengthBytesAt(index) == wanted.length
+      return column.lengthBytesAt(index) == expected.length
           && MemorySegment.mismatch(
                   column.data(),
                   from,
-                  from + wanted.length,
-                  MemorySegment.ofArray(wanted),
+                  from + expected.length,
+                  MemorySegment.ofArray(expected),
                   0,
-                  wanted.length)
+                  expected.length)
               < 0;
     }
   }
@@ -305,7 +305,7 @@ public final class GrowingSegment implements Segment {
 
   @Override
   public long deleteTickAt(int row) {
-    return deletes.tickOf(row);
+    return deletes.deleteTs(row);
   }
 
   @Override
@@ -315,7 +315,7 @@ public final class GrowingSegment implements Segment {
   }
 
   /// How many of the first `count` rows have a timestamp up to `ts`: they are the first ones.
-  private int prefix(int count, long ts) {
+  private int countUpTo(int count, long ts) {
     if (count == 0 || Long.compareUnsigned(rowTsAt(count - 1), ts) <= 0) {
       return count;
     }
@@ -333,21 +333,21 @@ public final class GrowingSegment implements Segment {
   }
 
   @Override
-  public Selection select(ReadPoint at, @Nullable SegmentFilter filter) {
-    int bound = prefix(rows, at.readTs().value());
+  public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    int bound = countUpTo(rows, point.readTs().value());
     if (bound == 0) {
       return Selection.all(0);
     }
-    int first = at.expired().value() == 0 ? 0 : prefix(bound, at.expired().value());
+    int first = point.expired().value() == 0 ? 0 : countUpTo(bound, point.expired().value());
     if (filter != null && filter.lookup() != null) {
-      return selectKeys(at.readTs().value(), first, bound, filter);
+      return selectKeys(point.readTs().value(), first, bound, filter);
     }
     if (filter == null && first == 0 && deletes.isEmpty()) {
       return Selection.all(bound);
     }
     long[] words = filter == null ? RowSet.all(bound).words() : evaluate(filter, bound);
     clearBefore(words, first);
-    deletes.clearDeleted(words, bound, at.readTs().value());
+    deletes.clearDeleted(words, bound, point.readTs().value());
     return Selection.of(RowSet.of(words, bound));
   }
 
@@ -375,11 +375,11 @@ public final class GrowingSegment implements Segment {
 
   private Selection selectKeys(long readTs, int first, int bound, SegmentFilter filter) {
     PrimaryKeyLookup lookup = java.util.Objects.requireNonNull(filter.lookup());
-    PrimaryKeys wanted = lookup.keys();
-    int[] found = new int[wanted.size()];
+    PrimaryKeys expected = lookup.keys();
+    int[] found = new int[expected.size()];
     int n = 0;
-    for (int i = 0; i < wanted.size(); i++) {
-      Lookup rowsOfKey = new Lookup(wanted, i);
+    for (int i = 0; i < expected.size(); i++) {
+      Lookup rowsOfKey = new Lookup(expected, i);
       for (int row = rowsOfKey.next(); row >= 0; row = rowsOfKey.next()) {
         if (row < first || row >= bound || isDeleted(row, readTs)) {
           continue;
@@ -390,14 +390,14 @@ public final class GrowingSegment implements Segment {
         found[n++] = row;
       }
     }
-    return KeyedRows.narrow(this, filter, bound, found, n);
+    return PrimaryKeyRows.applyResidualFilter(this, filter, bound, found, n);
   }
 
   private boolean isDeleted(int row, long readTs) {
     if (deletes.isEmpty()) {
       return false;
     }
-    long tick = deletes.tickOf(row);
+    long tick = deletes.deleteTs(row);
     return tick != 0 && Long.compareUnsigned(tick, readTs) <= 0;
   }
 
@@ -410,10 +410,10 @@ public final class GrowingSegment implements Segment {
     if (!selection.isEmpty()) {
       scan(spec, selection, fromQuery, toQuery, outs);
     }
-    HitIdMapping places = places(spec);
+    HitIdMapping mapping = hitMapping(spec);
     for (int q = fromQuery; q < toQuery; q++) {
       outs[q].finish();
-      KeyTies.order(this, places, outs[q]);
+      HitTieBreaker.breakTies(this, mapping, outs[q]);
     }
   }
 
@@ -423,10 +423,10 @@ public final class GrowingSegment implements Segment {
       return; // Rows that are older than the field have none.
     }
     RowSet set = selection.asSet();
-    if (spec.isOfElements(field.type())) {
-      spec.checkQueries(spec.listed(), field.dim());
+    if (spec.isElementLevel(field.type())) {
+      spec.checkQueries(spec.elementType(), field.dim());
       elements(spec, selection.bound())
-          .search(spec, set, fromQuery, toQuery, part -> exact(part.places().lists(), spec), outs);
+          .search(spec, set, fromQuery, toQuery, slot -> exact(slot.offsets().lists(), spec), outs);
       return;
     }
     spec.checkQueries(field.type(), field.dim());
@@ -434,9 +434,9 @@ public final class GrowingSegment implements Segment {
       scanLists(spec, selection.bound(), set, fromQuery, toQuery, outs);
       return;
     }
-    PartialScan scan =
-        new PartialScan(spec.queries(), spec.metric(), spec.paramsFor(IndexType.FLAT), outs);
-    GrowingColumn computed = late.column(field.id());
+    ChunkScanner scan =
+        new ChunkScanner(spec.queries(), spec.metric(), spec.paramsFor(IndexType.FLAT), outs);
+    GrowingColumn computed = backfill.column(field.id());
     if (computed != null) {
       scan.scan(computed.forScan(selection.bound(), 0), fromQuery, toQuery, set);
       return;
@@ -446,38 +446,38 @@ public final class GrowingSegment implements Segment {
       if (count <= 0) {
         break;
       }
-      GrowingPart part =
-          count == chunk.capacity && !spec.isExhaustive() ? chunk.part(field.id()) : null;
-      VectorIndex index = part == null ? null : part.index();
-      if (part != null && index != null && index.metric() == spec.metric()) {
-        searchIndex(index, chunk.firstRow, part.own(set), spec, fromQuery, toQuery, outs);
+      InterimIndexSlot slot =
+          count == chunk.capacity && !spec.isExhaustive() ? chunk.indexSlot(field.id()) : null;
+      VectorIndex index = slot == null ? null : slot.index();
+      if (slot != null && index != null && index.metric() == spec.metric()) {
+        searchIndex(index, chunk.firstRow, slot.sliceFilter(set), spec, fromQuery, toQuery, outs);
         continue;
       }
-      GrowingColumn column = chunk.column(chunk.slotOf(field.id()));
+      GrowingColumn column = chunk.column(chunk.columnIndexOf(field.id()));
       scan.scan(column.forScan(count, chunk.firstRow), fromQuery, toQuery, set);
-      if (part != null) {
-        part.scanned(toQuery - fromQuery);
+      if (slot != null) {
+        slot.recordScans(toQuery - fromQuery);
       }
     }
   }
 
-  private ListElements elements(SearchSpec spec, int bound) {
-    List<ListElements.Part> parts = new ArrayList<>();
+  private ElementSearcher elements(SearchSpec spec, int bound) {
+    List<ElementSearcher.Chunk> slots = new ArrayList<>();
     for (GrowingChunk chunk : chunks) {
       int count = Math.min(chunk.capacity, bound - chunk.firstRow);
       if (count > 0) {
-        Column lists = chunk.column(chunk.slotOf(spec.field())).view(count);
-        ListOffsets places = ListOffsets.of(lists, spec.listed());
-        parts.add(new ListElements.Part(places, chunk.source(count), chunk.firstRow));
+        Column lists = chunk.column(chunk.columnIndexOf(spec.field())).view(count);
+        ListOffsets mapping = ListOffsets.of(lists, spec.elementType());
+        slots.add(new ElementSearcher.Chunk(mapping, chunk.source(count), chunk.firstRow));
       }
     }
-    return new ListElements(parts);
+    return new ElementSearcher(slots);
   }
 
   @Override
-  public HitIdMapping places(SearchSpec spec) {
+  public HitIdMapping hitMapping(SearchSpec spec) {
     FieldSchema field = schema.field(spec.field());
-    return field == null || !spec.isOfElements(field.type())
+    return field == null || !spec.isElementLevel(field.type())
         ? HitIdMapping.ROWS
         : elements(spec, rows);
   }
@@ -490,20 +490,20 @@ public final class GrowingSegment implements Segment {
       if (count <= 0) {
         break;
       }
-      Column column = chunk.column(chunk.slotOf(spec.field())).view(count);
-      VectorLists.of(column, exact(column, spec))
+      Column column = chunk.column(chunk.columnIndexOf(spec.field())).view(count);
+      MaxSimSearcher.of(column, exact(column, spec))
           .search(spec.queries(), fromQuery, toQuery, params, chunk.firstRow, set, outs);
     }
   }
 
   private static VectorIndex exact(Column lists, SearchSpec spec) {
-    return VectorIndexBuilder.exact(lists.elements(spec.listed()), spec.metric().ofVectors());
+    return VectorIndexBuilder.exact(lists.elements(spec.elementType()), spec.metric().ofVectors());
   }
 
   @Override
-  public void countTerms(FieldId field, Selection selection, TermStatistics out) {
+  public void collectTermStatistics(FieldId field, Selection selection, TermStatistics out) {
     RowSet set = selection.asSet();
-    GrowingColumn computed = late.column(field);
+    GrowingColumn computed = backfill.column(field);
     if (computed != null) {
       out.add(computed.view(selection.bound()), 0, set);
       return;
@@ -513,7 +513,7 @@ public final class GrowingSegment implements Segment {
       if (count <= 0) {
         break;
       }
-      out.add(chunk.column(chunk.slotOf(field)).view(count), chunk.firstRow, set);
+      out.add(chunk.column(chunk.columnIndexOf(field)).view(count), chunk.firstRow, set);
     }
   }
 
@@ -544,25 +544,25 @@ public final class GrowingSegment implements Segment {
     int published = rows;
     for (GrowingChunk chunk : chunks) {
       boolean isFull = chunk.firstRow + chunk.capacity <= published;
-      indexed += isFull && chunk.part(field).index() != null ? chunk.capacity : 0;
+      indexed += isFull && chunk.indexSlot(field).index() != null ? chunk.capacity : 0;
     }
     return indexed;
   }
 
   /// Parts of a vector field that have been scanned often enough for an index to be worth its
   /// build. Each is answered once, to whoever builds it, holding the segment meanwhile.
-  public List<GrowingPart> takeForIndex(FieldId field) {
+  public List<InterimIndexSlot> claimIndexBuilds(FieldId field) {
     if (schema.field(field) == null) {
       return List.of();
     }
-    List<GrowingPart> parts = new ArrayList<>(0);
+    List<InterimIndexSlot> slots = new ArrayList<>(0);
     int published = rows;
     for (GrowingChunk chunk : chunks) {
-      if (chunk.firstRow + chunk.capacity <= published && chunk.part(field).takeForIndex()) {
-        parts.add(chunk.part(field));
+      if (chunk.firstRow + chunk.capacity <= published && chunk.indexSlot(field).tryClaimBuild()) {
+        slots.add(chunk.indexSlot(field));
       }
     }
-    return parts;
+    return slots;
   }
 
   @Override
@@ -570,35 +570,35 @@ public final class GrowingSegment implements Segment {
     if (limit == 0 || selection.isEmpty()) {
       return new int[0];
     }
-    return KeyedRows.firstByKey(this, selection.toRows(), limit);
+    return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
   }
 
   @Override
-  public PrimaryKeys keysAt(int[] wanted) {
+  public PrimaryKeys keysAt(int[] rowIds) {
     ChunkCursor cursor = new ChunkCursor(keyField.id());
-    if (textKeys) {
-      KeyedRows.reserveStrings(cursor, wanted);
-      String[] values = new String[wanted.length];
-      for (int i = 0; i < wanted.length; i++) {
-        values[i] = cursor.columnAt(wanted[i]).textAt(cursor.index());
+    if (stringKeys) {
+      PrimaryKeyRows.reserveStrings(cursor, rowIds);
+      String[] values = new String[rowIds.length];
+      for (int i = 0; i < rowIds.length; i++) {
+        values[i] = cursor.columnAt(rowIds[i]).textAt(cursor.index());
       }
       return PrimaryKeys.of(values);
     }
-    long[] values = new long[wanted.length];
-    for (int i = 0; i < wanted.length; i++) {
-      values[i] = cursor.columnAt(wanted[i]).longAt(cursor.index());
+    long[] values = new long[rowIds.length];
+    for (int i = 0; i < rowIds.length; i++) {
+      values[i] = cursor.columnAt(rowIds[i]).longAt(cursor.index());
     }
     return PrimaryKeys.of(values);
   }
 
   @Override
   public FieldReader reader(FieldSchema field) {
-    GrowingColumn computed = late.column(field.id());
+    GrowingColumn computed = backfill.column(field.id());
     if (computed != null) {
       return FieldReader.of(computed.view(rows));
     }
     if (schema.field(field.id()) == null) {
-      return Defaults.reader(field);
+      return DefaultColumns.reader(field);
     }
     return new ChunkCursor(field.id());
   }
@@ -615,16 +615,22 @@ public final class GrowingSegment implements Segment {
     }
 
     Column columnAt(int row) {
-      GrowingChunk at = chunk;
-      Column known = column;
-      if (at == null || known == null || row < at.firstRow || row - at.firstRow >= known.rows()) {
-        at = chunkOf(row);
-        known = at.column(at.slotOf(field)).view(Math.min(at.capacity, rows - at.firstRow));
-        chunk = at;
-        column = known;
+      GrowingChunk position = chunk;
+      Column cached = column;
+      if (position == null
+          || cached == null
+          || row < position.firstRow
+          || row - position.firstRow >= cached.rows()) {
+        position = chunkOf(row);
+        cached =
+            position
+                .column(position.columnIndexOf(field))
+                .view(Math.min(position.capacity, rows - position.firstRow));
+        chunk = position;
+        column = cached;
       }
-      index = row - at.firstRow;
-      return known;
+      index = row - position.firstRow;
+      return cached;
     }
 
     @Override

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 public final class LazyIndex<T> {
   private final Object lock = new Object();
   private final Supplier<T> opener;
-  private final Consumer<DbException> damaged;
-  private volatile boolean tried;
+  private final Consumer<DbException> onFailure;
+  private volatile boolean attempted;
   private volatile @Nullable T index;
 
-  /// `damaged` hears why the index can't be read, once.
-  public LazyIndex(Supplier<T> opener, Consumer<DbException> damaged) {
+  /// `onFailure` hears why the index can't be read, once.
+  public LazyIndex(Supplier<T> opener, Consumer<DbException> onFailure) {
     this.opener = opener;
-    this.damaged = damaged;
+    this.onFailure = onFailure;
   }
 
   /// One that is open.
@@ -33,15 +33,15 @@ public final class LazyIndex<T> {
   /// Opens the index if that hasn't been tried yet, which reads all of it. Null when it can't be
   /// read.
   public @Nullable T get() {
-    if (!tried) {
+    if (!attempted) {
       synchronized (lock) {
-        if (!tried) {
+        if (!attempted) {
           try (var _ = WorkScope.detached()) {
             index = opener.get();
           } catch (DbException e) {
-            damaged.accept(e);
+            onFailure.accept(e);
           }
-          tried = true;
+          attempted = true;
         }
       }
     }
@@ -49,7 +49,7 @@ public final class LazyIndex<T> {
   }
 
   /// The index if it is open; null else.
-  @Nullable T opened() {
+  @Nullable T getIfOpen() {
     return index;
   }
 }

@@ -40,9 +40,9 @@ final class MappedFile {
   /// Errors naming the object: DATA_INTEGRITY when it does not fit the manifest,
   /// SEGMENT_LOAD_FAILED when it is missing, OPERATION_UNSUPPORTED when a newer version wrote it.
   static MappedFile open(SegmentMemory memory, StoredFile stored, FileEntry entry, int rows) {
-    MemorySegment bytes = ColumnFiles.openOrFail(memory, stored);
+    MemorySegment bytes = SegmentObjects.openOrFail(memory, stored);
     if (bytes.byteSize() != entry.sizeBytes()) {
-      throw SegmentManifest.damaged(
+      throw SegmentManifest.corrupt(
           stored.key(), bytes.byteSize() + " bytes instead of " + entry.sizeBytes());
     }
     MappedFile file = new MappedFile(stored, entry, bytes);
@@ -51,25 +51,25 @@ final class MappedFile {
   }
 
   private void checkHeader(int rows) {
-    boolean begins =
+    boolean hasMagic =
         bytes.byteSize() >= SegmentFormat.HEADER_BYTES && bytes.get(INT, 0) == SegmentFormat.MAGIC;
-    if (begins && bytes.get(INT, 4) != SegmentFormat.VERSION) {
+    if (hasMagic && bytes.get(INT, 4) != SegmentFormat.VERSION) {
       verify(); // Tells a flipped bit from a newer version.
       SegmentManifest.checkVersion(key, bytes.get(INT, 4), SegmentFormat.VERSION);
     }
-    boolean fits =
-        begins
+    boolean matches =
+        hasMagic
             && bytes.get(LONG, 8) == entry.field().value()
             && bytes.get(INT, 16) == entry.type()
             && bytes.get(INT, 20) == entry.dim()
             && bytes.get(INT, 24) == rows;
-    if (!fits) {
-      throw SegmentManifest.damaged(key, "its header does not fit the manifest");
+    if (!matches) {
+      throw SegmentManifest.corrupt(key, "its header does not fit the manifest");
     }
     for (int section = 0; section < SegmentManifest.SECTIONS; section++) {
       long end = entry.offsetOf(section) + entry.lengthOf(section);
       if (end > bytes.byteSize()) {
-        throw SegmentManifest.damaged(key, "a section ends behind the file");
+        throw SegmentManifest.corrupt(key, "a section ends behind the file");
       }
     }
   }
@@ -98,7 +98,7 @@ final class MappedFile {
   MemorySegment sectionOrFail(int section) {
     MemorySegment found = section(section);
     if (found == null) {
-      throw SegmentManifest.damaged(key, "section " + section + " is missing");
+      throw SegmentManifest.corrupt(key, "section " + section + " is missing");
     }
     return found;
   }
@@ -113,19 +113,19 @@ final class MappedFile {
       return;
     }
     synchronized (lock) {
-      int[] sums = entry.blockSums();
-      if (blocksUntil(bytes.byteSize()) != sums.length) {
-        throw SegmentManifest.damaged(
-            key, sums.length + " checksums for " + blocksUntil(bytes.byteSize()) + " blocks");
+      int[] checksums = entry.blockChecksums();
+      if (blocksUntil(bytes.byteSize()) != checksums.length) {
+        throw SegmentManifest.corrupt(
+            key, checksums.length + " checksums for " + blocksUntil(bytes.byteSize()) + " blocks");
       }
       int to = (int) blocksUntil(offset + length);
       int block = verifiedBlocks.nextClearBit((int) (offset / SegmentFormat.BLOCK_BYTES));
       while (block < to) {
-        verify(block, sums[block]);
+        verify(block, checksums[block]);
         verifiedBlocks.set(block);
         block = verifiedBlocks.nextClearBit(block);
       }
-      verified = verifiedBlocks.cardinality() == sums.length;
+      verified = verifiedBlocks.cardinality() == checksums.length;
     }
   }
 
@@ -133,13 +133,13 @@ final class MappedFile {
     return (offset + SegmentFormat.BLOCK_BYTES - 1) / SegmentFormat.BLOCK_BYTES;
   }
 
-  private void verify(int block, int sum) {
+  private void verify(int block, int checksum) {
     long from = (long) block * SegmentFormat.BLOCK_BYTES;
     long length = Math.min(SegmentFormat.BLOCK_BYTES, bytes.byteSize() - from);
     CRC32C crc = new CRC32C();
     crc.update(bytes.asSlice(from, length).asByteBuffer());
-    if ((int) crc.getValue() != sum) {
-      throw SegmentManifest.damaged(key, "checksum of block " + block + " does not match");
+    if ((int) crc.getValue() != checksum) {
+      throw SegmentManifest.corrupt(key, "checksum of block " + block + " does not match");
     }
   }
 }

@@ -16,10 +16,10 @@ public record ReadPoint(HybridTs readTs, HybridTs expired) {
     if (ttlMs <= 0) {
       return at(readTs);
     }
-    long diesAtMs = readTs.physicalMs() - ttlMs;
-    return diesAtMs <= 0
+    long cutoffMs = readTs.physicalMs() - ttlMs;
+    return cutoffMs <= 0
         ? at(readTs)
-        : new ReadPoint(readTs, HybridTs.of(diesAtMs, HybridTs.LOGICAL_MASK));
+        : new ReadPoint(readTs, HybridTs.of(cutoffMs, HybridTs.LOGICAL_MASK));
   }
 
   /// The same read without rows up to `tick`.

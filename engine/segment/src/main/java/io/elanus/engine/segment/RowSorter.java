@@ -70,11 +70,12 @@ public final class RowSorter {
   private int compareStrings(int a, int b) {
     MemorySegment first = stringAt(a);
     MemorySegment second = stringAt(b);
-    long at = first.mismatch(second);
-    return at < 0 || at == first.byteSize() || at == second.byteSize()
+    long position = first.mismatch(second);
+    return position < 0 || position == first.byteSize() || position == second.byteSize()
         ? Long.compare(first.byteSize(), second.byteSize())
         : Byte.compareUnsigned(
-            first.get(ValueLayout.JAVA_BYTE, at), second.get(ValueLayout.JAVA_BYTE, at));
+            first.get(ValueLayout.JAVA_BYTE, position),
+            second.get(ValueLayout.JAVA_BYTE, position));
   }
 
   private MemorySegment stringAt(int position) {

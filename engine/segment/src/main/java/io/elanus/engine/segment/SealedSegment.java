@@ -17,13 +17,13 @@ import io.elanus.engine.expr.eval.IndexPlan;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.ListOffsets;
+import io.elanus.engine.index.vector.MaxSimSearcher;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
-import io.elanus.engine.index.vector.VectorLists;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.engine.text.terms.PackedTerms;
@@ -55,9 +55,9 @@ public final class SealedSegment implements Segment {
   /// Candidates up to one of so many rows are fetched one by one, more are tested in place.
   private static final int FEW_ROWS = 64;
 
-  final RowGroups.Cache groups = new RowGroups.Cache();
+  final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
   private final SegmentManifest manifest;
-  private final Pins pins;
+  private final SegmentRefCount refCount;
   private final Map<FieldId, MappedFile> files = new TreeMap<>();
   private final Map<FieldId, MappedFile> termFiles = new TreeMap<>();
   private final MappedFile keysFile;
@@ -65,14 +65,14 @@ public final class SealedSegment implements Segment {
   private final Map<FieldId, ZoneMap> zones = new ConcurrentHashMap<>();
   private final Map<FlatKey, VectorIndex> flats = new ConcurrentHashMap<>();
   private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
-  private final DeleteTicks deletes;
+  private final DeletedRows deletes;
   private final SegmentArena arena;
-  private final LateOutputs late;
+  private final FunctionBackfill late;
   private final Object indexLock = new Object();
   private final ColumnSource source = new Source();
   private volatile Map<FieldId, LazyIndex<VectorIndex>> indexes = Map.of();
   private volatile Map<String, FieldIndex> fieldIndexes = Map.of();
-  private volatile @Nullable KeyIndex keyIndex;
+  private volatile @Nullable SortedKeyIndex keyIndex;
   private volatile @Nullable Column stampColumn;
 
   private final AtomicReferenceArray<@Nullable FilterRows> filterRows =
@@ -92,7 +92,7 @@ public final class SealedSegment implements Segment {
     MappedFile keys = null;
     for (SegmentManifest.FileEntry entry : manifest.files()) {
       MappedFile file =
-          MappedFile.open(memory, manifest.stored(path, entry), entry, manifest.rows());
+          MappedFile.open(memory, manifest.describe(path, entry), entry, manifest.rows());
       if (entry.name().equals(SegmentFormat.KEYS)) {
         keys = file;
       } else if (entry.isTerms()) {
@@ -102,14 +102,14 @@ public final class SealedSegment implements Segment {
       }
     }
     if (keys == null || !files.containsKey(CollectionSchema.TIMESTAMP)) {
-      throw SegmentManifest.damaged(path, "keys or timestamps are not in the manifest");
+      throw SegmentManifest.corrupt(path, "keys or timestamps are not in the manifest");
     }
     this.keysFile = keys;
     this.arena = new SegmentArena(memory.budget());
-    this.deletes = new DeleteTicks(arena);
-    this.late = new LateOutputs(this::inputsOf, arena, memory.cancellation());
-    this.pins =
-        new Pins(() -> {
+    this.deletes = new DeletedRows(arena);
+    this.late = new FunctionBackfill(this::inputsOf, arena, memory.cancellation());
+    this.refCount =
+        new SegmentRefCount(() -> {
           arena.close();
           memory.close();
         });
@@ -126,7 +126,7 @@ public final class SealedSegment implements Segment {
   public static SealedSegment open(ObjectStore store, String path, SegmentMemory memory) {
     try {
       String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
-      SegmentManifest manifest = SegmentManifest.decode(key, ColumnFiles.getOrFail(store, key));
+      SegmentManifest manifest = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
       return new SealedSegment(path, manifest, memory);
     } catch (RuntimeException e) {
       memory.close();
@@ -172,26 +172,26 @@ public final class SealedSegment implements Segment {
 
   @Override
   public boolean retain() {
-    return pins.retain();
+    return refCount.retain();
   }
 
   @Override
   public void release() {
-    pins.release();
+    refCount.release();
   }
 
   @Override
   public long memoryBytes() {
     long total = manifest.sizeBytes() + deletes.sizeBytes() + late.sizeBytes();
     for (LazyIndex<VectorIndex> one : indexes.values()) {
-      VectorIndex index = one.opened();
+      VectorIndex index = one.getIfOpen();
       total += index == null ? 0 : index.sizeBytes();
     }
     for (TermIndex index : terms.values()) {
       total += index.sizeBytes();
     }
     for (FieldIndex one : fieldIndexes.values()) {
-      ScalarIndex index = one.index.opened();
+      ScalarIndex index = one.index.getIfOpen();
       total += index == null ? 0 : index.sizeBytes();
     }
     return total;
@@ -204,8 +204,8 @@ public final class SealedSegment implements Segment {
   }
 
   @Override
-  public void follow(CollectionSchema schema) {
-    late.add(schema, files::containsKey);
+  public void updateSchema(CollectionSchema schema) {
+    late.register(schema, files::containsKey);
   }
 
   private List<ColumnBatch> inputsOf(TextFunction function) {
@@ -221,9 +221,9 @@ public final class SealedSegment implements Segment {
   /// The column of a field, in place when it is stored; null when the segment is older than the
   /// field and no function fills it.
   public @Nullable Column column(FieldId field) {
-    Column known = columns.get(field);
-    if (known != null) {
-      return known;
+    Column cached = columns.get(field);
+    if (cached != null) {
+      return cached;
     }
     MappedFile file = files.get(field);
     if (file != null) {
@@ -244,7 +244,7 @@ public final class SealedSegment implements Segment {
     }
     Column column = Column.fixed(type, entry.dim(), rows(), data, validity);
     if (data.byteSize() != (long) column.placeAt(rows()) * type.widthBytes(entry.dim())) {
-      throw SegmentManifest.damaged(file.key(), "its data has the wrong length");
+      throw SegmentManifest.corrupt(file.key(), "its data has the wrong length");
     }
     return column;
   }
@@ -268,18 +268,18 @@ public final class SealedSegment implements Segment {
   }
 
   private Column timestamps() {
-    Column known = stampColumn;
-    if (known == null) {
-      known = columnOrFail(CollectionSchema.TIMESTAMP);
-      stampColumn = known;
+    Column cached = stampColumn;
+    if (cached == null) {
+      cached = columnOrFail(CollectionSchema.TIMESTAMP);
+      stampColumn = cached;
     }
-    return known;
+    return cached;
   }
 
   private @Nullable ZoneMap zonesOf(FieldId field) {
-    ZoneMap known = zones.get(field);
-    if (known != null) {
-      return known;
+    ZoneMap cached = zones.get(field);
+    if (cached != null) {
+      return cached;
     }
     MappedFile file = files.get(field);
     if (file == null || !file.entry().has(SegmentManifest.ZONES)) {
@@ -289,39 +289,39 @@ public final class SealedSegment implements Segment {
         field, id -> new ZoneMap(file.sectionOrFail(SegmentManifest.ZONES), zoneCount()));
   }
 
-  private KeyIndex keyIndex() {
-    KeyIndex known = keyIndex;
-    if (known == null) {
+  private SortedKeyIndex keyIndex() {
+    SortedKeyIndex cached = keyIndex;
+    if (cached == null) {
       var rows = keysFile.sectionOrFail(SegmentManifest.OFFSETS);
       var sorted = keysFile.section(SegmentManifest.DATA);
-      known =
+      cached =
           sorted == null
-              ? KeyIndex.ofTexts(columnOrFail(manifest.keyField()), rows)
-              : KeyIndex.ofLongs(sorted, rows, rows());
-      keyIndex = known;
+              ? SortedKeyIndex.ofStrings(columnOrFail(manifest.keyField()), rows)
+              : SortedKeyIndex.ofLongs(sorted, rows, rows());
+      keyIndex = cached;
     }
-    return known;
+    return cached;
   }
 
-  /// Makes an index of a field, which [#attachIndex] may then swap in. `maker` gets
-  /// [io.elanus.base.column.Column#vectors], or the lists if it has these.
-  public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> maker) {
+  /// Makes an index of a field, which [#attachIndex] may then swap in. `opener` gets
+  /// [Column#vectors], or the lists if it has these.
+  public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> opener) {
     Column vectors = columnOrFail(field).vectors();
-    VectorIndex index = maker.apply(vectors);
+    VectorIndex index = opener.apply(vectors);
     int count =
         vectors.type() == DataType.ARRAY_OF_VECTOR
             ? vectors.elements(index.vectors().type()).rows()
             : vectors.rows();
     if (index.rows() != count || index.dim() != vectors.dim()) {
-      throw SegmentManifest.damaged(
+      throw SegmentManifest.corrupt(
           "index of field " + field, index.rows() + " rows instead of " + count);
     }
     return index;
   }
 
   /// Swaps in an index that is open.
-  public void attachIndex(FieldId field, Function<Column, VectorIndex> maker) {
-    attachIndex(field, LazyIndex.of(openIndex(field, maker)));
+  public void attachIndex(FieldId field, Function<Column, VectorIndex> opener) {
+    attachIndex(field, LazyIndex.of(openIndex(field, opener)));
   }
 
   /// Swaps in an index of a field. Running searches keep the one that they have.
@@ -334,7 +334,7 @@ public final class SealedSegment implements Segment {
   }
 
   /// Adds an index that filters may use from now on, under a name of its own.
-  public void attachFilterIndex(String name, FieldId field, LazyIndex<ScalarIndex> index) {
+  public void attachScalarIndex(String name, FieldId field, LazyIndex<ScalarIndex> index) {
     synchronized (indexLock) {
       Map<String, FieldIndex> next = new TreeMap<>(fieldIndexes);
       next.put(name, new FieldIndex(field, index));
@@ -343,7 +343,7 @@ public final class SealedSegment implements Segment {
   }
 
   /// Lets go of the filters' indexes whose name isn't in `names`.
-  public void keepFilterIndexes(Set<String> names) {
+  public void retainScalarIndexes(Set<String> names) {
     synchronized (indexLock) {
       Map<String, FieldIndex> next = new TreeMap<>(fieldIndexes);
       next.keySet().retainAll(names);
@@ -357,7 +357,7 @@ public final class SealedSegment implements Segment {
   }
 
   /// [#plan] in words; `keys` when the filter names primary keys, `scan` when it tests the rows.
-  public String planOf(SegmentFilter filter) {
+  public String describePlan(SegmentFilter filter) {
     IndexPlan plan = filter.lookup() == null ? plan(filter) : null;
     return filter.lookup() != null ? "keys" : plan == null ? "scan" : plan.toString();
   }
@@ -388,15 +388,15 @@ public final class SealedSegment implements Segment {
 
   @Override
   public void applyDeletes(PrimaryKeys keys, long[] ticks) {
-    KeyIndex index = keyIndex();
+    SortedKeyIndex index = keyIndex();
     for (int i = 0; i < ticks.length; i++) {
-      int at = index.lowerBound(keys, i);
-      while (index.isAt(at, keys, i)) {
-        int row = index.rowAt(at);
+      int position = index.lowerBound(keys, i);
+      while (index.matchesAt(position, keys, i)) {
+        int row = index.rowAt(position);
         if (Long.compareUnsigned(rowTsAt(row), ticks[i]) < 0) {
           deletes.add(row, ticks[i]);
         }
-        at++;
+        position++;
       }
     }
   }
@@ -408,7 +408,7 @@ public final class SealedSegment implements Segment {
 
   @Override
   public long deleteTickAt(int row) {
-    return deletes.tickOf(row);
+    return deletes.deleteTs(row);
   }
 
   @Override
@@ -417,19 +417,19 @@ public final class SealedSegment implements Segment {
   }
 
   /// Whether the point covers the timestamps of all rows.
-  private boolean coversAll(ReadPoint at) {
-    return at.readTs().isAtLeast(manifest.maxTs()) && manifest.minTs().isAfter(at.expired());
+  private boolean coversAll(ReadPoint point) {
+    return point.readTs().isAtLeast(manifest.maxTs()) && manifest.minTs().isAfter(point.expired());
   }
 
-  private boolean coversNone(ReadPoint at) {
+  private boolean coversNone(ReadPoint point) {
     return rows() == 0
-        || manifest.minTs().isAfter(at.readTs())
-        || at.expired().isAtLeast(manifest.maxTs());
+        || manifest.minTs().isAfter(point.readTs())
+        || point.expired().isAtLeast(manifest.maxTs());
   }
 
   @Override
   public boolean mayMatch(@Nullable SegmentFilter filter) {
-    if (filter == null || filter.zoneTests().isEmpty()) {
+    if (filter == null || filter.zonePredicates().isEmpty()) {
       return true;
     }
     for (int zone = 0; zone < zoneCount(); zone++) {
@@ -445,15 +445,15 @@ public final class SealedSegment implements Segment {
   }
 
   @Override
-  public Selection select(ReadPoint at, @Nullable SegmentFilter filter) {
-    if (coversNone(at)) {
+  public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    if (coversNone(point)) {
       return Selection.ofList(rows(), new int[0]);
     }
     if (filter != null && filter.lookup() != null) {
-      return selectKeys(at, filter, filter.lookup());
+      return selectKeys(point, filter, filter.lookup());
     }
-    RowSet visible = deletes.visible(rows(), at.readTs().value());
-    boolean all = coversAll(at);
+    RowSet visible = deletes.visible(rows(), point.readTs().value());
+    boolean all = coversAll(point);
     if (filter == null && all) {
       return visible == null ? Selection.all(rows()) : Selection.of(visible);
     }
@@ -469,15 +469,15 @@ public final class SealedSegment implements Segment {
       }
     }
     if (!all) {
-      clearUncovered(words, at);
+      clearUncovered(words, point);
     }
     return Selection.of(RowSet.of(words, rows()));
   }
 
-  private void clearUncovered(long[] words, ReadPoint at) {
+  private void clearUncovered(long[] words, ReadPoint point) {
     Column stamps = timestamps();
     for (int row = 0; row < rows(); row++) {
-      if (!at.covers(stamps.longAt(row))) {
+      if (!point.covers(stamps.longAt(row))) {
         words[row >> 6] &= ~(1L << row);
       }
     }
@@ -486,9 +486,9 @@ public final class SealedSegment implements Segment {
   /// The rows that pass, from the last few filters' or evaluated now: a filter is often used again.
   private RowSet passing(SegmentFilter filter) {
     for (int i = 0; i < CACHED_FILTERS; i++) {
-      FilterRows known = filterRows.get(i);
-      if (known != null && known.filter == filter) {
-        return known.rows;
+      FilterRows cached = filterRows.get(i);
+      if (cached != null && cached.filter == filter) {
+        return cached.rows;
       }
     }
     IndexPlan plan = plan(filter);
@@ -542,7 +542,7 @@ public final class SealedSegment implements Segment {
   }
 
   private boolean mayMatch(SegmentFilter filter, int zone) {
-    for (ZonePredicate test : filter.zoneTests()) {
+    for (ZonePredicate test : filter.zonePredicates()) {
       ZoneMap of = zonesOf(test.field());
       if (of != null && !test.mayMatch(of, zone)) {
         return false;
@@ -552,35 +552,35 @@ public final class SealedSegment implements Segment {
   }
 
   private Selection selectKeys(ReadPoint point, SegmentFilter filter, PrimaryKeyLookup lookup) {
-    KeyIndex index = keyIndex();
+    SortedKeyIndex index = keyIndex();
     PrimaryKeys keys = lookup.keys();
     int[] found = new int[keys.size()];
     int n = 0;
     for (int i = 0; i < keys.size(); i++) {
-      int at = index.lowerBound(keys, i);
-      while (index.isAt(at, keys, i)) {
-        int row = index.rowAt(at);
+      int position = index.lowerBound(keys, i);
+      while (index.matchesAt(position, keys, i)) {
+        int row = index.rowAt(position);
         if (isVisible(row, point)) {
           if (n == found.length) {
             found = Arrays.copyOf(found, 2 * n);
           }
           found[n++] = row;
         }
-        at++;
+        position++;
       }
     }
-    return KeyedRows.narrow(this, filter, rows(), found, n);
+    return PrimaryKeyRows.applyResidualFilter(this, filter, rows(), found, n);
   }
 
-  private boolean isVisible(int row, ReadPoint at) {
-    if (!coversAll(at) && !at.covers(rowTsAt(row))) {
+  private boolean isVisible(int row, ReadPoint point) {
+    if (!coversAll(point) && !point.covers(rowTsAt(row))) {
       return false;
     }
     if (deletes.isEmpty()) {
       return true;
     }
-    long deleted = deletes.tickOf(row);
-    return deleted == 0 || Long.compareUnsigned(deleted, at.readTs().value()) > 0;
+    long deleted = deletes.deleteTs(row);
+    return deleted == 0 || Long.compareUnsigned(deleted, point.readTs().value()) > 0;
   }
 
   @Override
@@ -602,57 +602,57 @@ public final class SealedSegment implements Segment {
     spec.checkQueries(index.vectors().type(), index.dim());
     SearchParams params = spec.paramsFor(index.type());
     RowSet set = selection.asSet();
-    VectorOrdinals places = column.places();
-    if (places != null && set != null) {
-      set = RowSet.of(places.placesOf(set.words(), 0), places.count());
+    VectorOrdinals ordinals = column.places();
+    if (ordinals != null && set != null) {
+      set = RowSet.of(ordinals.placesOf(set.words(), 0), ordinals.count());
     }
     spec.searcher(index).searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
     for (int q = fromQuery; q < toQuery; q++) {
-      if (places != null) {
-        outs[q].renumber(places::rowAt);
+      if (ordinals != null) {
+        outs[q].renumber(ordinals::rowAt);
       }
-      KeyTies.order(this, HitIdMapping.ROWS, outs[q]);
+      HitTieBreaker.breakTies(this, HitIdMapping.ROWS, outs[q]);
     }
   }
 
   /// By lists of vectors, or for single elements.
   private void searchLists(
       SearchSpec spec, Column column, @Nullable RowSet set, int from, int to, TopK[] outs) {
-    boolean isOfElements = spec.isOfElements(column.type());
-    spec.checkQueries(isOfElements ? spec.listed() : column.type(), column.dim());
+    boolean isOfElements = spec.isElementLevel(column.type());
+    spec.checkQueries(isOfElements ? spec.elementType() : column.type(), column.dim());
     for (int q = from; q < to; q++) {
       outs[q].reset(spec.k(), spec.metric());
     }
     MetricType metric = spec.metric().ofVectors();
-    VectorIndex index = indexFor(spec.field(), metric, column.elements(spec.listed()));
+    VectorIndex index = indexFor(spec.field(), metric, column.elements(spec.elementType()));
     if (isOfElements) {
       elements(spec, column).search(spec, set, from, to, part -> index, outs);
     } else {
       SearchParams params = spec.paramsFor(index.type());
-      VectorLists.of(column, index).search(spec.queries(), from, to, params, 0, set, outs);
+      MaxSimSearcher.of(column, index).search(spec.queries(), from, to, params, 0, set, outs);
     }
-    HitIdMapping places = places(spec);
+    HitIdMapping mapping = hitMapping(spec);
     for (int q = from; q < to; q++) {
       outs[q].finish();
-      KeyTies.order(this, places, outs[q]);
+      HitTieBreaker.breakTies(this, mapping, outs[q]);
     }
   }
 
-  private ListElements elements(SearchSpec spec, Column lists) {
-    ListOffsets places = ListOffsets.of(lists, spec.listed());
-    return new ListElements(List.of(new ListElements.Part(places, source, 0)));
+  private ElementSearcher elements(SearchSpec spec, Column lists) {
+    ListOffsets offsets = ListOffsets.of(lists, spec.elementType());
+    return new ElementSearcher(List.of(new ElementSearcher.Chunk(offsets, source, 0)));
   }
 
   @Override
-  public HitIdMapping places(SearchSpec spec) {
+  public HitIdMapping hitMapping(SearchSpec spec) {
     Column column = column(spec.field());
-    return column == null || !spec.isOfElements(column.type())
+    return column == null || !spec.isElementLevel(column.type())
         ? HitIdMapping.ROWS
         : elements(spec, column);
   }
 
   @Override
-  public void countTerms(FieldId field, Selection selection, TermStatistics out) {
+  public void collectTermStatistics(FieldId field, Selection selection, TermStatistics out) {
     if (!selection.isEmpty()) {
       out.add(indexFor(field, MetricType.BM25), selection.asSet());
     }
@@ -665,25 +665,25 @@ public final class SealedSegment implements Segment {
     }
     int matching = selection.cardinality();
     if (matching < rows() / 16) {
-      return KeyedRows.firstByKey(this, selection.toRows(), limit);
+      return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
     }
-    KeyIndex index = keyIndex();
+    SortedKeyIndex index = keyIndex();
     int[] first = new int[(int) (limit < 0 ? matching : Math.min(limit, matching))];
     int n = 0;
     int previous = -1;
-    for (int at = 0; at < index.size; at++) {
-      int row = index.rowAt(at);
+    for (int position = 0; position < index.size; position++) {
+      int row = index.rowAt(position);
       if (!selection.contains(row)) {
         continue;
       }
-      if (n > 0 && index.isSameKey(previous, at)) {
-        first[n - 1] = KeyedRows.newer(this, first[n - 1], row);
+      if (n > 0 && index.isSameKey(previous, position)) {
+        first[n - 1] = PrimaryKeyRows.newer(this, first[n - 1], row);
       } else if (n == first.length) {
         break;
       } else {
         first[n++] = row;
       }
-      previous = at;
+      previous = position;
     }
     return Arrays.copyOf(first, n);
   }
@@ -698,7 +698,7 @@ public final class SealedSegment implements Segment {
       }
       return PrimaryKeys.of(values);
     }
-    KeyedRows.reserveStrings(FieldReader.of(keys), rows);
+    PrimaryKeyRows.reserveStrings(FieldReader.of(keys), rows);
     String[] values = new String[rows.length];
     for (int i = 0; i < rows.length; i++) {
       values[i] = keys.textAt(rows[i]);
@@ -709,7 +709,7 @@ public final class SealedSegment implements Segment {
   @Override
   public FieldReader reader(FieldSchema field) {
     Column column = column(field.id());
-    return column == null ? Defaults.reader(field) : FieldReader.of(column);
+    return column == null ? DefaultColumns.reader(field) : FieldReader.of(column);
   }
 
   private final class Source implements ColumnSource {

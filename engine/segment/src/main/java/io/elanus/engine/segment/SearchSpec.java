@@ -25,100 +25,101 @@ public final class SearchSpec {
   private final FieldId field;
   private final MetricType metric;
   private final Column queries;
-  private final Depth depth;
+  private final Limits limits;
   private final Map<String, String> params;
-  private final DataType listed;
+  private final DataType elementType;
   private final @Nullable ElementFilter elementFilter;
   private volatile @Nullable Parsed parsed;
 
   /// How many hits are looked for, how many the user asked for, and the least `ef` that is no
   /// mistake; `exhaustive` if no row may be missed.
-  private record Depth(int k, int askedK, int minWidth, boolean exhaustive) {}
+  private record Limits(int k, int requestedK, int minEf, boolean exhaustive) {}
 
   /// Parameters as one type reads them, and those of other types.
   private record Parsed(IndexType type, SearchParams params, @Nullable Parsed others) {}
 
   public SearchSpec(
       FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
-    this(field, metric, queries, new Depth(k, k, k, false), params, DataType.FLOAT_VECTOR, null);
+    this(field, metric, queries, new Limits(k, k, k, false), params, DataType.FLOAT_VECTOR, null);
   }
 
   private SearchSpec(
       FieldId field,
       MetricType metric,
       Column queries,
-      Depth depth,
+      Limits limits,
       Map<String, String> params,
-      DataType listed,
+      DataType elementType,
       @Nullable ElementFilter elementFilter) {
     this.field = field;
     this.metric = metric;
     this.queries = queries;
-    this.depth = depth;
+    this.limits = limits;
     this.params = params;
-    this.listed = listed;
+    this.elementType = elementType;
     this.elementFilter = elementFilter;
   }
 
   /// The same search for more hits than its user asked for, by whose `k` parameters are checked.
-  SearchSpec deepened(int newK) {
+  SearchSpec withK(int newK) {
     return new SearchSpec(
         field,
         metric,
         queries,
-        new Depth(newK, depth.askedK, depth.minWidth, depth.exhaustive),
+        new Limits(newK, limits.requestedK, limits.minEf, limits.exhaustive),
         params,
-        listed,
+        elementType,
         elementFilter);
   }
 
   /// The same search with `k` as a number of groups. These are looked for until there are enough,
   /// so an `ef` below `k` is no mistake.
-  public SearchSpec ofGroups() {
+  public SearchSpec forGrouping() {
     return new SearchSpec(
         field,
         metric,
         queries,
-        new Depth(depth.k, depth.askedK, 1, depth.exhaustive),
+        new Limits(limits.k, limits.requestedK, 1, limits.exhaustive),
         params,
-        listed,
+        elementType,
         elementFilter);
   }
 
   /// Returns this search with exact results and reproducible scores, whatever index a segment has.
   public SearchSpec exhaustive() {
-    Depth exact = new Depth(depth.k, depth.askedK, depth.minWidth, true);
-    return new SearchSpec(field, metric, queries, exact, params, listed, elementFilter);
+    Limits exact = new Limits(limits.k, limits.requestedK, limits.minEf, true);
+    return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 
   boolean isExhaustive() {
-    return depth.exhaustive;
+    return limits.exhaustive;
   }
 
   /// Returns the index to search in place of a segment's own.
   VectorIndex searcher(VectorIndex index) {
-    return depth.exhaustive ? index.exhaustive() : index;
+    return limits.exhaustive ? index.exhaustive() : index;
   }
 
   /// The same among the elements that pass the filter's test of them, if it has one.
-  public SearchSpec within(@Nullable SegmentFilter filter) {
-    return filter == null || filter.elements() == null
+  public SearchSpec withElementFilter(@Nullable SegmentFilter filter) {
+    return filter == null || filter.elementFilter() == null
         ? this
-        : new SearchSpec(field, metric, queries, depth, params, listed, filter.elements());
+        : new SearchSpec(
+            field, metric, queries, limits, params, elementType, filter.elementFilter());
   }
 
   /// The same in a collection: there a field of lists has vectors of another type than float32.
-  public SearchSpec in(CollectionSchema schema) {
+  public SearchSpec withSchema(CollectionSchema schema) {
     FieldSchema searched = schema.field(field);
     return searched == null || searched.type() != DataType.ARRAY_OF_VECTOR
         ? this
         : new SearchSpec(
-            field, metric, queries, depth, params, searched.arrayElement(), elementFilter);
+            field, metric, queries, limits, params, searched.arrayElement(), elementFilter);
   }
 
   /// The type of the vectors in lists.
-  DataType listed() {
-    return listed;
+  DataType elementType() {
+    return elementType;
   }
 
   @Nullable ElementFilter elementFilter() {
@@ -126,7 +127,7 @@ public final class SearchSpec {
   }
 
   /// Whether the search finds single elements of a field of lists.
-  boolean isOfElements(DataType fieldType) {
+  boolean isElementLevel(DataType fieldType) {
     return fieldType == DataType.ARRAY_OF_VECTOR && queries.type() != fieldType;
   }
 
@@ -153,27 +154,26 @@ public final class SearchSpec {
   }
 
   public int k() {
-    return depth.k;
+    return limits.k;
   }
 
   public int nq() {
     return queries.rows();
   }
 
-  /// The parameters as an index of this type reads them; errors as in
-  /// [io.elanus.engine.index.vector.IndexParams#parseSearch].
+  /// The parameters as an index of this type reads them; errors as in [IndexParams#parseSearch].
   public SearchParams paramsFor(IndexType type) {
-    for (Parsed at = parsed; at != null; at = at.others) {
-      if (at.type == type) {
-        return at.params;
+    for (Parsed entry = parsed; entry != null; entry = entry.others) {
+      if (entry.type == type) {
+        return entry.params;
       }
     }
     SearchParams params =
-        IndexParams.parseSearch(type, metric, depth.askedK, depth.minWidth, this.params);
-    if (params.ef() > 0 && params.ef() < depth.k) {
-      params = params.withEf(depth.k);
+        IndexParams.parseSearch(type, metric, limits.requestedK, limits.minEf, this.params);
+    if (params.ef() > 0 && params.ef() < limits.k) {
+      params = params.withEf(limits.k);
     }
-    if (depth.exhaustive) {
+    if (limits.exhaustive) {
       params = params.withReproducibleScores();
     }
     parsed = new Parsed(type, params, parsed);

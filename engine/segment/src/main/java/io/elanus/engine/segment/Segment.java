@@ -37,7 +37,7 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
 
   /// From now on a field that a function of `schema` fills can be read too when the rows are older
   /// than it.
-  void follow(CollectionSchema schema);
+  void updateSchema(CollectionSchema schema);
 
   /// False when what is known of the segment's values says that no row passes `filter`; tells
   /// without reading columns.
@@ -46,7 +46,7 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
   }
 
   /// The rows visible at a point that pass `filter`; null = no filter.
-  Selection select(ReadPoint at, @Nullable SegmentFilter filter);
+  Selection select(ReadPoint point, @Nullable SegmentFilter filter);
 
   /// The same without expiry.
   default Selection select(HybridTs readTs, @Nullable SegmentFilter filter) {
@@ -59,10 +59,10 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
   void search(SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs);
 
   /// What the hits of this search stand for.
-  HitIdMapping places(SearchSpec spec);
+  HitIdMapping hitMapping(SearchSpec spec);
 
   /// Adds the selected rows of a sparse field to the statistics of BM25.
-  void countTerms(FieldId field, Selection selection, TermStatistics out);
+  void collectTermStatistics(FieldId field, Selection selection, TermStatistics out);
 
   /// The selected rows in the order of their primary keys, at most `limit` (-1 = all). Of rows with
   /// the same key only the newest.
@@ -71,7 +71,7 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
   /// The primary keys of rows.
   PrimaryKeys keysAt(int[] rows);
 
-  /// The timestamp of a row, a [io.elanus.base.time.HybridTs] value.
+  /// The timestamp of a row, a [HybridTs] value.
   long rowTsAt(int row);
 
   /// Reads a field of single rows; one that these rows don't have reads as its default or null.

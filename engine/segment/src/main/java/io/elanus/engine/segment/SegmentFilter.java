@@ -23,21 +23,21 @@ public final class SegmentFilter {
   private final Predicate predicate;
   private final List<FieldSchema> fields;
   private final @Nullable PrimaryKeyLookup lookup;
-  private final @Nullable Predicate remainder;
-  private final List<FieldSchema> remainderFields;
-  private final List<ZonePredicate> zoneTests;
-  private final @Nullable ElementFilter elements;
+  private final @Nullable Predicate residual;
+  private final List<FieldSchema> residualFields;
+  private final List<ZonePredicate> zonePredicates;
+  private final @Nullable ElementFilter elementFilter;
 
   private SegmentFilter(Expr expr, CollectionSchema schema) {
     this.predicate = Compiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
     this.lookup = Analysis.primaryKeyLookup(expr);
     Expr rest = lookup == null ? null : lookup.remainder();
-    this.remainder = rest == null ? null : Compiler.compile(rest);
-    this.remainderFields = rest == null ? List.of() : fieldsOf(rest, schema);
-    this.zoneTests = ZonePredicate.of(expr);
+    this.residual = rest == null ? null : Compiler.compile(rest);
+    this.residualFields = rest == null ? List.of() : fieldsOf(rest, schema);
+    this.zonePredicates = ZonePredicate.of(expr);
     Expr.Match filter = Analysis.elementFilter(expr);
-    this.elements = filter == null ? null : Compiler.compileElements(filter);
+    this.elementFilter = filter == null ? null : Compiler.compileElements(filter);
   }
 
   private static List<FieldSchema> fieldsOf(Expr expr, CollectionSchema schema) {
@@ -51,8 +51,7 @@ public final class SegmentFilter {
     return List.copyOf(fields);
   }
 
-  /// Parses and compiles; null when every row passes. Errors as in
-  /// [io.elanus.engine.expr.parse.Filters].
+  /// Parses and compiles; null when every row passes. Errors as in [Filters].
   public static @Nullable SegmentFilter compile(String text, CollectionSchema schema) {
     return of(Filters.parseForQuery(text, schema, Map.of()), schema);
   }
@@ -76,20 +75,20 @@ public final class SegmentFilter {
   }
 
   /// What is asked besides the keys of the lookup; null when nothing.
-  @Nullable Predicate remainder() {
-    return remainder;
+  @Nullable Predicate residual() {
+    return residual;
   }
 
-  List<FieldSchema> remainderFields() {
-    return remainderFields;
+  List<FieldSchema> residualFields() {
+    return residualFields;
   }
 
   /// What a search by single elements asks of these; null when nothing.
-  @Nullable ElementFilter elements() {
-    return elements;
+  @Nullable ElementFilter elementFilter() {
+    return elementFilter;
   }
 
-  List<ZonePredicate> zoneTests() {
-    return zoneTests;
+  List<ZonePredicate> zonePredicates() {
+    return zonePredicates;
   }
 }

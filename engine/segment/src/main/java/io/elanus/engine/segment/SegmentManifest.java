@@ -50,7 +50,7 @@ record SegmentManifest(
       int dim,
       long sizeBytes,
       long[] sections,
-      int[] blockSums) {
+      int[] blockChecksums) {
     boolean isTerms() {
       return name.endsWith(SegmentFormat.TERMS_SUFFIX);
     }
@@ -69,7 +69,7 @@ record SegmentManifest(
   }
 
   /// What `file` is in the segment's folder `path`.
-  StoredFile stored(String path, FileEntry file) {
+  StoredFile describe(String path, FileEntry file) {
     boolean isKey =
         file.name.equals(SegmentFormat.KEYS)
             || file.field.equals(keyField)
@@ -98,12 +98,12 @@ record SegmentManifest(
     for (FileEntry file : files) {
       out.text(file.name).varint(file.field.value()).u8(file.type).varint(file.dim);
       out.varint(file.sizeBytes);
-      for (long part : file.sections) {
-        out.varint(part);
+      for (long value : file.sections) {
+        out.varint(value);
       }
-      out.varint(file.blockSums.length);
-      for (int sum : file.blockSums) {
-        out.i32(sum);
+      out.varint(file.blockChecksums.length);
+      for (int checksum : file.blockChecksums) {
+        out.i32(checksum);
       }
     }
     CRC32C crc = new CRC32C();
@@ -119,11 +119,11 @@ record SegmentManifest(
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, Math.max(0, body));
     if (body < 8 || new ByteReader(bytes, body, bytes.length).i32() != (int) crc.getValue()) {
-      throw damaged(key, "checksum of the manifest does not match");
+      throw corrupt(key, "checksum of the manifest does not match");
     }
     ByteReader in = new ByteReader(bytes, 0, body);
     if (in.i32() != MAGIC) {
-      throw damaged(key, "no segment manifest");
+      throw corrupt(key, "no segment manifest");
     }
     int version = in.i32();
     checkVersion(key, version, VERSION_WITH_TERMS);
@@ -150,24 +150,24 @@ record SegmentManifest(
     for (int i = 0; i < sections.length; i++) {
       sections[i] = in.varint();
     }
-    int[] sums = new int[Math.toIntExact(in.varint())];
-    for (int i = 0; i < sums.length; i++) {
-      sums[i] = in.i32();
+    int[] checksums = new int[Math.toIntExact(in.varint())];
+    for (int i = 0; i < checksums.length; i++) {
+      checksums[i] = in.i32();
     }
-    return new FileEntry(name, field, type, dim, sizeBytes, sections, sums);
+    return new FileEntry(name, field, type, dim, sizeBytes, sections, checksums);
   }
 
   /// Errors as of [#decode]: for a version that was found in an object whose checksum is right.
-  static void checkVersion(String key, int found, int known) {
-    if (found > known) {
-      throw FormatErrors.newer("object " + key, found, known);
+  static void checkVersion(String key, int found, int supported) {
+    if (found > supported) {
+      throw FormatErrors.newer("object " + key, found, supported);
     }
     if (found < 1) {
-      throw damaged(key, "format version " + found + " never was");
+      throw corrupt(key, "format version " + found + " never was");
     }
   }
 
-  static DbException damaged(String key, String what) {
-    return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + what);
+  static DbException corrupt(String key, String detail) {
+    return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + detail);
   }
 }

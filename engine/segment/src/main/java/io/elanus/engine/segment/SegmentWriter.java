@@ -59,7 +59,7 @@ public final class SegmentWriter {
     if (batch.rows() == 0) {
       return;
     }
-    batches.add(LateOutputs.complete(batch, schema));
+    batches.add(FunctionBackfill.complete(batch, schema));
     timestamps.add(rowTs);
     rows = Math.addExact(rows, batch.rows());
     pendingBytes += batch.sizeBytes();
@@ -91,7 +91,7 @@ public final class SegmentWriter {
   private SegmentStats writeFiles() {
     for (FieldSchema field : schema.fields()) {
       files.add(writeField(field));
-      if (TermFile.isKept(field)) {
+      if (TermFile.isWrittenFor(field)) {
         files.add(writeTerms(field));
       }
     }
@@ -100,8 +100,8 @@ public final class SegmentWriter {
     files.add(writeKeys(key));
     HybridTs min = HybridTs.MAX;
     HybridTs max = HybridTs.ZERO;
-    for (long[] part : timestamps) {
-      for (long ts : part) {
+    for (long[] batchTimestamps : timestamps) {
+      for (long ts : batchTimestamps) {
         HybridTs t = new HybridTs(ts);
         min = HybridTs.min(min, t);
         max = HybridTs.max(max, t);
@@ -114,7 +114,12 @@ public final class SegmentWriter {
         new SegmentManifest(rows, schema.version(), min, max, key.id(), files);
     int manifestBytes = write(manifest);
     return new SegmentStats(
-        rows, manifest.sizeBytes() + manifestBytes, min, max, schema.version(), spreads());
+        rows,
+        manifest.sizeBytes() + manifestBytes,
+        min,
+        max,
+        schema.version(),
+        timestampQuantiles());
   }
 
   private static LongStream values(Column column) {
@@ -129,7 +134,7 @@ public final class SegmentWriter {
     return bytes.length;
   }
 
-  private List<SegmentStats.Spread> spreads() {
+  private List<SegmentStats.Spread> timestampQuantiles() {
     return schema.fields().stream()
         .filter(field -> field.type() == DataType.TIMESTAMPTZ)
         .map(field ->
@@ -143,9 +148,9 @@ public final class SegmentWriter {
   /// Makes all rows of the segment that is in the folder already visible at `ts` instead; its other
   /// files stay, and so does its size. Nobody may have it open. Done again after a failure it gives
   /// the same.
-  public void stamp(HybridTs ts) {
+  public void rewriteTimestamps(HybridTs ts) {
     String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
-    SegmentManifest old = SegmentManifest.decode(key, ColumnFiles.getOrFail(store, key));
+    SegmentManifest old = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
     rows = old.rows();
     long[] all = new long[rows];
     java.util.Arrays.fill(all, ts.value());
@@ -170,11 +175,11 @@ public final class SegmentWriter {
             ErrorCode.SERVICE_INTERNAL,
             "field " + field.name() + " holds " + column.type() + " of dimension " + column.dim());
       }
-      columns.addAll(Defaults.chunks(field, missing));
+      columns.addAll(DefaultColumns.chunks(field, missing));
       missing = 0;
       columns.add(column);
     }
-    columns.addAll(Defaults.chunks(field, missing));
+    columns.addAll(DefaultColumns.chunks(field, missing));
     return columns;
   }
 
@@ -185,7 +190,7 @@ public final class SegmentWriter {
         field.id(),
         field.type().number(),
         field.dim(),
-        sections -> new ColumnSections(field.type(), columns, rows).write(sections));
+        sections -> new ColumnFileWriter(field.type(), columns, rows).write(sections));
   }
 
   private FileEntry writeTerms(FieldSchema field) {
@@ -206,8 +211,8 @@ public final class SegmentWriter {
         0,
         sections -> {
           sections.begin(SegmentManifest.DATA);
-          for (long[] part : timestamps) {
-            for (long ts : part) {
+          for (long[] batchTimestamps : timestamps) {
+            for (long ts : batchTimestamps) {
               sections.sink().i64(ts);
             }
           }

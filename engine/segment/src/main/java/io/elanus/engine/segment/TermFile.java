@@ -14,8 +14,7 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /// The stored terms of a VARCHAR field that filters look for terms in: blocks of 4096 rows, in the
-/// sections of a file `f<field id>.terms` whose dimension is
-/// [io.elanus.engine.text.terms.PackedTerms#VERSION].
+/// sections of a file `f<field id>.terms` whose dimension is [PackedTerms#VERSION].
 ///
 /// | section | content |
 /// | --- | --- |
@@ -35,7 +34,7 @@ final class TermFile {
   private TermFile() {}
 
   /// Whether a field has such a file.
-  static boolean isKept(FieldSchema field) {
+  static boolean isWrittenFor(FieldSchema field) {
     return field.type() == DataType.VARCHAR
         && FieldAnalyzer.isEnabled(field)
         && FieldAnalyzer.isMatched(field);
@@ -76,19 +75,19 @@ final class TermFile {
   }
 
   /// One block, read in place.
-  static PackedTerms read(MappedFile file, int number) {
+  static PackedTerms read(MappedFile file, int block) {
     MemorySegment sizes = file.sectionOrFail(BLOCKS);
     long term = 0;
-    long place = 0;
-    for (int i = 0; i < number; i++) {
+    long postingsOffset = 0;
+    for (int i = 0; i < block; i++) {
       term += sizes.get(INT, 8L * i);
-      place += sizes.get(INT, 8L * i + 4);
+      postingsOffset += sizes.get(INT, 8L * i + 4);
     }
-    int terms = sizes.get(INT, 8L * number);
-    int places = sizes.get(INT, 8L * number + 4);
+    int terms = sizes.get(INT, 8L * block);
+    int postingsBytes = sizes.get(INT, 8L * block + 4);
     return new PackedTerms(
         file.sectionOrFail(TERMS).asSlice(8 * term, 8L * terms),
-        file.sectionOrFail(STARTS).asSlice(4 * (term + number), 4L * (terms + 1)),
-        file.sectionOrFail(SegmentManifest.DATA).asSlice(place, places));
+        file.sectionOrFail(STARTS).asSlice(4 * (term + block), 4L * (terms + 1)),
+        file.sectionOrFail(SegmentManifest.DATA).asSlice(postingsOffset, postingsBytes));
   }
 }

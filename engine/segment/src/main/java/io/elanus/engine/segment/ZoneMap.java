@@ -11,8 +11,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /// Smallest and largest value of every 4096 rows of a scalar column; bytes as in [SegmentFormat].
-/// BOOL is 0 or 1, a text the number that [#head] gives it. Of texts the smallest and largest of
-/// all rows are there too, up to [#TEXT_BYTES] of them: many texts begin alike.
+/// BOOL is 0 or 1, a text the number that [#prefixKey] gives it. Of texts the smallest and largest
+/// of all rows are there too, up to [#MAX_BOUND_BYTES] of them: many texts begin alike.
 ///
 /// Immutable.
 final class ZoneMap {
@@ -21,7 +21,7 @@ final class ZoneMap {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  private static final int TEXT_BYTES = 64;
+  private static final int MAX_BOUND_BYTES = 64;
 
   private final MemorySegment bytes;
   private final byte @Nullable [] smallest;
@@ -30,32 +30,35 @@ final class ZoneMap {
   /// `count` zones and what follows them.
   ZoneMap(MemorySegment bytes, int count) {
     this.bytes = bytes;
-    long at = (long) count * SegmentFormat.ZONE_BYTES;
-    this.smallest = textAt(bytes, at);
-    this.largest = smallest == null ? null : textAt(bytes, at + Integer.BYTES + smallest.length);
+    long position = (long) count * SegmentFormat.ZONE_BYTES;
+    this.smallest = readString(bytes, position);
+    this.largest =
+        smallest == null ? null : readString(bytes, position + Integer.BYTES + smallest.length);
   }
 
-  private static byte @Nullable [] textAt(MemorySegment bytes, long at) {
-    return at >= bytes.byteSize()
+  private static byte @Nullable [] readString(MemorySegment bytes, long position) {
+    return position >= bytes.byteSize()
         ? null
-        : bytes.asSlice(at + Integer.BYTES, bytes.get(INT, at)).toArray(ValueLayout.JAVA_BYTE);
+        : bytes
+            .asSlice(position + Integer.BYTES, bytes.get(INT, position))
+            .toArray(ValueLayout.JAVA_BYTE);
   }
 
   /// What is kept of a text: never larger for a smaller one.
-  private static byte[] begin(byte[] text) {
-    return text.length <= TEXT_BYTES ? text : Arrays.copyOf(text, TEXT_BYTES);
+  private static byte[] truncate(byte[] utf8) {
+    return utf8.length <= MAX_BOUND_BYTES ? utf8 : Arrays.copyOf(utf8, MAX_BOUND_BYTES);
   }
 
   /// Whether a text of the segment may lie between two; null = no bound.
-  boolean mayHold(byte @Nullable [] low, byte @Nullable [] high) {
+  boolean mayOverlap(byte @Nullable [] low, byte @Nullable [] high) {
     return smallest == null
         || largest == null
-        || ((low == null || Arrays.compareUnsigned(begin(low), largest) <= 0)
-            && (high == null || Arrays.compareUnsigned(begin(high), smallest) >= 0));
+        || ((low == null || Arrays.compareUnsigned(truncate(low), largest) <= 0)
+            && (high == null || Arrays.compareUnsigned(truncate(high), smallest) >= 0));
   }
 
   /// Whether columns of this type have zones.
-  static boolean covers(DataType type) {
+  static boolean supports(DataType type) {
     return type.isInteger()
         || type.isFloating()
         || type == DataType.TIMESTAMPTZ
@@ -64,12 +67,12 @@ final class ZoneMap {
   }
 
   /// The first eight bytes of a text as a number: never larger for a smaller text.
-  static long head(byte[] text) {
-    long head = 0;
+  static long prefixKey(byte[] utf8) {
+    long prefixKey = 0;
     for (int i = 0; i < Long.BYTES; i++) {
-      head = head << 8 | (i < text.length ? text[i] & 0xff : 0);
+      prefixKey = prefixKey << 8 | (i < utf8.length ? utf8[i] & 0xff : 0);
     }
-    return head ^ Long.MIN_VALUE;
+    return prefixKey ^ Long.MIN_VALUE;
   }
 
   long minLong(int zone) {
@@ -100,7 +103,7 @@ final class ZoneMap {
     private double minDouble;
     private double maxDouble;
     private int nulls;
-    private int inZone;
+    private int rowsInZone;
     private byte @Nullable [] smallest;
     private byte @Nullable [] largest;
 
@@ -115,40 +118,40 @@ final class ZoneMap {
       minDouble = Double.POSITIVE_INFINITY;
       maxDouble = Double.NEGATIVE_INFINITY;
       nulls = 0;
-      inZone = 0;
+      rowsInZone = 0;
     }
 
     void write(List<Column> columns, BlockSink sink) throws IOException {
       for (Column column : columns) {
         for (int row = 0; row < column.rows(); row++) {
           add(column, row);
-          if (++inZone == SegmentFormat.ZONE_ROWS) {
+          if (++rowsInZone == SegmentFormat.ZONE_ROWS) {
             writeZone(sink);
           }
         }
       }
-      if (inZone > 0) {
+      if (rowsInZone > 0) {
         writeZone(sink);
       }
       if (smallest != null && largest != null) {
-        writeText(begin(smallest), sink);
-        writeText(begin(largest), sink);
+        writeString(truncate(smallest), sink);
+        writeString(truncate(largest), sink);
       }
     }
 
-    private static void writeText(byte[] text, BlockSink sink) throws IOException {
-      sink.i32(text.length);
-      sink.bytes(MemorySegment.ofArray(text), 0, text.length);
+    private static void writeString(byte[] utf8, BlockSink sink) throws IOException {
+      sink.i32(utf8.length);
+      sink.bytes(MemorySegment.ofArray(utf8), 0, utf8.length);
     }
 
-    private long headOf(byte[] text) {
-      if (smallest == null || Arrays.compareUnsigned(text, smallest) < 0) {
-        smallest = text;
+    private long addString(byte[] utf8) {
+      if (smallest == null || Arrays.compareUnsigned(utf8, smallest) < 0) {
+        smallest = utf8;
       }
-      if (largest == null || Arrays.compareUnsigned(text, largest) > 0) {
-        largest = text;
+      if (largest == null || Arrays.compareUnsigned(utf8, largest) > 0) {
+        largest = utf8;
       }
-      return head(text);
+      return prefixKey(utf8);
     }
 
     private void add(Column column, int row) {
@@ -167,7 +170,7 @@ final class ZoneMap {
         long value =
             switch (type) {
               case BOOL -> column.boolAt(row) ? 1 : 0;
-              case VARCHAR -> headOf(column.bytesAt(row));
+              case VARCHAR -> addString(column.bytesAt(row));
               default -> column.integerAt(row);
             };
         minLong = Math.min(minLong, value);

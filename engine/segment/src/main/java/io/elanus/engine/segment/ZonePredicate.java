@@ -32,7 +32,7 @@ sealed interface ZonePredicate {
   }
 
   /// A value as [ZoneMap] counts it.
-  record Whole(FieldId field, long low, long high) implements ZonePredicate {
+  record LongRange(FieldId field, long low, long high) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
       long min = zones.minLong(zone);
@@ -43,16 +43,16 @@ sealed interface ZonePredicate {
 
   /// One of several values, rising, as [ZoneMap] counts them.
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  record Points(FieldId field, long[] values) implements ZonePredicate {
+  record LongSet(FieldId field, long[] values) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
-      int at = Arrays.binarySearch(values, zones.minLong(zone));
-      int next = at < 0 ? -at - 1 : at;
+      int position = Arrays.binarySearch(values, zones.minLong(zone));
+      int next = position < 0 ? -position - 1 : position;
       return next < values.length && values[next] <= zones.maxLong(zone);
     }
   }
 
-  record Real(FieldId field, double low, double high) implements ZonePredicate {
+  record DoubleRange(FieldId field, double low, double high) implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
       double min = zones.minDouble(zone);
@@ -63,77 +63,77 @@ sealed interface ZonePredicate {
 
   /// Texts, compared with those of the whole segment.
   @SuppressWarnings("ArrayRecordComponent") // Never compared.
-  record Texts(FieldId field, byte @Nullable [] low, byte @Nullable [] high)
+  record StringRange(FieldId field, byte @Nullable [] low, byte @Nullable [] high)
       implements ZonePredicate {
     @Override
     public boolean mayMatch(ZoneMap zones, int zone) {
-      return zones.mayHold(low, high);
+      return zones.mayOverlap(low, high);
     }
   }
 
   /// The conditions that all rows of a match must meet.
   static List<ZonePredicate> of(Expr expr) {
-    List<ZonePredicate> tests = new ArrayList<>();
+    List<ZonePredicate> predicates = new ArrayList<>();
     for (Expr operand : expr instanceof Expr.And(List<Expr> operands) ? operands : List.of(expr)) {
       switch (operand) {
-        case Expr.IsNull e when covers(e.field()) ->
-            tests.add(e.negated() ? anyValue(e.field()) : new IsNull(e.field().id()));
-        case Expr.Compare e when covers(e.field()) && e.op() != CompareOp.NE -> {
+        case Expr.IsNull e when hasZoneMap(e.field()) ->
+            predicates.add(e.negated() ? notNull(e.field()) : new IsNull(e.field().id()));
+        case Expr.Compare e when hasZoneMap(e.field()) && e.op() != CompareOp.NE -> {
           List<Value> value = List.of(e.value());
           List<Value> lows = e.op().holds(-1) ? List.of() : value;
-          addBetween(e.field(), lows, e.op().holds(1) ? List.of() : value, tests);
+          addBetween(e.field(), lows, e.op().holds(1) ? List.of() : value, predicates);
         }
-        case Expr.Range e when covers(e.field()) ->
-            addBetween(e.field(), List.of(e.lower()), List.of(e.upper()), tests);
-        case Expr.In e when covers(e.field()) && !e.values().isEmpty() -> {
-          addBetween(e.field(), e.values(), e.values(), tests);
-          addPoints(e, tests);
+        case Expr.Range e when hasZoneMap(e.field()) ->
+            addBetween(e.field(), List.of(e.lower()), List.of(e.upper()), predicates);
+        case Expr.In e when hasZoneMap(e.field()) && !e.values().isEmpty() -> {
+          addBetween(e.field(), e.values(), e.values(), predicates);
+          addLongSet(e, predicates);
         }
         default -> {}
       }
     }
-    return List.copyOf(tests);
+    return List.copyOf(predicates);
   }
 
   private static void addBetween(
       FieldRef field, List<Value> lows, List<Value> highs, List<ZonePredicate> to) {
-    ZonePredicate test = between(field, lows, highs);
-    if (test == null) {
+    ZonePredicate predicate = between(field, lows, highs);
+    if (predicate == null) {
       return;
     }
     if (field.type() == DataType.VARCHAR) {
       Comparator<byte[]> order = Arrays::compareUnsigned;
       to.add(
-          new Texts(
+          new StringRange(
               field.id(),
-              texts(lows).min(order).orElse(null),
-              texts(highs).max(order).orElse(null)));
+              utf8Values(lows).min(order).orElse(null),
+              utf8Values(highs).max(order).orElse(null)));
     }
-    to.add(test);
+    to.add(predicate);
   }
 
-  private static void addPoints(Expr.In in, List<ZonePredicate> to) {
-    List<Long> values = in.values().stream().map(ZonePredicate::whole).toList();
+  private static void addLongSet(Expr.In in, List<ZonePredicate> to) {
+    List<Long> values = in.values().stream().map(ZonePredicate::toLongKey).toList();
     if (!in.field().type().isFloating() && !values.contains(null)) {
       to.add(
-          new Points(
+          new LongSet(
               in.field().id(), values.stream().mapToLong(Long::longValue).sorted().toArray()));
     }
   }
 
-  private static Stream<byte[]> texts(List<Value> values) {
+  private static Stream<byte[]> utf8Values(List<Value> values) {
     return values.stream()
         .map(value -> ((Value.Text) value).value().getBytes(StandardCharsets.UTF_8));
   }
 
-  private static boolean covers(FieldRef field) {
-    return field.path().isEmpty() && ZoneMap.covers(field.type());
+  private static boolean hasZoneMap(FieldRef field) {
+    return field.path().isEmpty() && ZoneMap.supports(field.type());
   }
 
-  private static ZonePredicate anyValue(FieldRef field) {
+  private static ZonePredicate notNull(FieldRef field) {
     return field.type().isFloating()
-        ? new Real(field.id(), Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY)
-        : new Whole(field.id(), Long.MIN_VALUE, Long.MAX_VALUE);
+        ? new DoubleRange(field.id(), Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY)
+        : new LongRange(field.id(), Long.MIN_VALUE, Long.MAX_VALUE);
   }
 
   /// From the smallest of `lows` to the largest of `highs`; an empty list is no bound. Null when
@@ -153,32 +153,34 @@ sealed interface ZonePredicate {
         double bound = value.asDouble();
         high = Math.max(high, narrow ? Math.max(bound, (float) bound) : bound);
       }
-      return Double.isNaN(low) || Double.isNaN(high) ? null : new Real(field.id(), low, high);
+      return Double.isNaN(low) || Double.isNaN(high)
+          ? null
+          : new DoubleRange(field.id(), low, high);
     }
     long low = lows.isEmpty() ? Long.MIN_VALUE : Long.MAX_VALUE;
     long high = highs.isEmpty() ? Long.MAX_VALUE : Long.MIN_VALUE;
     for (Value value : lows) {
-      Long bound = whole(value);
+      Long bound = toLongKey(value);
       if (bound == null) {
         return null;
       }
       low = Math.min(low, bound);
     }
     for (Value value : highs) {
-      Long bound = whole(value);
+      Long bound = toLongKey(value);
       if (bound == null) {
         return null;
       }
       high = Math.max(high, bound);
     }
-    return new Whole(field.id(), low, high);
+    return new LongRange(field.id(), low, high);
   }
 
-  private static @Nullable Long whole(Value value) {
+  private static @Nullable Long toLongKey(Value value) {
     return switch (value) {
       case Value.Int(long v) -> v;
       case Value.Bool(boolean v) -> v ? 1L : 0L;
-      case Value.Text(String v) -> ZoneMap.head(v.getBytes(StandardCharsets.UTF_8));
+      case Value.Text(String v) -> ZoneMap.prefixKey(v.getBytes(StandardCharsets.UTF_8));
       case Value.Real _, Value.ListOf _ -> null;
     };
   }

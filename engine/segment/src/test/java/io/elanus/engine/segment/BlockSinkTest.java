@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class BlockSinkTest {
   @Test
-  void numbersMayLieAcrossTwoBlocks() throws IOException {
+  void writesIntegersAcrossBlockBoundary() throws IOException {
     for (int before = 1; before < 8; before++) {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       BlockSink sink = new BlockSink(Channels.newChannel(out));
@@ -22,16 +22,16 @@ class BlockSinkTest {
       sink.i64(0x05060708090A0B0CL);
       sink.bytes(new byte[SegmentFormat.BLOCK_BYTES], 0, SegmentFormat.BLOCK_BYTES);
 
-      int[] sums = sink.finish();
+      int[] checksums = sink.finish();
 
       ByteBuffer file = ByteBuffer.wrap(out.toByteArray()).order(ByteOrder.LITTLE_ENDIAN);
       assertThat(file.getInt(start)).isEqualTo(0x01020304);
       assertThat(file.getLong(start + 4)).isEqualTo(0x05060708090A0B0CL);
-      for (int block = 0; block < sums.length; block++) {
+      for (int block = 0; block < checksums.length; block++) {
         int from = block * SegmentFormat.BLOCK_BYTES;
         CRC32C crc = new CRC32C();
         crc.update(file.slice(from, Math.min(SegmentFormat.BLOCK_BYTES, file.limit() - from)));
-        assertThat(sums[block]).as("block %d", block).isEqualTo((int) crc.getValue());
+        assertThat(checksums[block]).as("block %d", block).isEqualTo((int) crc.getValue());
       }
     }
   }

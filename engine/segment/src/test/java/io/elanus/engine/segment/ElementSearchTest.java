@@ -77,13 +77,13 @@ class ElementSearchTest {
       ArrayRows.Writer name = new ArrayRows.Writer(DataType.VARCHAR);
       int count = random.nextInt(5);
       for (int i = 0; i < count; i++) {
-        Element one =
+        Element element =
             new Element(row, i, random.nextInt(30), random.nextInt(30), random.nextInt(100));
-        elements.add(one);
-        numbers.add(one.x);
-        numbers.add(one.y);
-        price.addInteger(one.price);
-        name.addText("p" + one.price % 3);
+        elements.add(element);
+        numbers.add(element.x);
+        numbers.add(element.y);
+        price.addInteger(element.price);
+        name.addText("p" + element.price % 3);
       }
       vectors.addFloats(numbers);
       prices.addBytes(price.finish());
@@ -109,8 +109,8 @@ class ElementSearchTest {
   }
 
   /// Nearest first; equal ones by key, which falls by row, then by place.
-  private List<Element> sorted(List<Element> some, float x, float y) {
-    return some.stream()
+  private List<Element> sorted(List<Element> subset, float x, float y) {
+    return subset.stream()
         .sorted(
             Comparator.comparingDouble((Element e) -> e.distance(x, y))
                 .thenComparingInt(e -> -e.row)
@@ -119,17 +119,17 @@ class ElementSearchTest {
   }
 
   private static List<String> found(Segment segment, SearchSpec spec, TopK out) {
-    HitIdMapping places = segment.places(spec);
+    HitIdMapping mapping = segment.hitMapping(spec);
     List<String> found = new ArrayList<>();
     for (int i = 0; i < out.size(); i++) {
       int hit = out.rowAt(i);
-      found.add(places.rowOf(hit) + "/" + places.elementOf(hit) + " at " + out.scoreAt(i));
+      found.add(mapping.rowOf(hit) + "/" + mapping.elementOf(hit) + " at " + out.scoreAt(i));
     }
     return found;
   }
 
-  private static List<String> shown(List<Element> wanted, float x, float y) {
-    return wanted.stream()
+  private static List<String> format(List<Element> expected, float x, float y) {
+    return expected.stream()
         .map(e -> e.row + "/" + e.index + " at " + (float) e.distance(x, y))
         .toList();
   }
@@ -145,30 +145,30 @@ class ElementSearchTest {
       float x = random.nextInt(30);
       float y = random.nextInt(30);
       SearchSpec all = new SearchSpec(VECTORS.id(), MetricType.L2, query(x, y), K, Map.of());
-      SearchSpec some = all.within(compiled);
+      SearchSpec subset = all.withElementFilter(compiled);
       TopK[] outs = {new TopK()};
       segment.search(all, segment.select(new HybridTs(9), null), 0, 1, outs);
       assertThat(found(segment, all, outs[0]))
-          .isEqualTo(shown(sorted(elements, x, y).subList(0, K), x, y));
+          .isEqualTo(format(sorted(elements, x, y).subList(0, K), x, y));
       Selection selection = segment.select(new HybridTs(9), compiled);
-      segment.search(some, selection, 0, 1, outs);
-      assertThat(found(segment, some, outs[0]))
-          .isEqualTo(shown(sorted(passing, x, y).subList(0, K), x, y));
+      segment.search(subset, selection, 0, 1, outs);
+      assertThat(found(segment, subset, outs[0]))
+          .isEqualTo(format(sorted(passing, x, y).subList(0, K), x, y));
 
-      GroupSearch.leaders(new GroupKey(KEY, List.of(), null, false))
-          .search(segment, some, selection, 0, 1, outs);
+      GroupSearch.topGroups(new GroupKey(KEY, List.of(), null, false))
+          .search(segment, subset, selection, 0, 1, outs);
       List<Element> best = new ArrayList<>();
       for (Element e : sorted(passing, x, y)) {
         if (best.size() < K && best.stream().noneMatch(other -> other.row == e.row)) {
           best.add(e);
         }
       }
-      assertThat(found(segment, some, outs[0])).isEqualTo(shown(best, x, y));
+      assertThat(found(segment, subset, outs[0])).isEqualTo(format(best, x, y));
     }
   }
 
   @Test
-  void everyElementIsAHitOfItsOwn() {
+  void returnsEachElementAsSeparateHit() {
     ColumnBatch batch = rows();
     GrowingSegment growing = new GrowingSegment(SCHEMA);
     growing.append(batch, new HybridTs(1));

@@ -26,35 +26,37 @@ import org.junit.jupiter.api.Test;
 
 /// Grouped searches of a segment against looking at every row.
 class GroupSearchProperties {
-  private static final CollectionSchema SCHEMA = Samples.schema(false);
+  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
   private static final HybridTs TS = new HybridTs(7);
 
   private record Hit(int row, double distance) {}
 
   /// Rows whose groups are of very different sizes, the largest around the origin.
-  private static List<Samples.Row> rows(Rng rng, int firstKey, int count, int groups) {
-    List<Samples.Row> rows = new ArrayList<>();
+  private static List<SegmentFixtures.Row> rows(Rng rng, int firstKey, int count, int groups) {
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      Samples.Row row = Samples.row(rng, i);
+      SegmentFixtures.Row row = SegmentFixtures.row(rng, i);
       int group = rng.nextInt(10) == 0 ? rng.nextInt(groups) : 0;
       float[] vector = row.vector();
       for (int d = 0; d < vector.length; d++) {
         vector[d] += group;
       }
       Long number = group == 1 ? null : (Long) (long) group;
-      rows.add(new Samples.Row(firstKey + i, vector, number, "g" + group, row.real(), row.array()));
+      rows.add(
+          new SegmentFixtures.Row(
+              firstKey + i, vector, number, "g" + group, row.real(), row.array()));
     }
     return rows;
   }
 
   /// What rows are grouped by.
-  private enum By {
+  private enum GroupBy {
     NUMBER,
     TEXT,
     BOTH
   }
 
-  private static Object groupOf(Samples.Row row, By by) {
+  private static Object groupOf(SegmentFixtures.Row row, GroupBy by) {
     return switch (by) {
       case NUMBER -> row.number() == null ? GroupKey.NONE : row.number();
       case TEXT -> row.text();
@@ -64,7 +66,7 @@ class GroupSearchProperties {
   }
 
   private static Map<Object, List<Hit>> model(
-      List<Samples.Row> rows, float[] query, By by, Selection selection) {
+      List<SegmentFixtures.Row> rows, float[] query, GroupBy by, Selection selection) {
     List<Hit> hits = new ArrayList<>();
     for (int row : selection.toRows()) {
       double sum = 0;
@@ -82,15 +84,15 @@ class GroupSearchProperties {
     return groups;
   }
 
-  private static GroupKey key(By by) {
-    FieldSchema text = Objects.requireNonNull(SCHEMA.field(Samples.TEXT));
-    FieldSchema number = Objects.requireNonNull(SCHEMA.field(Samples.NUMBER));
+  private static GroupKey key(GroupBy by) {
+    FieldSchema text = Objects.requireNonNull(SCHEMA.field(SegmentFixtures.TEXT));
+    FieldSchema number = Objects.requireNonNull(SCHEMA.field(SegmentFixtures.NUMBER));
     return new GroupKey(
-        by == By.TEXT ? text : number,
+        by == GroupBy.TEXT ? text : number,
         List.of(),
         null,
         false,
-        by == By.BOTH ? List.of(text) : List.of());
+        by == GroupBy.BOTH ? List.of(text) : List.of());
   }
 
   private static TopK[] outs(int count) {
@@ -101,25 +103,28 @@ class GroupSearchProperties {
     return outs;
   }
 
-  private static void compare(Rng rng, List<Samples.Row> rows, Segment segment) {
-    By by = By.values()[rng.nextInt(3)];
+  private static void compare(Rng rng, List<SegmentFixtures.Row> rows, Segment segment) {
+    GroupBy by = GroupBy.values()[rng.nextInt(3)];
     int nq = 1 + rng.nextInt(3);
     int k = 1 + rng.nextInt(20);
     int size = 1 + rng.nextInt(4);
-    float[] queries = new float[nq * Samples.DIM];
+    float[] queries = new float[nq * SegmentFixtures.DIM];
     for (int i = 0; i < queries.length; i++) {
       queries[i] = rng.nextInt(5000) / 1000f - 1;
     }
     SegmentFilter filter = rng.nextInt(2) == 0 ? null : SegmentFilter.compile("real > 2.5", SCHEMA);
     Selection selection = segment.select(TS, filter);
     SearchSpec spec =
-        new SearchSpec(Samples.VECTOR, MetricType.L2, Samples.queries(queries), k, Map.of());
+        new SearchSpec(
+            SegmentFixtures.VECTOR, MetricType.L2, SegmentFixtures.queries(queries), k, Map.of());
     TopK[] leaders = outs(nq);
-    GroupSearch.leaders(key(by)).search(segment, spec, selection, 0, nq, leaders);
-    List<Set<Object>> wanted = new ArrayList<>();
+    GroupSearch.topGroups(key(by)).search(segment, spec, selection, 0, nq, leaders);
+    List<Set<Object>> targetGroups = new ArrayList<>();
     List<Map<Object, List<Hit>>> models = new ArrayList<>();
     for (int q = 0; q < nq; q++) {
-      float[] query = java.util.Arrays.copyOfRange(queries, q * Samples.DIM, (q + 1) * Samples.DIM);
+      float[] query =
+          java.util.Arrays.copyOfRange(
+              queries, q * SegmentFixtures.DIM, (q + 1) * SegmentFixtures.DIM);
       Map<Object, List<Hit>> model = model(rows, query, by, selection);
       models.add(model);
       double[] best =
@@ -131,14 +136,15 @@ class GroupSearchProperties {
           groups.add(group);
         }
       }
-      wanted.add(groups);
+      targetGroups.add(groups);
     }
 
     TopK[] members = outs(nq);
-    GroupSearch.members(key(by), size, wanted).search(segment, spec, selection, 0, nq, members);
+    GroupSearch.topHitsPerGroup(key(by), size, targetGroups)
+        .search(segment, spec, selection, 0, nq, members);
 
     for (int q = 0; q < nq; q++) {
-      Set<Object> groups = wanted.get(q);
+      Set<Object> groups = targetGroups.get(q);
       double[] expected =
           models.get(q).entrySet().stream()
               .filter(entry -> groups.contains(entry.getKey()))
@@ -158,26 +164,26 @@ class GroupSearchProperties {
     }
   }
 
-  private static SealedSegment seal(List<Samples.Row> rows) {
+  private static SealedSegment seal(List<SegmentFixtures.Row> rows) {
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segments/1", SCHEMA);
-    writer.add(Samples.batch(rows, false), TS);
+    writer.add(SegmentFixtures.batch(rows, false), TS);
     assertThat(writer.finish().rows()).isEqualTo(rows.size());
     return SealedSegment.open(store, "segments/1");
   }
 
   @Test
-  void findsWhatLookingAtEveryRowFinds() {
+  void matchesBruteForce() {
     Seeds.forEach(
         "group-search",
         30,
         rng -> {
           GrowingSegment growing = new GrowingSegment(SCHEMA);
-          List<Samples.Row> rows = new ArrayList<>();
+          List<SegmentFixtures.Row> rows = new ArrayList<>();
           for (int step = 0; step < 3; step++) {
-            List<Samples.Row> batch =
+            List<SegmentFixtures.Row> batch =
                 rows(rng, rows.size(), 1 + rng.nextInt(2000), 2 + rng.nextInt(40));
-            growing.append(Samples.batch(batch, false), TS);
+            growing.append(SegmentFixtures.batch(batch, false), TS);
             rows.addAll(batch);
             compare(rng, rows, growing);
           }
@@ -191,45 +197,46 @@ class GroupSearchProperties {
 
   /// 99 % of the rows are one group and nearer than all others, in front of a graph index.
   @Test
-  void oneLargeGroupHidesNoOther() {
+  void dominantGroupDoesNotHideOthers() {
     Rng rng = new Rng(5);
-    List<Samples.Row> rows = new ArrayList<>();
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < 40_000; i++) {
-      Samples.Row row = Samples.row(rng, i);
+      SegmentFixtures.Row row = SegmentFixtures.row(rng, i);
       long group = i % 100 == 0 ? 1 + i / 100 % 50 : 0;
       float[] vector = row.vector();
       for (int d = 0; d < vector.length; d++) {
         vector[d] += group == 0 ? 0 : 5 + group;
       }
-      rows.add(new Samples.Row(i, vector, group, "", 0, null));
+      rows.add(new SegmentFixtures.Row(i, vector, group, "", 0, null));
     }
     SealedSegment sealed = seal(rows);
     sealed.attachIndex(
-        Samples.VECTOR,
+        SegmentFixtures.VECTOR,
         vectors ->
             VectorIndexBuilder.build(
-                BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.onCaller(1)));
+                BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.singleThreaded(1)));
     SearchSpec spec =
         new SearchSpec(
-                Samples.VECTOR,
+                SegmentFixtures.VECTOR,
                 MetricType.L2,
-                Samples.queries(new float[Samples.DIM]),
+                SegmentFixtures.queries(new float[SegmentFixtures.DIM]),
                 50,
                 Map.of("ef", "30"))
-            .ofGroups();
+            .forGrouping();
     TopK[] outs = outs(1);
 
-    GroupSearch.leaders(key(By.NUMBER)).search(sealed, spec, sealed.select(TS, null), 0, 1, outs);
+    GroupSearch.topGroups(key(GroupBy.NUMBER))
+        .search(sealed, spec, sealed.select(TS, null), 0, 1, outs);
 
     Map<Object, Double> best = new HashMap<>();
-    model(rows, new float[Samples.DIM], By.NUMBER, Selection.all(rows.size()))
+    model(rows, new float[SegmentFixtures.DIM], GroupBy.NUMBER, Selection.all(rows.size()))
         .forEach((group, hits) -> best.put(group, hits.getFirst().distance));
     assertThat(outs[0].size()).isEqualTo(50);
     int exact = 0;
     for (int i = 0; i < 50; i++) {
-      Object group = groupOf(rows.get(outs[0].rowAt(i)), By.NUMBER);
-      double wanted = Objects.requireNonNull(best.get(group));
-      exact += Math.abs(outs[0].scoreAt(i) - wanted) < 1e-3 * (1 + wanted) ? 1 : 0;
+      Object group = groupOf(rows.get(outs[0].rowAt(i)), GroupBy.NUMBER);
+      double expected = Objects.requireNonNull(best.get(group));
+      exact += Math.abs(outs[0].scoreAt(i) - expected) < 1e-3 * (1 + expected) ? 1 : 0;
     }
     assertThat(exact).isGreaterThanOrEqualTo(48);
     sealed.release();

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class GrowingSegmentTest {
-  private final CollectionSchema schema = Samples.schema(true);
+  private final CollectionSchema schema = SegmentFixtures.schema(true);
   private final Rng rng = new Rng(3);
 
   private static HybridTs ts(long value) {
@@ -37,36 +37,37 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void refusesRowsThatAreOlderThanTheLastDelete() {
+  void rejectsRowsOlderThanLastDelete() {
     GrowingSegment segment = new GrowingSegment(schema);
     segment.applyDeletes(PrimaryKeys.of("k1"), new long[] {10});
 
-    assertThatThrownBy(
-            () -> segment.append(Samples.batch(List.of(Samples.row(rng, 1)), true), ts(9)))
+    assertThatThrownBy(() ->
+            segment.append(
+                SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(9)))
         .isInstanceOf(InvariantViolation.class);
   }
 
   @Test
-  void upsertInOneTransactionLeavesItsOwnRow() {
+  void upsertDoesNotDeleteItsOwnRow() {
     GrowingSegment segment = new GrowingSegment(schema);
-    segment.append(Samples.batch(List.of(Samples.row(rng, 1)), true), ts(5));
+    segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(5));
 
     segment.applyDeletes(PrimaryKeys.of("k1"), new long[] {9});
-    segment.append(Samples.batch(List.of(Samples.row(rng, 1)), true), ts(9));
+    segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(9));
 
     assertThat(segment.select(ts(8), null).toRows()).containsExactly(0);
     assertThat(segment.select(ts(9), null).toRows()).containsExactly(1);
   }
 
   @Test
-  void aSampleIsAShareOfTheWholeSegmentHoweverManyPartsItHas() {
+  void randomSampleSpansAllChunks() {
     GrowingSegment segment = new GrowingSegment(schema);
     int count = 3_999;
-    List<Samples.Row> rows = new ArrayList<>();
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      rows.add(Samples.row(rng, i));
+      rows.add(SegmentFixtures.row(rng, i));
     }
-    segment.append(Samples.batch(rows, true), ts(10));
+    segment.append(SegmentFixtures.batch(rows, true), ts(10));
 
     for (double factor : new double[] {0.0001, 0.01, 0.3, 0.75}) {
       SegmentFilter filter = SegmentFilter.compile("random_sample(" + factor + ")", schema);
@@ -76,25 +77,25 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void rowsOlderThanAVectorFieldAreNoHitsOfIt() {
+  void searchOnLaterAddedFieldReturnsNoHits() {
     GrowingSegment segment = new GrowingSegment(schema);
-    List<Samples.Row> rows = new ArrayList<>();
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
-      rows.add(Samples.row(rng, i));
+      rows.add(SegmentFixtures.row(rng, i));
     }
-    segment.append(Samples.batch(rows, true), ts(10));
+    segment.append(SegmentFixtures.batch(rows, true), ts(10));
     FieldId added = schema.nextFieldId();
     SearchSpec spec =
         new SearchSpec(
-            added, MetricType.L2, Samples.queries(new float[] {1, 2, 3, 4}), 5, Map.of());
+            added, MetricType.L2, SegmentFixtures.queries(new float[] {1, 2, 3, 4}), 5, Map.of());
 
     assertThat(hits(segment, spec, segment.select(ts(20), null))).isEmpty();
     assertThat(segment.indexedRows(added)).isZero();
-    assertThat(segment.takeForIndex(added)).isEmpty();
+    assertThat(segment.claimIndexBuilds(added)).isEmpty();
   }
 
   @Test
-  void releasedSegmentCannotBeHeldAgain() {
+  void releasedSegmentCannotBeRetained() {
     GrowingSegment segment = new GrowingSegment(schema);
 
     assertThat(segment.retain()).isTrue();
@@ -105,38 +106,42 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void fullPartsAreSearchedByIndexOnceThatPays() {
+  void frequentlyScannedChunkGetsInterimIndex() {
     GrowingSegment segment = new GrowingSegment(schema);
     int count = 40_000; // The last full chunk has 16,384 rows from row 16,384 on.
     for (int first = 0; first < count; first += 1000) {
-      List<Samples.Row> rows = new ArrayList<>();
+      List<SegmentFixtures.Row> rows = new ArrayList<>();
       for (int i = 0; i < 1000; i++) {
-        rows.add(Samples.row(rng, first + i));
+        rows.add(SegmentFixtures.row(rng, first + i));
       }
-      segment.append(Samples.batch(rows, true), ts(10 + first));
+      segment.append(SegmentFixtures.batch(rows, true), ts(10 + first));
     }
-    segment.applyDeletes(PrimaryKeys.of(Samples.textKey(20_000)), new long[] {100_000});
+    segment.applyDeletes(PrimaryKeys.of(SegmentFixtures.stringKey(20_000)), new long[] {100_000});
     SegmentFilter filter =
-        SegmentFilter.compile("pk != \"" + Samples.textKey(20_001) + "\"", schema);
+        SegmentFilter.compile("pk != \"" + SegmentFixtures.stringKey(20_001) + "\"", schema);
     Selection selection = segment.select(ts(100_000), filter);
     float[] query = {1, 2, 3, 4};
     SearchSpec spec =
         new SearchSpec(
-            Samples.VECTOR, MetricType.L2, Samples.queries(query), 100, Map.of("ef", "400"));
+            SegmentFixtures.VECTOR,
+            MetricType.L2,
+            SegmentFixtures.queries(query),
+            100,
+            Map.of("ef", "400"));
     List<Integer> scanned = hits(segment, spec, selection);
-    assertThat(segment.takeForIndex(Samples.VECTOR)).isEmpty();
+    assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
     for (int i = 0; i < 2000; i++) {
       hits(segment, spec, selection);
     }
 
-    List<GrowingPart> parts = segment.takeForIndex(Samples.VECTOR);
-    assertThat(parts).hasSize(1);
-    assertThat(segment.takeForIndex(Samples.VECTOR)).isEmpty();
+    List<InterimIndexSlot> slots = segment.claimIndexBuilds(SegmentFixtures.VECTOR);
+    assertThat(slots).hasSize(1);
+    assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
     BuildParams params = IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "16"));
-    parts.forEach(part ->
-        part.use(
+    slots.forEach(slot ->
+        slot.publish(
             VectorIndexBuilder.build(
-                params, MetricType.L2, part.vectors(), BuildContext.onCaller(1))));
+                params, MetricType.L2, slot.vectors(), BuildContext.singleThreaded(1))));
 
     List<Integer> found = hits(segment, spec, selection);
     assertThat(found).doesNotContain(20_000, 20_001);
@@ -158,7 +163,7 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void readersBesideTheWriterSeeWholePrefixesAndRightVectors() throws InterruptedException {
+  void concurrentReadersSeeConsistentPrefix() throws InterruptedException {
     GrowingSegment segment = new GrowingSegment(schema);
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     List<Thread> readers = new ArrayList<>();
@@ -178,13 +183,13 @@ class GrowingSegmentTest {
       reader.start();
     }
     for (int b = 0; b < batches; b++) {
-      List<Samples.Row> rows = new ArrayList<>();
+      List<SegmentFixtures.Row> rows = new ArrayList<>();
       for (int i = 0; i < perBatch; i++) {
-        rows.add(Samples.row(rng, (long) b * perBatch + i));
+        rows.add(SegmentFixtures.row(rng, (long) b * perBatch + i));
       }
-      segment.append(Samples.batch(rows, true), ts(10 + 2L * b));
+      segment.append(SegmentFixtures.batch(rows, true), ts(10 + 2L * b));
       segment.applyDeletes(
-          PrimaryKeys.of(Samples.textKey((long) b * perBatch)), new long[] {11 + 2L * b});
+          PrimaryKeys.of(SegmentFixtures.stringKey((long) b * perBatch)), new long[] {11 + 2L * b});
     }
     for (Thread reader : readers) {
       reader.join();
@@ -206,14 +211,19 @@ class GrowingSegmentTest {
       assertThat(selection.cardinality()).isEqualTo(seen - (seen / 64 - 1));
       int row = random.nextInt(seen);
       PrimaryKeys key = segment.keysAt(new int[] {row});
-      assertThat(key.keyAt(0)).isEqualTo(Samples.textKey(row));
+      assertThat(key.keyAt(0)).isEqualTo(SegmentFixtures.stringKey(row));
       SegmentFilter filter = SegmentFilter.compile("pk == \"" + key.keyAt(0) + "\"", schema);
       int expected = row % 64 == 0 && row < seen - 64 ? 0 : 1;
       assertThat(segment.select(ts(tick), filter).cardinality()).isEqualTo(expected);
       TopK[] outs = {new TopK()};
       float[] query = {0, 0, 0, 1};
       segment.search(
-          new SearchSpec(Samples.VECTOR, MetricType.COSINE, Samples.queries(query), 5, Map.of()),
+          new SearchSpec(
+              SegmentFixtures.VECTOR,
+              MetricType.COSINE,
+              SegmentFixtures.queries(query),
+              5,
+              Map.of()),
           selection,
           0,
           1,
@@ -224,12 +234,12 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void spillsBeyondItsBudgetAndReturnsEverythingWhenReleased() {
+  void spillsBeyondBudgetAndFreesMemoryOnRelease() {
     MemoryBudget budget = new MemoryBudget(1 << 20, 64 << 10);
     MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
     GrowingSegment segment = new GrowingSegment(schema, budget);
     for (int i = 0; i < 3000; i++) {
-      segment.append(Samples.batch(List.of(Samples.row(rng, i)), true), ts(5));
+      segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, i)), true), ts(5));
     }
     segment.applyDeletes(segment.keysAt(new int[] {1, 2999}), new long[] {9, 9});
 
@@ -242,7 +252,7 @@ class GrowingSegmentTest {
   }
 
   @Test
-  void retiringCancelsAnInterimIndexAndTheLastHolderFreesIt() {
+  void retireCancelsInterimIndexAndLastReleaseFreesIt() {
     MemoryBudget budget = MemoryBudget.unlimited();
     GrowingSegment segment = new GrowingSegment(schema, budget);
     segment.retain();

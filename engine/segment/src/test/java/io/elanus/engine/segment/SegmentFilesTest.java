@@ -38,33 +38,33 @@ class SegmentFilesTest {
   private static final String PATH = "segments/1/2/3";
   private final Rng rng = new Rng(7);
 
-  private List<Samples.Row> rows(int count) {
-    List<Samples.Row> rows = new ArrayList<>();
+  private List<SegmentFixtures.Row> rows(int count) {
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      rows.add(Samples.row(rng, 10_000 - i));
+      rows.add(SegmentFixtures.row(rng, 10_000 - i));
     }
     return rows;
   }
 
-  private List<Samples.Row> write(ObjectStore store, boolean textKeys, int count) {
-    List<Samples.Row> rows = rows(count);
-    SegmentWriter writer = new SegmentWriter(store, PATH, Samples.schema(textKeys));
-    writer.add(Samples.batch(rows, textKeys), new HybridTs(77));
+  private List<SegmentFixtures.Row> write(ObjectStore store, boolean stringKeys, int count) {
+    List<SegmentFixtures.Row> rows = rows(count);
+    SegmentWriter writer = new SegmentWriter(store, PATH, SegmentFixtures.schema(stringKeys));
+    writer.add(SegmentFixtures.batch(rows, stringKeys), new HybridTs(77));
     writer.finish();
     return rows;
   }
 
   @Test
-  void mappedFilesGiveBackWhatWasWritten(@TempDir Path directory) {
+  void roundTripsThroughMappedFiles(@TempDir Path directory) {
     LocalObjectStore store = new LocalObjectStore(directory);
-    List<Samples.Row> rows = write(store, true, 5000);
+    List<SegmentFixtures.Row> rows = write(store, true, 5000);
 
     SealedSegment segment = SealedSegment.open(store, PATH);
     segment.verifyAll();
 
     assertThat(segment.rows()).isEqualTo(5000);
     assertThat(segment.minTs()).isEqualTo(new HybridTs(77));
-    var expected = Samples.batch(rows, true);
+    var expected = SegmentFixtures.batch(rows, true);
     for (int row = 0; row < rows.size(); row += 37) {
       for (var id : expected.columns().keySet()) {
         assertThat(TestColumns.valueAt(segment.column(id), row))
@@ -75,8 +75,8 @@ class SegmentFilesTest {
   }
 
   @Test
-  void statisticsSayHowTimesAreSpread() {
-    FieldSchema key = Samples.schema(false).primaryKey();
+  void reportsTimestampQuantiles() {
+    FieldSchema key = SegmentFixtures.schema(false).primaryKey();
     FieldSchema end =
         FieldSchema.of(200, "end", DataType.TIMESTAMPTZ)
             .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
@@ -85,15 +85,15 @@ class SegmentFilesTest {
             new MemoryObjectStore(),
             PATH,
             new CollectionSchema("c", "", false, 1, List.of(key, end)));
-    for (int part = 0; part < 2; part++) {
+    for (int batch = 0; batch < 2; batch++) {
       ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 5);
       ColumnBuilder ends = new ColumnBuilder(DataType.TIMESTAMPTZ, 0, 5);
       for (int i = 0; i < 5; i++) {
-        keys.addInteger(part * 5 + i);
+        keys.addInteger(batch * 5 + i);
         if (i == 0) {
           ends.addNull();
         } else {
-          ends.addInteger(i * 10 + part);
+          ends.addInteger(i * 10 + batch);
         }
       }
       Map<FieldId, Column> columns = new TreeMap<>();
@@ -111,13 +111,15 @@ class SegmentFilesTest {
   }
 
   @Test
-  void aNewTimestampLeavesTheRowsAsTheyAre() {
+  void rewritingTimestampsPreservesRows() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 3000);
     long size = sizeBytes(store);
 
-    new SegmentWriter(store, PATH, Samples.schema(false)).stamp(new HybridTs(99));
-    new SegmentWriter(store, PATH, Samples.schema(false)).stamp(new HybridTs(99));
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(false))
+        .rewriteTimestamps(new HybridTs(99));
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(false))
+        .rewriteTimestamps(new HybridTs(99));
 
     assertThat(sizeBytes(store)).isEqualTo(size);
     SealedSegment segment = SealedSegment.open(store, PATH);
@@ -129,20 +131,21 @@ class SegmentFilesTest {
   }
 
   @Test
-  void aSegmentKnowsWhichFiltersNoneOfItsRowsPasses() {
+  void zoneMapsPruneSegment() {
     MemoryObjectStore store = new MemoryObjectStore();
-    List<Samples.Row> rows = new ArrayList<>();
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     String longText = "x".repeat(70);
     for (int i = 0; i < 10_000; i++) {
       String text = longText.substring(i % 2 * 60) + "customer " + (5000 + i % 3000);
-      rows.add(new Samples.Row(i, new float[Samples.DIM], 100L + i, text, i / 4f, null));
+      rows.add(
+          new SegmentFixtures.Row(i, new float[SegmentFixtures.DIM], 100L + i, text, i / 4f, null));
     }
-    SegmentWriter writer = new SegmentWriter(store, PATH, Samples.schema(false));
-    writer.add(Samples.batch(rows, false), new HybridTs(77));
+    SegmentWriter writer = new SegmentWriter(store, PATH, SegmentFixtures.schema(false));
+    writer.add(SegmentFixtures.batch(rows, false), new HybridTs(77));
     writer.finish();
     SealedSegment segment = SealedSegment.open(store, PATH);
 
-    for (String none :
+    for (String pruned :
         List.of(
             "num < 99",
             "num > 10100 and real > 1",
@@ -153,19 +156,19 @@ class SegmentFilesTest {
             "text in [\"a\", \"b\"]",
             "text > \"xy\"",
             "num is null")) {
-      SegmentFilter filter = SegmentFilter.compile(none, Samples.schema(false));
-      assertThat(segment.mayMatch(filter)).as(none).isFalse();
-      assertThat(segment.select(new HybridTs(100), filter).isEmpty()).as(none).isTrue();
+      SegmentFilter filter = SegmentFilter.compile(pruned, SegmentFixtures.schema(false));
+      assertThat(segment.mayMatch(filter)).as(pruned).isFalse();
+      assertThat(segment.select(new HybridTs(100), filter).isEmpty()).as(pruned).isTrue();
     }
-    for (String some :
+    for (String matching :
         List.of("num <= 100", "pk >= 9999", "text > \"" + longText + "\"", "num != 5")) {
-      SegmentFilter filter = SegmentFilter.compile(some, Samples.schema(false));
-      assertThat(segment.mayMatch(filter)).as(some).isTrue();
+      SegmentFilter filter = SegmentFilter.compile(matching, SegmentFixtures.schema(false));
+      assertThat(segment.mayMatch(filter)).as(matching).isTrue();
     }
   }
 
   @Test
-  void anyFlippedByteOfAnyObjectIsFoundBeforeItIsServed() {
+  void detectsBitFlipInAnyObject() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 3000);
     List<ObjectStat> objects = store.list(PATH);
@@ -174,12 +177,12 @@ class SegmentFilesTest {
     for (ObjectStat object : objects) {
       byte[] good = store.get(object.key());
       for (int i = 0; i < 25; i++) {
-        int at = i == 0 ? good.length - 1 : rng.nextInt(good.length);
+        int position = i == 0 ? good.length - 1 : rng.nextInt(good.length);
         byte[] bad = good.clone();
-        bad[at] ^= (byte) (1 << rng.nextInt(8));
+        bad[position] ^= (byte) (1 << rng.nextInt(8));
         store.put(object.key(), bad);
         assertThatThrownBy(() -> SealedSegment.open(store, PATH).verifyAll())
-            .as("%s byte %d", object.key(), at)
+            .as("%s byte %d", object.key(), position)
             .isInstanceOfSatisfying(
                 DbException.class,
                 e -> {
@@ -193,7 +196,7 @@ class SegmentFilesTest {
   }
 
   @Test
-  void damagedColumnIsRefusedOnItsFirstUse() {
+  void rejectsCorruptColumnOnFirstUse() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 3000);
     String key = PATH + "/f102.col";
@@ -203,13 +206,13 @@ class SegmentFilesTest {
 
     SealedSegment segment = SealedSegment.open(store, PATH);
 
-    assertThat(segment.column(Samples.TEXT)).isNotNull();
-    assertThatThrownBy(() -> segment.column(Samples.NUMBER)).hasMessageContaining(key);
-    assertThatThrownBy(() -> segment.column(Samples.NUMBER)).hasMessageContaining(key);
+    assertThat(segment.column(SegmentFixtures.TEXT)).isNotNull();
+    assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER)).hasMessageContaining(key);
+    assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER)).hasMessageContaining(key);
   }
 
   @Test
-  void truncatedAndMissingObjectsAreNamed() {
+  void errorNamesTruncatedOrMissingObject() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 3000);
     for (ObjectStat object : store.list(PATH)) {
@@ -228,7 +231,7 @@ class SegmentFilesTest {
     }
   }
 
-  private static void assertNewer(ThrowingCallable call, String key, int version, int known) {
+  private static void assertNewer(ThrowingCallable call, String key, int version, int supported) {
     assertThatThrownBy(call)
         .as(key)
         .isInstanceOfSatisfying(
@@ -240,7 +243,7 @@ class SegmentFilesTest {
         .hasMessageContainingAll(
             "object " + key,
             "format version " + version,
-            "reads up to " + known,
+            "reads up to " + supported,
             "start it with the newer version");
   }
 
@@ -257,7 +260,7 @@ class SegmentFilesTest {
   }
 
   @Test
-  void manifestOfANewerVersionIsRefusedForGood() {
+  void rejectsNewerManifestVersion() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 10);
     setVersion(store, PATH + "/manifest", 5);
@@ -266,7 +269,7 @@ class SegmentFilesTest {
   }
 
   @Test
-  void onlyFilesOfTermsNeedTheSecondVersion() {
+  void writesManifestVersion2OnlyWithTermFiles() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 10);
     CollectionSchema plain =
@@ -275,9 +278,11 @@ class SegmentFilesTest {
             "",
             false,
             1,
-            Samples.schema(false).fields().stream().map(f -> f.withTypeParams(dim(f))).toList());
+            SegmentFixtures.schema(false).fields().stream()
+                .map(f -> f.withTypeParams(dim(f)))
+                .toList());
     SegmentWriter writer = new SegmentWriter(store, "segments/old", plain);
-    writer.add(Samples.batch(rows(10), false), new HybridTs(77));
+    writer.add(SegmentFixtures.batch(rows(10), false), new HybridTs(77));
     writer.finish();
 
     assertThat(store.get(PATH + "/manifest")[4]).isEqualTo((byte) 2);
@@ -290,7 +295,7 @@ class SegmentFilesTest {
   }
 
   @Test
-  void filesOfANewerVersionAreRefusedForGood() {
+  void rejectsNewerFileVersion() {
     for (String name : List.of("f102.col", "f1.col", "keys.idx")) {
       MemoryObjectStore store = new MemoryObjectStore();
       write(store, false, 10);
@@ -309,7 +314,7 @@ class SegmentFilesTest {
       crc.update(bytes);
       for (SegmentManifest.FileEntry entry : manifest.files()) {
         if (entry.name().equals(name)) {
-          entry.blockSums()[0] = (int) crc.getValue();
+          entry.blockChecksums()[0] = (int) crc.getValue();
         }
       }
       store.put(PATH + "/manifest", manifest.encode());
@@ -319,7 +324,7 @@ class SegmentFilesTest {
   }
 
   @Test
-  void deltaLogOfANewerVersionIsRefusedForGood() {
+  void rejectsNewerDeltaLogVersion() {
     MemoryObjectStore store = new MemoryObjectStore();
     new DeltaLog(PrimaryKeys.of(1, 2), new long[] {5, 6}, new long[] {-1, -1}).write(store, "d/1");
     setVersion(store, "d/1", 3);
@@ -335,7 +340,7 @@ class SegmentFilesTest {
   void fieldsAddedLaterReadAsTheirDefaultOrNull() {
     MemoryObjectStore store = new MemoryObjectStore();
     write(store, false, 10);
-    CollectionSchema before = Samples.schema(false);
+    CollectionSchema before = SegmentFixtures.schema(false);
     FieldSchema withDefault =
         new FieldSchema(
             new io.elanus.base.id.FieldId(200),
@@ -367,13 +372,13 @@ class SegmentFilesTest {
   }
 
   @Test
-  void deltaLogReadsBackAndRefusesDamage() {
+  void deltaLogRoundTripsAndDetectsCorruption() {
     MemoryObjectStore store = new MemoryObjectStore();
     DeltaLog log =
         new DeltaLog(
             PrimaryKeys.of("a", "b"), new long[] {9, 7}, new long[] {DeltaLog.ALL_PARTITIONS, 3});
 
-    DeltaLog.Written written = log.write(store, "deltas/1");
+    DeltaLog.WriteResult written = log.write(store, "deltas/1");
     DeltaLog read = DeltaLog.read(store, "deltas/1");
 
     assertThat(written.minTs()).isEqualTo(new HybridTs(7));
@@ -395,7 +400,7 @@ class SegmentFilesTest {
   @Test
   void emptySegmentIsReadable() {
     MemoryObjectStore store = new MemoryObjectStore();
-    new SegmentWriter(store, PATH, Samples.schema(true)).finish();
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(true)).finish();
 
     SealedSegment segment = SealedSegment.open(store, PATH);
     segment.verifyAll();

@@ -29,18 +29,22 @@ import org.junit.jupiter.api.Test;
 /// Segments against lists that are filtered row by row.
 class SegmentProperties {
   private static final Set<FieldId> INDEXED =
-      Set.of(Samples.NUMBER, Samples.TEXT, Samples.REAL, Samples.ARRAY);
+      Set.of(
+          SegmentFixtures.NUMBER,
+          SegmentFixtures.TEXT,
+          SegmentFixtures.REAL,
+          SegmentFixtures.ARRAY);
 
-  private record Stored(Samples.Row row, long ts) {}
+  private record Stored(SegmentFixtures.Row row, long ts) {}
 
   private record Deleted(long key, long tick) {}
 
-  private record Filter(String text, Predicate<Samples.Row> test) {}
+  private record Filter(String text, Predicate<SegmentFixtures.Row> test) {}
 
   /// A history of inserts, deletes and upserts on one shard, and its truth.
   private static final class History {
     final Rng rng;
-    final boolean textKeys;
+    final boolean stringKeys;
     final CollectionSchema schema;
     final GrowingSegment growing;
     final List<Stored> rows = new ArrayList<>();
@@ -49,8 +53,8 @@ class SegmentProperties {
 
     History(Rng rng) {
       this.rng = rng;
-      this.textKeys = rng.nextInt(2) == 0;
-      this.schema = Samples.schema(textKeys);
+      this.stringKeys = rng.nextInt(2) == 0;
+      this.schema = SegmentFixtures.schema(stringKeys);
       this.growing = new GrowingSegment(schema);
     }
 
@@ -68,16 +72,16 @@ class SegmentProperties {
     }
 
     void insert(int count) {
-      List<Samples.Row> batch = new ArrayList<>();
+      List<SegmentFixtures.Row> batch = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        batch.add(Samples.row(rng, rng.nextInt(3) == 0 ? key() : 1000 + rows.size() + i));
+        batch.add(SegmentFixtures.row(rng, rng.nextInt(3) == 0 ? key() : 1000 + rows.size() + i));
       }
       insert(batch);
     }
 
-    void insert(List<Samples.Row> batch) {
-      growing.append(Samples.batch(batch, textKeys), new HybridTs(tick));
-      for (Samples.Row row : batch) {
+    void insert(List<SegmentFixtures.Row> batch) {
+      growing.append(SegmentFixtures.batch(batch, stringKeys), new HybridTs(tick));
+      for (SegmentFixtures.Row row : batch) {
         rows.add(new Stored(row, tick));
       }
     }
@@ -100,20 +104,20 @@ class SegmentProperties {
     }
 
     PrimaryKeys keysOf(long[] keys) {
-      if (!textKeys) {
+      if (!stringKeys) {
         return PrimaryKeys.of(keys);
       }
-      String[] texts = new String[keys.length];
+      String[] strings = new String[keys.length];
       for (int i = 0; i < keys.length; i++) {
-        texts[i] = Samples.textKey(keys[i]);
+        strings[i] = SegmentFixtures.stringKey(keys[i]);
       }
-      return PrimaryKeys.of(texts);
+      return PrimaryKeys.of(strings);
     }
 
     void upsert() {
       long key = key();
       delete(new long[] {key});
-      insert(List.of(Samples.row(rng, key)));
+      insert(List.of(SegmentFixtures.row(rng, key)));
     }
 
     boolean isVisible(int row, long readTs, long expired) {
@@ -145,13 +149,13 @@ class SegmentProperties {
       SegmentWriter writer = new SegmentWriter(store, "segments/1", schema);
       for (int from = 0; from < rows.size(); ) {
         int count = Math.min(rows.size() - from, 1 + rng.nextInt(3000));
-        List<Samples.Row> part = new ArrayList<>();
+        List<SegmentFixtures.Row> batch = new ArrayList<>();
         long[] ts = new long[count];
         for (int i = 0; i < count; i++) {
-          part.add(rows.get(from + i).row);
+          batch.add(rows.get(from + i).row);
           ts[i] = rows.get(from + i).ts;
         }
-        writer.add(Samples.batch(part, textKeys), ts);
+        writer.add(SegmentFixtures.batch(batch, stringKeys), ts);
         from += count;
       }
       assertThat(writer.finish().rows()).isEqualTo(rows.size());
@@ -160,7 +164,7 @@ class SegmentProperties {
         Column column = sealed.column(field.id());
         if (column != null && INDEXED.contains(field.id()) && rng.nextInt(2) == 0) {
           ScalarIndex index = IndexKeys.build(field, column, Map.of());
-          sealed.attachFilterIndex("of " + field.name(), field.id(), LazyIndex.of(index));
+          sealed.attachScalarIndex("of " + field.name(), field.id(), LazyIndex.of(index));
         }
       }
       List<Deleted> order = new ArrayList<>(deletes);
@@ -183,7 +187,8 @@ class SegmentProperties {
     Rng rng = history.rng;
     long a = rng.nextInt(50);
     long key = history.key();
-    String keyText = history.textKeys ? "\"" + Samples.textKey(key) + "\"" : Long.toString(key);
+    String keyText =
+        history.stringKeys ? "\"" + SegmentFixtures.stringKey(key) + "\"" : Long.toString(key);
     String element = "e" + a % 4;
     return switch (rng.nextInt(13)) {
       case 12 ->
@@ -255,8 +260,8 @@ class SegmentProperties {
       newest.merge(history.rows.get(row).row.key(), row, Math::max);
     }
     Comparator<Integer> byKey =
-        history.textKeys
-            ? Comparator.comparing(r -> Samples.textKey(history.rows.get(r).row.key()))
+        history.stringKeys
+            ? Comparator.comparing(r -> SegmentFixtures.stringKey(history.rows.get(r).row.key()))
             : Comparator.comparingLong(r -> history.rows.get(r).row.key());
     long limit = history.rng.nextInt(3) == 0 ? -1 : history.rng.nextInt(50);
     int[] expected =
@@ -270,10 +275,11 @@ class SegmentProperties {
 
   private static void compareSearch(
       History history, Segment segment, Selection selection, List<Integer> visible) {
-    float[] query = Samples.row(history.rng, 0).vector();
+    float[] query = SegmentFixtures.row(history.rng, 0).vector();
     int k = 1 + history.rng.nextInt(20);
     SearchSpec spec =
-        new SearchSpec(Samples.VECTOR, MetricType.L2, Samples.queries(query), k, Map.of());
+        new SearchSpec(
+            SegmentFixtures.VECTOR, MetricType.L2, SegmentFixtures.queries(query), k, Map.of());
     TopK[] outs = {new TopK()};
     segment.search(spec, selection, 0, 1, outs);
     double[] expected =
@@ -295,13 +301,13 @@ class SegmentProperties {
   private static void compareTies(
       History history, Segment segment, Selection selection, List<Integer> visible) {
     int k = 1 + history.rng.nextInt(20);
-    Column zero = Samples.queries(new float[Samples.DIM]);
-    SearchSpec spec = new SearchSpec(Samples.VECTOR, MetricType.IP, zero, k, Map.of());
+    Column zero = SegmentFixtures.queries(new float[SegmentFixtures.DIM]);
+    SearchSpec spec = new SearchSpec(SegmentFixtures.VECTOR, MetricType.IP, zero, k, Map.of());
     TopK[] outs = {new TopK()};
     segment.search(spec, selection, 0, 1, outs);
     Comparator<Integer> byKey =
-        history.textKeys
-            ? Comparator.comparing(r -> Samples.textKey(history.rows.get(r).row.key()))
+        history.stringKeys
+            ? Comparator.comparing(r -> SegmentFixtures.stringKey(history.rows.get(r).row.key()))
             : Comparator.comparingLong(r -> history.rows.get(r).row.key());
     List<Long> keys =
         visible.stream().sorted(byKey).limit(k).map(r -> history.rows.get(r).row.key()).toList();
@@ -322,15 +328,15 @@ class SegmentProperties {
 
   private static void compareFetch(History history, Segment segment) {
     int[] rows = new int[Math.min(50, history.rows.size())];
-    List<Samples.Row> expected = new ArrayList<>();
+    List<SegmentFixtures.Row> expected = new ArrayList<>();
     for (int i = 0; i < rows.length; i++) {
       rows[i] = history.rng.nextInt(history.rows.size());
       expected.add(history.rows.get(rows[i]).row);
       assertThat(segment.rowTsAt(rows[i])).isEqualTo(history.rows.get(rows[i]).ts);
     }
     ColumnBatch fetched = segment.fetch(rows, history.schema.fields());
-    ColumnBatch wanted = Samples.batch(expected, history.textKeys);
-    wanted
+    ColumnBatch expectedBatch = SegmentFixtures.batch(expected, history.stringKeys);
+    expectedBatch
         .columns()
         .forEach((id, column) -> {
           for (int i = 0; i < rows.length; i++) {
@@ -339,7 +345,9 @@ class SegmentProperties {
           }
         });
     assertThat(segment.keysAt(rows))
-        .isEqualTo(PrimaryKeys.ofColumn(Objects.requireNonNull(wanted.column(Samples.KEY))));
+        .isEqualTo(
+            PrimaryKeys.ofColumn(
+                Objects.requireNonNull(expectedBatch.column(SegmentFixtures.KEY))));
   }
 
   @Test

@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /// Completeness and cancellation of reads inside a segment, whatever its index.
 class SegmentSearchTest {
-  private static final CollectionSchema SCHEMA = Samples.schema(false);
+  private static final CollectionSchema SCHEMA = SegmentFixtures.schema(false);
   private static final HybridTs TS = new HybridTs(7);
   private static final int ROWS = 5000;
   private final DbException reason = DbException.of(ErrorCode.CANCELED);
@@ -52,13 +52,15 @@ class SegmentSearchTest {
   /// Rows `2i` and `2i + 1` share the key and the string.
   private static SealedSegment segment() {
     Rng rng = new Rng(3);
-    List<Samples.Row> rows = new ArrayList<>();
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
     for (int i = 0; i < ROWS; i++) {
-      rows.add(new Samples.Row(i / 2, Samples.row(rng, i).vector(), 0L, "t" + i / 2, 0, null));
+      rows.add(
+          new SegmentFixtures.Row(
+              i / 2, SegmentFixtures.row(rng, i).vector(), 0L, "t" + i / 2, 0, null));
     }
     MemoryObjectStore store = new MemoryObjectStore();
     SegmentWriter writer = new SegmentWriter(store, "segments/1", SCHEMA);
-    writer.add(Samples.batch(rows, false), TS);
+    writer.add(SegmentFixtures.batch(rows, false), TS);
     writer.finish();
     return SealedSegment.open(store, "segments/1");
   }
@@ -73,16 +75,17 @@ class SegmentSearchTest {
         IndexParams.parseBuild(
             IndexType.valueOf(type), Map.of("M", "2", "efConstruction", "8", "nlist", "32"));
     segment.attachIndex(
-        Samples.VECTOR,
+        SegmentFixtures.VECTOR,
         vectors ->
-            VectorIndexBuilder.build(params, MetricType.L2, vectors, BuildContext.onCaller(1)));
+            VectorIndexBuilder.build(
+                params, MetricType.L2, vectors, BuildContext.singleThreaded(1)));
   }
 
   private static SearchSpec spec(int k) {
     return new SearchSpec(
-        Samples.VECTOR,
+        SegmentFixtures.VECTOR,
         MetricType.L2,
-        Samples.queries(new float[Samples.DIM]),
+        SegmentFixtures.queries(new float[SegmentFixtures.DIM]),
         k,
         Map.of("nprobe", "1"));
   }
@@ -106,7 +109,7 @@ class SegmentSearchTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"HNSW", "HNSW_SQ", "IVF_FLAT", "IVF_SQ8"})
-  void exhaustiveSearchFindsWhatAScanFinds(String type) {
+  void exhaustiveSearchMatchesScan(String type) {
     segment.search(spec(100), all, 0, 1, outs);
     int[] exact = hits();
     index(type);
@@ -133,7 +136,7 @@ class SegmentSearchTest {
 
   @Test
   void groupIsFilledWithDistinctKeys() {
-    GroupSearch.members(groupKey(Samples.NUMBER), 700, List.of(Set.of(0L)))
+    GroupSearch.topHitsPerGroup(groupKey(SegmentFixtures.NUMBER), 700, List.of(Set.of(0L)))
         .search(segment, spec(1), all, 0, 1, outs);
 
     assertThat(((PrimaryKeys.Longs) segment.keysAt(hits())).values())
@@ -142,14 +145,14 @@ class SegmentSearchTest {
   }
 
   @Test
-  void groupsBeyondTheDictionaryAreToldApartByValue() {
-    RowGroups groups = RowGroups.of(segment, groupKey(Samples.TEXT));
+  void resolvesHashCollisionsOfOverflowGroups() {
+    GroupOrdinals groups = GroupOrdinals.of(segment, groupKey(SegmentFixtures.TEXT));
     String collision = "t23/O";
     assertThat(collision).hasSameHashCodeAs("t2300");
-    Set<Object> wanted = Set.of("t1", "t2400", collision);
+    Set<Object> values = Set.of("t1", "t2400", collision);
 
-    assertThat(groups.narrow(all, wanted, false).toRows()).containsExactly(2, 3, 4800, 4801);
-    assertThat(groups.narrow(all, wanted, true).toRows())
+    assertThat(groups.narrow(all, values, false).toRows()).containsExactly(2, 3, 4800, 4801);
+    assertThat(groups.narrow(all, values, true).toRows())
         .hasSize(ROWS - 4)
         .doesNotContain(2, 3, 4800, 4801);
   }

@@ -38,7 +38,7 @@ class VectorTypesTest {
   private static final FieldId VECTOR = new FieldId(101);
   private static final HybridTs NOW = new HybridTs(ROWS + 100);
 
-  private static CollectionSchema schema(DataType type, boolean gaps) {
+  private static CollectionSchema schema(DataType type, boolean nullable) {
     Map<String, String> params =
         type == DataType.SPARSE_FLOAT_VECTOR ? Map.of() : Map.of("dim", "" + DIM);
     return new CollectionSchema(
@@ -50,14 +50,16 @@ class VectorTypesTest {
             FieldSchema.of(100, "pk", DataType.INT64)
                 .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
             FieldSchema.of(VECTOR.value(), "v", type)
-                .withFlags(new FieldSchema.Flags(false, false, false, false, false, gaps, false))
+                .withFlags(
+                    new FieldSchema.Flags(false, false, false, false, false, nullable, false))
                 .withTypeParams(params)));
   }
 
-  private static Column vectors(DataType type, SplittableRandom random, int rows, boolean gaps) {
+  private static Column vectors(
+      DataType type, SplittableRandom random, int rows, boolean nullable) {
     ColumnBuilder out = new ColumnBuilder(type, type.isVariableWidth() ? 0 : DIM, rows);
     for (int row = 0; row < rows; row++) {
-      if (gaps && random.nextInt(5) < 2) {
+      if (nullable && random.nextInt(5) < 2) {
         out.addNull();
         continue;
       }
@@ -158,26 +160,28 @@ class VectorTypesTest {
               .toArray();
       assertThat(outs[q].size()).as("%s %s", rows.type(), metric).isEqualTo(best.length);
       for (int i = 0; i < best.length; i++) {
-        double off = 1e-5 * Math.abs(best[i]) + (rows.type() == DataType.INT8_VECTOR ? 0.5 : 1e-5);
+        double tolerance =
+            1e-5 * Math.abs(best[i]) + (rows.type() == DataType.INT8_VECTOR ? 0.5 : 1e-5);
         assertThat(outs[q].rowAt(i) % 3).isNotZero();
         assertThat((double) outs[q].scoreAt(i))
             .as("%s %s", rows.type(), metric)
-            .isCloseTo(sign * best[i], within(off));
+            .isCloseTo(sign * best[i], within(tolerance));
       }
     }
   }
 
   private static void assertReadsBack(Segment segment, CollectionSchema schema, Column rows) {
-    int[] some = IntStream.range(0, ROWS / 7).map(i -> ROWS - 1 - 7 * i).toArray();
-    Column read = Objects.requireNonNull(segment.fetch(some, schema.vectorFields()).column(VECTOR));
-    ColumnBuilder want = new ColumnBuilder(rows.type(), rows.dim(), some.length);
-    for (int row : some) {
-      want.addFrom(rows, row);
+    int[] subset = IntStream.range(0, ROWS / 7).map(i -> ROWS - 1 - 7 * i).toArray();
+    Column read =
+        Objects.requireNonNull(segment.fetch(subset, schema.vectorFields()).column(VECTOR));
+    ColumnBuilder expected = new ColumnBuilder(rows.type(), rows.dim(), subset.length);
+    for (int row : subset) {
+      expected.addFrom(rows, row);
     }
-    for (int i = 0; i < some.length; i++) {
-      assertThat(read.isNull(i)).isEqualTo(rows.isNull(some[i]));
+    for (int i = 0; i < subset.length; i++) {
+      assertThat(read.isNull(i)).isEqualTo(rows.isNull(subset[i]));
     }
-    assertThat(read.data().mismatch(want.build().data())).isEqualTo(-1);
+    assertThat(read.data().mismatch(expected.build().data())).isEqualTo(-1);
   }
 
   @Test
@@ -186,11 +190,11 @@ class VectorTypesTest {
   }
 
   @Test
-  void rowsWithoutVectorAreNoHitsAndReadAsNull() {
+  void nullVectorsAreSkippedAndReadAsNull() {
     compareAll(true);
   }
 
-  private static void compareAll(boolean gaps) {
+  private static void compareAll(boolean nullable) {
     for (DataType type :
         List.of(
             DataType.FLOAT_VECTOR,
@@ -200,7 +204,7 @@ class VectorTypesTest {
             DataType.BINARY_VECTOR,
             DataType.SPARSE_FLOAT_VECTOR)) {
       SplittableRandom random = new SplittableRandom(type.number());
-      CollectionSchema schema = schema(type, gaps);
+      CollectionSchema schema = schema(type, nullable);
       GrowingSegment growing = new GrowingSegment(schema);
       MemoryObjectStore store = new MemoryObjectStore();
       SegmentWriter writer = new SegmentWriter(store, "segments/1", schema);
@@ -208,7 +212,7 @@ class VectorTypesTest {
       for (int from = 0; from < ROWS; from += BATCH) {
         int count = Math.min(BATCH, ROWS - from);
         ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, count);
-        Column vectors = vectors(type, random, count, gaps);
+        Column vectors = vectors(type, random, count, nullable);
         for (int i = 0; i < count; i++) {
           keys.addInteger(from + i);
           all.addFrom(vectors, i);
@@ -237,12 +241,13 @@ class VectorTypesTest {
         assertBest(sealed, metric, rows, queries);
       }
       boolean isSparse = type == DataType.SPARSE_FLOAT_VECTOR;
-      if (isSparse || (gaps && type == DataType.FLOAT_VECTOR)) {
+      if (isSparse || (nullable && type == DataType.FLOAT_VECTOR)) {
         BuildParams params = isSparse ? BuildParams.sparse() : BuildParams.hnsw(8, 20);
         sealed.attachIndex(
             VECTOR,
             vectors ->
-                VectorIndexBuilder.build(params, MetricType.IP, vectors, BuildContext.onCaller(1)));
+                VectorIndexBuilder.build(
+                    params, MetricType.IP, vectors, BuildContext.singleThreaded(1)));
         assertBest(sealed, MetricType.IP, rows, queries);
       }
       growing.release();

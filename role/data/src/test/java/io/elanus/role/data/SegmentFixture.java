@@ -116,7 +116,7 @@ final class SegmentFixture {
   /// Deletes of `keys[i]` at `ticks[i]` in partition `partitions[i]`.
   DeltaLogMeta deletes(long id, long[] keys, long[] ticks, long[] partitions) {
     String path = "deltas/1/" + CHANNEL + "/" + id;
-    DeltaLog.Written written =
+    DeltaLog.WriteResult written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     return new DeltaLogMeta(
         id, COLLECTION, CHANNEL, path, written.entries(), written.minTs(), written.maxTs());

@@ -163,10 +163,10 @@ public final class FilterBench {
         long scanned = Long.MAX_VALUE;
         String plan = "";
         for (int round = 0; round < ROUNDS; round++) {
-          segment.attachFilterIndex("index", field.id(), LazyIndex.of(index));
+          segment.attachScalarIndex("index", field.id(), LazyIndex.of(index));
           plan = "" + segment.plan(compiled(filter, schema));
           indexed = Math.min(indexed, nanos(segment, compiled(filter, schema)));
-          segment.keepFilterIndexes(Set.of());
+          segment.retainScalarIndexes(Set.of());
           scanned = Math.min(scanned, nanos(segment, compiled(filter, schema)));
         }
         System.out.printf(

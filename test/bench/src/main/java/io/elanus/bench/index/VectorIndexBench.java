@@ -150,7 +150,7 @@ public final class VectorIndexBench {
     double share = Double.parseDouble(which.replace("near", ""));
     RowSet filter = which.endsWith("near") ? nearSet(share) : randomSet(base.rows(), share);
     long[][] truth = truth(filter);
-    print(0, "scan of filter " + which, best(FlatIndex.over(base, metric), 1, filter, truth));
+    print(0, "scan of filter " + which, best(FlatIndex.of(base, metric), 1, filter, truth));
     measure(index, params[0], filter, truth);
     for (int param : params) {
       print(param, "filter " + which, best(index, param, filter, truth));
@@ -172,7 +172,7 @@ public final class VectorIndexBench {
   private RowSet nearSet(double share) {
     int count = (int) (base.rows() * share);
     TopK near = new TopK();
-    FlatIndex.over(base, metric)
+    FlatIndex.of(base, metric)
         .search(base, base.rows() / 2, count, SearchParams.DEFAULT, null, near);
     long[] words = new long[(base.rows() + 63) / 64];
     for (int i = 0; i < near.size(); i++) {
@@ -257,7 +257,7 @@ public final class VectorIndexBench {
   }
 
   private long[][] truth(@Nullable RowSet filter) {
-    FlatIndex exact = FlatIndex.over(base, metric);
+    FlatIndex exact = FlatIndex.of(base, metric);
     TopK[] outs = new TopK[queryCount];
     Arrays.setAll(outs, i -> new TopK());
     exact.searchAll(queries, 0, queryCount, k, SearchParams.DEFAULT, filter, outs);

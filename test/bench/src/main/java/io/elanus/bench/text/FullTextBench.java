@@ -68,7 +68,7 @@ public final class FullTextBench {
     Column counted = Objects.requireNonNull(functions.complete(rows).column(terms.id()));
     index =
         VectorIndexBuilder.build(
-            BuildParams.sparse(), MetricType.BM25, counted, BuildContext.onCaller(1));
+            BuildParams.sparse(), MetricType.BM25, counted, BuildContext.singleThreaded(1));
     queries = function.queries(glosses.queries(), "");
     products = new SparseProducts(counted, queries, K);
     texts = glosses.texts().stream().map(this::terms).toList();
@@ -162,7 +162,7 @@ public final class FullTextBench {
     SparseParams scoring =
         new SparseParams(0, true, (float) K1, (float) B, (float) statistics.averageLength());
     TopK out = new TopK();
-    index.search(statistics.weigh(counted), 0, K, SearchParams.ofSparse(scoring), null, out);
+    index.search(statistics.applyIdf(counted), 0, K, SearchParams.ofSparse(scoring), null, out);
     return out;
   }
 

@@ -40,7 +40,7 @@ final class SparseProducts {
     this.k = k;
     TermStatistics statistics = new TermStatistics(TermStatistics.termsOf(asked));
     statistics.add(counted, 0, null);
-    queries = statistics.weigh(asked);
+    queries = statistics.applyIdf(asked);
     double average = statistics.averageLength();
     ColumnBuilder weighed = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, counted.rows());
     Map<Integer, Integer> frequencies = new HashMap<>();
@@ -64,7 +64,7 @@ final class SparseProducts {
     sums = new float[vectors.rows()];
     index =
         VectorIndexBuilder.build(
-            BuildParams.sparse(), MetricType.IP, vectors, BuildContext.onCaller(1));
+            BuildParams.sparse(), MetricType.IP, vectors, BuildContext.singleThreaded(1));
   }
 
   private static ByteBuffer entries(Column column, int row) {

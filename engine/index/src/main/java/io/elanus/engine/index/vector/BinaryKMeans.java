@@ -58,7 +58,7 @@ final class BinaryKMeans {
       }
       java.util.Arrays.fill(counts, 0);
       for (int member : members[c]) {
-        context.check();
+        context.checkCancelled();
         count(rows.addressOf(member * step), counts);
       }
       for (int b = 0; b < bytes; b++) {

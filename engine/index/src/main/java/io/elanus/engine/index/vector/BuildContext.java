@@ -21,7 +21,7 @@ public record BuildContext(long seed, Executor executor, int parallelism, Worksp
   }
 
   /// Builds on the calling thread alone.
-  public static BuildContext onCaller(long seed) {
+  public static BuildContext singleThreaded(long seed) {
     return new BuildContext(seed, Runnable::run, 1);
   }
 
@@ -29,7 +29,7 @@ public record BuildContext(long seed, Executor executor, int parallelism, Worksp
     return workspace.allocate(sizeBytes);
   }
 
-  void check() {
+  void checkCancelled() {
     workspace.check();
   }
 }

@@ -1,11 +1,11 @@
 package io.elanus.engine.index.vector;
 
-import io.elanus.engine.index.vector.quantize.Coding;
+import io.elanus.engine.index.vector.quantize.Quantization;
 import org.jspecify.annotations.Nullable;
 
 /// What to build, after defaults and checks (see [IndexParams#parseBuild]). `m` and
-/// `efConstruction` count for graphs, `nlist` for inverted lists; `coding` is null where searches
-/// read the vectors themselves; `bands` count for MinHash signatures.
+/// `efConstruction` count for graphs, `nlist` for inverted lists; `quantization` is null where
+/// searches read the vectors themselves; `minHashParams` count for MinHash signatures.
 ///
 /// Immutable.
 public record BuildParams(
@@ -13,11 +13,11 @@ public record BuildParams(
     int m,
     int efConstruction,
     int nlist,
-    @Nullable Coding coding,
-    BandParams bands) {
+    @Nullable Quantization quantization,
+    MinHashParams minHashParams) {
   /// Without codes.
   public BuildParams(IndexType type, int m, int efConstruction, int nlist) {
-    this(type, m, efConstruction, nlist, null, BandParams.DEFAULT);
+    this(type, m, efConstruction, nlist, null, MinHashParams.DEFAULT);
   }
 
   public static BuildParams flat() {
@@ -36,8 +36,8 @@ public record BuildParams(
     return new BuildParams(IndexType.SPARSE_INVERTED_INDEX, 0, 0, 0);
   }
 
-  public static BuildParams minHash(BandParams bands) {
-    return new BuildParams(IndexType.MINHASH_LSH, 0, 0, 0, null, bands);
+  public static BuildParams minHash(MinHashParams minHashParams) {
+    return new BuildParams(IndexType.MINHASH_LSH, 0, 0, 0, null, minHashParams);
   }
 
   /// The server's choice.
@@ -46,7 +46,7 @@ public record BuildParams(
   }
 
   /// The same graph or lists, under another name and with codes.
-  public BuildParams coded(IndexType newType, Coding newCoding) {
-    return new BuildParams(newType, m, efConstruction, nlist, newCoding, bands);
+  public BuildParams withQuantization(IndexType newType, Quantization newQuantization) {
+    return new BuildParams(newType, m, efConstruction, nlist, newQuantization, minHashParams);
   }
 }

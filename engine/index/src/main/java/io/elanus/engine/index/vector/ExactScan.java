@@ -15,8 +15,8 @@ final class ExactScan {
 
   private static final int MAX_TILE_ROWS = 1024;
 
-  /// No more than a [Scratch] always has room for.
-  private static final int RESCORED_AT_ONCE = 64;
+  /// No more than a [SearchScratch] always has room for.
+  private static final int RESCORE_BATCH_SIZE = 64;
 
   private final VectorRows rows;
   private final SearchParams params;
@@ -27,7 +27,7 @@ final class ExactScan {
   private final int[] ids;
   private final Cancellation cancellation = WorkScope.cancellation();
 
-  private ExactScan(VectorRows rows, int firstRow, SearchParams params, Scratch scratch) {
+  private ExactScan(VectorRows rows, int firstRow, SearchParams params, SearchScratch scratch) {
     this.rows = rows;
     this.firstRow = firstRow;
     this.params = params;
@@ -43,7 +43,8 @@ final class ExactScan {
   }
 
   /// Offers every row of `filter` (null: every row) to the result of each query of the scratch.
-  static void scan(VectorRows rows, SearchParams params, @Nullable RowSet filter, Scratch scratch) {
+  static void scan(
+      VectorRows rows, SearchParams params, @Nullable RowSet filter, SearchScratch scratch) {
     scan(rows, 0, params, filter, scratch);
   }
 
@@ -54,7 +55,7 @@ final class ExactScan {
       int firstRow,
       SearchParams params,
       @Nullable RowSet filter,
-      Scratch scratch) {
+      SearchScratch scratch) {
     if (params.reproducible() && rows.column().type() != DataType.BINARY_VECTOR) {
       QueryBatch queries = scratch.queries;
       for (int q = 0; q < queries.count(); q++) {
@@ -67,7 +68,7 @@ final class ExactScan {
     if (filter == null || filter.isFull()) {
       scan.scanAll();
     } else {
-      scan.scanSet(filter);
+      scan.scanFiltered(filter);
     }
   }
 
@@ -77,13 +78,13 @@ final class ExactScan {
       cancellation.check();
       int tile = Math.min(tileRows, count - from);
       for (int q = 0; q < queries.count(); q++) {
-        rows.block(queries.address(q), queries.factor(q), from, tile, similarities);
+        rows.scoreRange(queries.address(q), queries.factor(q), from, tile, similarities);
         offerBlock(queries.out(q), from, tile);
       }
     }
   }
 
-  private void scanSet(RowSet filter) {
+  private void scanFiltered(RowSet filter) {
     long[] words = filter.words();
     int firstWord = firstRow >> 6;
     int endWord = firstWord + ((rows.count() + 63) >> 6);
@@ -105,19 +106,19 @@ final class ExactScan {
   private void scoreIds(int n) {
     cancellation.check();
     for (int q = 0; q < queries.count(); q++) {
-      rows.gather(queries.address(q), queries.factor(q), ids, n, similarities);
+      rows.scoreRows(queries.address(q), queries.factor(q), ids, n, similarities);
       offerGathered(rows, firstRow, params, ids, similarities, n, queries.out(q));
     }
   }
 
   private void offerBlock(TopK out, int from, int count) {
-    float floor = floorOf(rows, out);
+    float floor = minCompetitiveSimilarity(rows, out);
     for (int i = 0; i < count; i++) {
       if (similarities[i] >= floor) {
-        float score = rows.score(similarities[i]);
+        float score = rows.toScore(similarities[i]);
         if (params.inRange(score, rows.metric())) {
           out.offer(firstRow + from + i, score);
-          floor = floorOf(rows, out);
+          floor = minCompetitiveSimilarity(rows, out);
         }
       }
     }
@@ -132,13 +133,13 @@ final class ExactScan {
       float[] similarities,
       int n,
       TopK out) {
-    float floor = floorOf(rows, out);
+    float floor = minCompetitiveSimilarity(rows, out);
     for (int i = 0; i < n; i++) {
       if (similarities[i] >= floor) {
-        float score = rows.score(similarities[i]);
+        float score = rows.toScore(similarities[i]);
         if (params.inRange(score, rows.metric())) {
           out.offer(firstRow + ids[i], score);
-          floor = floorOf(rows, out);
+          floor = minCompetitiveSimilarity(rows, out);
         }
       }
     }
@@ -147,25 +148,25 @@ final class ExactScan {
   /// Offers the first `count` rows of the scratch's pool, those of `filter` (null: all), with the
   /// scores of their vectors.
   static void rescore(
-      VectorRows rows, Scratch scratch, int count, @Nullable RowSet filter, TopK out) {
+      VectorRows rows, SearchScratch scratch, int count, @Nullable RowSet filter, TopK out) {
     QueryBatch queries = scratch.queries;
     int next = 0;
     while (next < count) {
       WorkScope.checkCancelled();
       int n = 0;
-      for (; next < count && n < RESCORED_AT_ONCE; next++) {
+      for (; next < count && n < RESCORE_BATCH_SIZE; next++) {
         int row = HnswSearcher.nodeOf(scratch.pool.keys[next]);
         if (filter == null || filter.contains(row)) {
           scratch.ids[n++] = row;
         }
       }
-      rows.gather(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+      rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
       offerGathered(rows, 0, SearchParams.DEFAULT, scratch.ids, scratch.similarities, n, out);
     }
   }
 
   /// The similarity below which nothing enters.
-  private static float floorOf(VectorRows rows, TopK out) {
+  private static float minCompetitiveSimilarity(VectorRows rows, TopK out) {
     if (!out.isFull()) {
       return Float.NEGATIVE_INFINITY;
     }

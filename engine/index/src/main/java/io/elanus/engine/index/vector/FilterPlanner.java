@@ -18,7 +18,7 @@ final class FilterPlanner {
     /// Walk through passing rows, stepping over failing neighbours.
     TWO_HOP,
     /// Walk through all rows, keep those that pass.
-    WALK
+    TRAVERSE
   }
 
   /// Up to this many rows of a filter an exact scan is always taken: it costs well under a
@@ -27,39 +27,39 @@ final class FilterPlanner {
 
   /// Cost of one step of a plain walk in multiples of M: rows at random places cost more than twice
   /// what they cost in order.
-  private static final double WALK_STEP = 3;
+  private static final double UNFILTERED_STEP_COST = 3;
 
   /// The same when the walk must collect passing rows in a heap of its own.
-  private static final double KEEPING_STEP = 5;
+  private static final double FILTERED_STEP_COST = 5;
 
   /// The same when it goes by [NeighbourCodes].
-  private static final double CODED_KEEPING_STEP = 2.4;
+  private static final double QUANTIZED_FILTERED_STEP_COST = 2.4;
 
   /// The same for a two-hop walk, which reads the lists of many neighbours a step.
-  private static final double TWO_HOP_STEP = 20;
+  private static final double TWO_HOP_STEP_COST = 20;
 
   /// The two-hop walk loses recall where passing rows are badly linked; this much more `ef` makes
   /// up.
-  private static final double TWO_HOP_WIDENING = 1.5;
+  private static final double TWO_HOP_EF_FACTOR = 1.5;
 
   /// A filter is taken to go against the query when near it this part of the usual share passes, or
   /// less.
-  static final double AGAINST = 0.5;
+  static final double NEGATIVE_CORRELATION_THRESHOLD = 0.5;
 
   /// An exact scan may cost this much more than a walk, for its recall.
   private static final double EXACT_BONUS = 1.2;
 
   /// Cost of a row of a set that leaves gaps, in which memory is not read in a stream.
-  private static final double EXACT_STEP = 2.2;
+  private static final double EXACT_ROW_COST = 2.2;
 
   /// Width of the two-hop walk for a caller's `ef`.
-  static int widened(int ef) {
-    return (int) Math.min(Integer.MAX_VALUE / 2.0, Math.ceil(ef * TWO_HOP_WIDENING));
+  static int twoHopEf(int ef) {
+    return (int) Math.min(Integer.MAX_VALUE / 2.0, Math.ceil(ef * TWO_HOP_EF_FACTOR));
   }
 
   static Strategy choose(
       HnswGraph graph,
-      boolean isCoded,
+      boolean hasNeighbourCodes,
       MetricType metric,
       SearchParams params,
       @Nullable RowSet filter,
@@ -71,26 +71,29 @@ final class FilterPlanner {
     }
     if (params.isRange()) {
       // Rows of middling inner product lie behind longer ones that no link leads away from.
-      return metric == MetricType.IP ? Strategy.EXACT : Strategy.WALK;
+      return metric == MetricType.IP ? Strategy.EXACT : Strategy.TRAVERSE;
     }
     double step = (double) ef * graph.m;
     if (filter == null) {
-      return rows <= step * WALK_STEP ? Strategy.EXACT : Strategy.WALK;
+      return rows <= step * UNFILTERED_STEP_COST ? Strategy.EXACT : Strategy.TRAVERSE;
     }
-    double share = (double) matching / rows;
-    double exact = matching * EXACT_STEP;
-    double keeping = step * (isCoded ? CODED_KEEPING_STEP : KEEPING_STEP) / share;
-    double twoHop = step * TWO_HOP_STEP;
-    boolean isExactCheap = exact <= EXACT_BONUS * Math.min(keeping, twoHop);
+    double selectivity = (double) matching / rows;
+    double exactCost = matching * EXACT_ROW_COST;
+    double traversalCost =
+        step
+            * (hasNeighbourCodes ? QUANTIZED_FILTERED_STEP_COST : FILTERED_STEP_COST)
+            / selectivity;
+    double twoHopCost = step * TWO_HOP_STEP_COST;
+    boolean isExactCheap = exactCost <= EXACT_BONUS * Math.min(traversalCost, twoHopCost);
     if (matching <= ALWAYS_EXACT_ROWS || isExactCheap) {
       return Strategy.EXACT;
     }
-    return twoHop < keeping ? Strategy.TWO_HOP : Strategy.WALK;
+    return twoHopCost < traversalCost ? Strategy.TWO_HOP : Strategy.TRAVERSE;
   }
 
   /// Rows that a walk may score before an exact scan of the set is the better way out: filters and
   /// ranges that go against the vectors make walks long.
-  static int budget(HnswGraph graph, @Nullable RowSet filter) {
+  static int visitLimit(HnswGraph graph, @Nullable RowSet filter) {
     int matching = filter == null ? graph.rows : filter.cardinality();
     return matching / 2;
   }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: immutable.
 public final class FlatIndex implements VectorIndex {
   /// Queries that pass over a tile of rows together.
-  private static final int QUERIES_AT_ONCE = 64;
+  private static final int QUERY_BATCH_SIZE = 64;
 
   private final VectorRows rows;
 
@@ -21,7 +21,7 @@ public final class FlatIndex implements VectorIndex {
   }
 
   /// An exact index over the column; for COSINE this computes the norms once.
-  public static FlatIndex over(Column vectors, MetricType metric) {
+  public static FlatIndex of(Column vectors, MetricType metric) {
     return new FlatIndex(VectorRows.of(vectors, metric));
   }
 
@@ -64,11 +64,11 @@ public final class FlatIndex implements VectorIndex {
   public void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
     rows.checkFilter(filter);
-    Scratch scratch = Scratch.POOL.take();
+    SearchScratch scratch = SearchScratch.POOL.acquire();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
     scan(scratch, params, filter);
-    Scratch.POOL.give(scratch);
+    SearchScratch.POOL.release(scratch);
     out.finish();
   }
 
@@ -82,21 +82,21 @@ public final class FlatIndex implements VectorIndex {
       @Nullable RowSet filter,
       TopK[] outs) {
     rows.checkFilter(filter);
-    Scratch scratch = Scratch.POOL.take();
+    SearchScratch scratch = SearchScratch.POOL.acquire();
     for (int q = from; q < to; q++) {
       outs[q].reset(k, rows.metric());
     }
-    for (int q = from; q < to; q += QUERIES_AT_ONCE) {
-      scratch.queries.set(rows, queries, q, Math.min(QUERIES_AT_ONCE, to - q), outs);
+    for (int q = from; q < to; q += QUERY_BATCH_SIZE) {
+      scratch.queries.set(rows, queries, q, Math.min(QUERY_BATCH_SIZE, to - q), outs);
       scan(scratch, params, filter);
     }
-    Scratch.POOL.give(scratch);
+    SearchScratch.POOL.release(scratch);
     for (int q = from; q < to; q++) {
       outs[q].finish();
     }
   }
 
-  private void scan(Scratch scratch, SearchParams params, @Nullable RowSet filter) {
+  private void scan(SearchScratch scratch, SearchParams params, @Nullable RowSet filter) {
     try {
       ExactScan.scan(rows, params, filter, scratch);
     } finally {

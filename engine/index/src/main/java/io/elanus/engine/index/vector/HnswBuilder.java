@@ -17,8 +17,8 @@ final class HnswBuilder {
   private static final int MAX_LEVEL = 24;
 
   private final VectorRows rows;
-  private final LinkTable table0;
-  private final LinkTable upperTable;
+  private final NeighbourTable table0;
+  private final NeighbourTable upperTable;
   private final HnswGraph graph;
   private final int entryRow;
   private final Workspace temporary;
@@ -59,8 +59,8 @@ final class HnswBuilder {
       }
     }
     NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
-    table0 = new LinkTable(count, 2 * m, context.workspace(), temporary);
-    upperTable = new LinkTable(listCount, m, context.workspace(), temporary);
+    table0 = new NeighbourTable(count, 2 * m, context.workspace(), temporary);
+    upperTable = new NeighbourTable(listCount, m, context.workspace(), temporary);
     entryRow = entry;
     graph =
         new HnswGraph(
@@ -71,11 +71,11 @@ final class HnswBuilder {
   /// The graph over all rows.
   static HnswGraph build(VectorRows rows, int m, int efConstruction, BuildContext context) {
     int serial = Math.min(rows.count(), SERIAL_ROWS);
-    BuildContext alone =
+    BuildContext serialContext =
         new BuildContext(context.seed(), context.executor(), 1, context.workspace());
     try (Workspace temporary = context.workspace().phase()) {
       HnswBuilder builder = new HnswBuilder(rows, m, efConstruction, context, temporary);
-      ParallelRows.run(0, serial, alone, builder::worker);
+      ParallelRows.run(0, serial, serialContext, builder::worker);
       ParallelRows.run(serial, rows.count(), context, builder::worker);
       return builder.graph;
     } finally {
@@ -105,13 +105,14 @@ final class HnswBuilder {
   ///
   /// Confined to the caller.
   private final class Inserter {
-    private final Scratch scratch = new Scratch();
+    private final SearchScratch scratch = new SearchScratch();
     private final MemorySegment query = temporary.allocate(rows.queryBytes());
-    private final HnswSearcher walk =
+    private final HnswSearcher searcher =
         new HnswSearcher(graph, rows, scratch, temporary.cancellation());
     private final int ef = Math.clamp(graph.rows, 1, Math.max(graph.efConstruction, graph.m));
-    private final LinkSelection chosen = new LinkSelection(rows, ef + 1, temporary);
-    private final LinkSelection shrinking = new LinkSelection(rows, graph.width0 + 1, temporary);
+    private final NeighbourSelector selected = new NeighbourSelector(rows, ef + 1, temporary);
+    private final NeighbourSelector pruner =
+        new NeighbourSelector(rows, graph.maxDegree0 + 1, temporary);
 
     void insert(int row) {
       try {
@@ -124,76 +125,76 @@ final class HnswBuilder {
     private void connectAll(int row) {
       int slot = graph.slotOfRow(row);
       int level = slot < 0 ? 0 : graph.levelOfSlot(slot);
-      walk.aim(rows.asQuery(row, query.address()), rows.rowFactor(row));
-      walk.descend(level);
+      searcher.setQuery(rows.asQuery(row, query.address()), rows.rowFactor(row));
+      searcher.descend(level);
       for (int l = Math.min(level, graph.maxLevel); l > 0; l--) {
-        walk.walkUpper(l, ef);
-        choose(slot, true);
-        int mine = graph.upperListIndex(slot, l);
-        connect(upperTable, mine);
-        for (int i = 0; i < chosen.count; i++) {
-          int theirs = graph.upperListIndex(chosen.ids[i], l);
-          link(upperTable, theirs, slot, row, chosen.sims[i]);
+        searcher.searchUpperLevel(l, ef);
+        selectNeighbours(slot, true);
+        int ownList = graph.upperListIndex(slot, l);
+        connect(upperTable, ownList);
+        for (int i = 0; i < selected.count; i++) {
+          int neighbourList = graph.upperListIndex(selected.ids[i], l);
+          link(upperTable, neighbourList, slot, row, selected.scores[i]);
         }
       }
-      walk.walkLevel0(ef);
-      choose(row, false);
+      searcher.searchLevel0(ef);
+      selectNeighbours(row, false);
       connect(table0, row);
-      for (int i = 0; i < chosen.count; i++) {
-        link(table0, chosen.ids[i], row, row, chosen.sims[i]);
+      for (int i = 0; i < selected.count; i++) {
+        link(table0, selected.ids[i], row, row, selected.scores[i]);
       }
     }
 
     /// The best `m` diverse nodes of the walk's pool, without `self`.
-    private void choose(int self, boolean isUpper) {
-      chosen.clear(ef + 1);
+    private void selectNeighbours(int self, boolean isUpper) {
+      selected.clear(ef + 1);
       for (int i = 0; i < scratch.pool.size; i++) {
         long key = scratch.pool.keys[i];
         int node = HnswSearcher.nodeOf(key);
         if (node != self) {
           int row = isUpper ? graph.rowOfSlot(node) : node;
-          chosen.add(node, row, HnswSearcher.similarityOf(key), false);
+          selected.add(node, row, HnswSearcher.similarityOf(key), false);
         }
       }
-      chosen.select(graph.m);
+      selected.select(graph.m);
     }
 
     /// Writes the new node's own list. Another thread may have linked to the node already: what it
     /// wrote moves behind the chosen ones.
-    private void connect(LinkTable table, int list) {
+    private void connect(NeighbourTable table, int list) {
       synchronized (table.lockOf(list)) {
-        int before = table.count(list);
-        if (before > 0) {
-          keepEarlierLinks(table, list, before);
+        int existing = table.count(list);
+        if (existing > 0) {
+          keepEarlierLinks(table, list, existing);
         }
-        for (int i = 0; i < chosen.count; i++) {
-          table.put(list, i, chosen.ids[i], chosen.sims[i]);
+        for (int i = 0; i < selected.count; i++) {
+          table.put(list, i, selected.ids[i], selected.scores[i]);
         }
-        table.setDiverse(list, chosen.count);
+        table.setDiverseCount(list, selected.count);
       }
     }
 
-    private void keepEarlierLinks(LinkTable table, int list, int before) {
-      int[] ids = new int[before];
-      float[] sims = new float[before];
+    private void keepEarlierLinks(NeighbourTable table, int list, int existing) {
+      int[] ids = new int[existing];
+      float[] similarities = new float[existing];
       int n = 0;
-      for (int i = 0; i < before; i++) {
+      for (int i = 0; i < existing; i++) {
         int id = table.idAt(list, i);
-        if (!isChosen(id)) {
+        if (!isSelected(id)) {
           ids[n] = id;
-          sims[n++] = table.similarityAt(list, i);
+          similarities[n++] = table.similarityAt(list, i);
         }
       }
       table.truncate(list, 0);
-      int at = chosen.count;
-      for (int i = 0; i < n && at < table.width; i++) {
-        table.put(list, at++, ids[i], sims[i]);
+      int position = selected.count;
+      for (int i = 0; i < n && position < table.width; i++) {
+        table.put(list, position++, ids[i], similarities[i]);
       }
     }
 
-    private boolean isChosen(int id) {
-      for (int i = 0; i < chosen.count; i++) {
-        if (chosen.ids[i] == id) {
+    private boolean isSelected(int id) {
+      for (int i = 0; i < selected.count; i++) {
+        if (selected.ids[i] == id) {
           return true;
         }
       }
@@ -201,7 +202,7 @@ final class HnswBuilder {
     }
 
     /// Adds a link from list `list` to `id` (whose row is `row`); a full list is selected anew.
-    private void link(LinkTable table, int list, int id, int row, float similarity) {
+    private void link(NeighbourTable table, int list, int id, int row, float similarity) {
       synchronized (table.lockOf(list)) {
         int n = table.count(list);
         for (int i = 0; i < n; i++) {
@@ -213,31 +214,31 @@ final class HnswBuilder {
           table.put(list, n, id, similarity);
           return;
         }
-        reselect(table, list, id, row, similarity);
+        prune(table, list, id, row, similarity);
       }
     }
 
-    private void reselect(LinkTable table, int list, int id, int row, float similarity) {
+    private void prune(NeighbourTable table, int list, int id, int row, float similarity) {
       boolean isUpper = table == upperTable;
-      shrinking.clear(table.width + 1);
-      int diverse = table.diverseOf(list);
+      pruner.clear(table.width + 1);
+      int diverse = table.diverseCount(list);
       for (int i = 0; i < table.width; i++) {
         int other = table.idAt(list, i);
         int otherRow = isUpper ? graph.rowOfSlot(other) : other;
-        float sim = table.similarityAt(list, i);
+        float linkSimilarity = table.similarityAt(list, i);
         if (i < diverse) {
-          shrinking.add(other, otherRow, sim, true);
+          pruner.add(other, otherRow, linkSimilarity, true);
         } else {
-          shrinking.addSorted(other, otherRow, sim);
+          pruner.addSorted(other, otherRow, linkSimilarity);
         }
       }
-      shrinking.addSorted(id, row, similarity);
-      shrinking.select(table.width);
-      for (int i = 0; i < shrinking.count; i++) {
-        table.put(list, i, shrinking.ids[i], shrinking.sims[i]);
+      pruner.addSorted(id, row, similarity);
+      pruner.select(table.width);
+      for (int i = 0; i < pruner.count; i++) {
+        table.put(list, i, pruner.ids[i], pruner.scores[i]);
       }
-      table.truncate(list, shrinking.count);
-      table.setDiverse(list, shrinking.count);
+      table.truncate(list, pruner.count);
+      table.setDiverseCount(list, pruner.count);
     }
   }
 }

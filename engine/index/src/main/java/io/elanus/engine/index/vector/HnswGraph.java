@@ -20,7 +20,7 @@ final class HnswGraph {
   final int m;
   final int efConstruction;
   final int rows;
-  final int width0;
+  final int maxDegree0;
   final int upperCount;
   final int maxLevel;
   final int entrySlot;
@@ -34,25 +34,25 @@ final class HnswGraph {
   private final long upperStartsAddress;
   private final long upperLinksAddress;
 
-  /// `parts` are the four parts in the order of the table.
-  HnswGraph(Shape shape, MemorySegment[] parts) {
-    this(shape, parts, 8L * shape.m());
+  /// `sections` are the four parts in the order of the table.
+  HnswGraph(Shape shape, MemorySegment[] sections) {
+    this(shape, sections, 8L * shape.m());
   }
 
   /// As above, where the lists of level 0 begin every `linkStrideBytes` of the first part.
-  HnswGraph(Shape shape, MemorySegment[] parts, long linkStrideBytes) {
+  HnswGraph(Shape shape, MemorySegment[] sections, long linkStrideBytes) {
     this.linkStrideBytes = linkStrideBytes;
     m = shape.m();
     efConstruction = shape.efConstruction();
     rows = shape.rows();
-    width0 = 2 * m;
+    maxDegree0 = 2 * m;
     maxLevel = shape.maxLevel();
     entrySlot = shape.entrySlot();
     upperCount = shape.upperCount();
-    links0 = parts[0];
-    upperRows = parts[1];
-    upperStarts = parts[2];
-    upperLinks = parts[3];
+    links0 = sections[0];
+    upperRows = sections[1];
+    upperStarts = sections[2];
+    upperLinks = sections[3];
     links0Address = links0.address();
     upperRowsAddress = upperRows.address();
     upperStartsAddress = upperStarts.address();
@@ -70,8 +70,8 @@ final class HnswGraph {
 
   /// The same graph with the lists of level 0 at another place.
   HnswGraph withLinks(MemorySegment links, long strideBytes) {
-    MemorySegment[] parts = {links, upperRows, upperStarts, upperLinks};
-    return new HnswGraph(shape(), parts, strideBytes);
+    MemorySegment[] sections = {links, upperRows, upperStarts, upperLinks};
+    return new HnswGraph(shape(), sections, strideBytes);
   }
 
   /// Address of a row's list at level 0.
@@ -98,11 +98,11 @@ final class HnswGraph {
     int high = upperCount - 1;
     while (low <= high) {
       int middle = (low + high) >>> 1;
-      int at = rowOfSlot(middle);
-      if (at == row) {
+      int probe = rowOfSlot(middle);
+      if (probe == row) {
         return middle;
       }
-      if (at < row) {
+      if (probe < row) {
         low = middle + 1;
       } else {
         high = middle - 1;
@@ -113,8 +113,8 @@ final class HnswGraph {
 
   /// The highest level of a slot.
   int levelOfSlot(int slot) {
-    long at = upperStartsAddress + 4L * slot;
-    return NativeMemory.intAt(at + 4) - NativeMemory.intAt(at);
+    long address = upperStartsAddress + 4L * slot;
+    return NativeMemory.intAt(address + 4) - NativeMemory.intAt(address);
   }
 
   long sizeBytes() {

@@ -21,11 +21,11 @@ final class HnswSearcher {
 
   private final HnswGraph graph;
   private final VectorRows rows;
-  private final Scratch scratch;
+  private final SearchScratch scratch;
   private final Cancellation cancellation;
   private long query;
   private float factor;
-  private @Nullable CodedRows codes;
+  private @Nullable QuantizedVectors codes;
 
   /// Set by [#descend].
   private int entryRow;
@@ -33,36 +33,36 @@ final class HnswSearcher {
   private int entrySlot;
   private float entrySimilarity;
 
-  HnswSearcher(HnswGraph graph, VectorRows rows, Scratch scratch) {
+  HnswSearcher(HnswGraph graph, VectorRows rows, SearchScratch scratch) {
     this(graph, rows, scratch, WorkScope.cancellation());
   }
 
-  HnswSearcher(HnswGraph graph, VectorRows rows, Scratch scratch, Cancellation cancellation) {
+  HnswSearcher(HnswGraph graph, VectorRows rows, SearchScratch scratch, Cancellation cancellation) {
     this.cancellation = cancellation;
     this.graph = graph;
     this.rows = rows;
     this.scratch = scratch;
-    scratch.ensureBatch(Math.max(64, 4 * graph.width0));
+    scratch.ensureBatch(Math.max(64, 4 * graph.maxDegree0));
   }
 
   /// The query all following calls are about.
-  void aim(long queryAddress, float queryFactor) {
+  void setQuery(long queryAddress, float queryFactor) {
     query = queryAddress;
     factor = queryFactor;
   }
 
-  /// From now on [#descend] and [#walkLevel0] go by codes: keys then hold estimates.
-  void readCodes(CodedRows coded) {
-    codes = coded;
-    coded.aim(query, scratch.aimed);
+  /// From now on [#descend] and [#searchLevel0] go by codes: keys then hold estimates.
+  void useQuantized(QuantizedVectors quantized) {
+    codes = quantized;
+    quantized.prepareQuery(query, scratch.quantizedQuery);
   }
 
   private void score(int[] ids, int count) {
-    CodedRows coded = codes;
-    if (coded == null) {
-      rows.gather(query, factor, ids, count, scratch.similarities);
+    QuantizedVectors quantized = codes;
+    if (quantized == null) {
+      rows.scoreRows(query, factor, ids, count, scratch.similarities);
     } else {
-      coded.estimate(scratch.aimed, 0, ids, 0, count, scratch.similarities);
+      quantized.estimate(scratch.quantizedQuery, 0, ids, 0, count, scratch.similarities);
     }
   }
 
@@ -100,13 +100,13 @@ final class HnswSearcher {
     for (int level = graph.maxLevel; level > toLevel; level--) {
       boolean moved = true;
       while (moved) {
-        moved = stepAt(level);
+        moved = greedyStep(level);
       }
     }
   }
 
-  private boolean stepAt(int level) {
-    int[] slots = scratch.moreIds;
+  private boolean greedyStep(int level) {
+    int[] slots = scratch.auxIds;
     int[] ids = scratch.ids;
     float[] similarities = scratch.similarities;
     long list = graph.upperList(entrySlot, level);
@@ -139,11 +139,11 @@ final class HnswSearcher {
   }
 
   /// Walks level 0 from the entry that [#descend] found. The pool then holds up to `ef` rows.
-  void walkLevel0(int ef) {
+  void searchLevel0(int ef) {
     start(entryRow, entrySimilarity, graph.rows, ef);
     int[] ids = scratch.ids;
     float[] similarities = scratch.similarities;
-    SortedPool pool = scratch.pool;
+    CandidatePool pool = scratch.pool;
     float floor = ef == 1 ? entrySimilarity : Float.NEGATIVE_INFINITY;
     int cursor = 0;
     while (cursor < pool.size) {
@@ -172,28 +172,28 @@ final class HnswSearcher {
     long[] visited = scratch.visited;
     long list = graph.list0(row);
     int n = 0;
-    for (int i = 0; i < graph.width0; i++) {
+    for (int i = 0; i < graph.maxDegree0; i++) {
       int neighbour = NativeMemory.intAt(list + 4L * i);
       if (neighbour < 0) {
         break;
       }
       // Whether a neighbour was seen is a coin toss, so this is arithmetic instead of a branch.
-      int at = neighbour >> 6;
-      long word = visited[at];
+      int wordIndex = neighbour >> 6;
+      long word = visited[wordIndex];
       ids[n] = neighbour;
       n += (int) (~word >>> neighbour) & 1;
-      visited[at] = word | 1L << neighbour;
+      visited[wordIndex] = word | 1L << neighbour;
     }
     return n;
   }
 
   /// Walks an upper level from the entry slot. The pool then holds slots.
-  void walkUpper(int level, int ef) {
+  void searchUpperLevel(int level, int ef) {
     start(entrySlot, entrySimilarity, graph.upperCount, ef);
-    int[] slots = scratch.moreIds;
+    int[] slots = scratch.auxIds;
     int[] ids = scratch.ids;
     float[] similarities = scratch.similarities;
-    SortedPool pool = scratch.pool;
+    CandidatePool pool = scratch.pool;
     int cursor = 0;
     while (cursor < pool.size) {
       long key = pool.keys[cursor];
@@ -203,7 +203,7 @@ final class HnswSearcher {
       }
       pool.keys[cursor++] = key | EXPANDED;
       int n = unvisitedSlots(nodeOf(key), level);
-      rows.gather(query, factor, ids, n, similarities);
+      rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
         if (!pool.isFull() || similarities[i] > similarityOf(pool.last())) {
           cursor = Math.min(cursor, pool.insert(key(similarities[i], slots[i])));
@@ -228,7 +228,7 @@ final class HnswSearcher {
       long bit = 1L << neighbour;
       if ((visited[neighbour >> 6] & bit) == 0) {
         visited[neighbour >> 6] |= bit;
-        scratch.moreIds[n] = neighbour;
+        scratch.auxIds[n] = neighbour;
         scratch.ids[n++] = graph.rowOfSlot(neighbour);
       }
     }
@@ -236,17 +236,17 @@ final class HnswSearcher {
   }
 
   /// The share of passing rows among those within two links of the entry row.
-  double passingNearEntry(RowSet filter) {
+  double selectivityNearEntry(RowSet filter) {
     int passing = 0;
     int seen = 0;
     long list = graph.list0(entryRow);
-    for (int i = 0; i < graph.width0; i++) {
-      int through = NativeMemory.intAt(list + 4L * i);
-      if (through < 0) {
+    for (int i = 0; i < graph.maxDegree0; i++) {
+      int via = NativeMemory.intAt(list + 4L * i);
+      if (via < 0) {
         break;
       }
-      long next = graph.list0(through);
-      for (int j = 0; j < graph.width0; j++) {
+      long next = graph.list0(via);
+      for (int j = 0; j < graph.maxDegree0; j++) {
         int neighbour = NativeMemory.intAt(next + 4L * j);
         if (neighbour < 0) {
           break;
@@ -260,11 +260,11 @@ final class HnswSearcher {
 
   /// Walks level 0 through passing rows only, reaching over failing neighbours to theirs. The pool
   /// then holds passing rows and perhaps the entry row, which need not pass.
-  void walkTwoHop(RowSet filter, int ef) {
+  void searchTwoHop(RowSet filter, int ef) {
     start(entryRow, entrySimilarity, graph.rows, ef);
     int[] ids = scratch.ids;
     float[] similarities = scratch.similarities;
-    SortedPool pool = scratch.pool;
+    CandidatePool pool = scratch.pool;
     float floor = Float.NEGATIVE_INFINITY;
     int cursor = 0;
     while (cursor < pool.size) {
@@ -275,7 +275,7 @@ final class HnswSearcher {
       }
       pool.keys[cursor++] = key | EXPANDED;
       int n = passingWithinTwoHops(nodeOf(key), filter);
-      rows.gather(query, factor, ids, n, similarities);
+      rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
         if (similarities[i] > floor) {
           cursor = Math.min(cursor, pool.insert(key(similarities[i], ids[i])));
@@ -291,10 +291,10 @@ final class HnswSearcher {
     cancellation.check();
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
-    int limit = 2 * graph.width0;
+    int limit = 2 * graph.maxDegree0;
     long list = graph.list0(row);
     int n = 0;
-    for (int i = 0; i < graph.width0 && n < limit; i++) {
+    for (int i = 0; i < graph.maxDegree0 && n < limit; i++) {
       int neighbour = NativeMemory.intAt(list + 4L * i);
       if (neighbour < 0) {
         break;
@@ -313,12 +313,12 @@ final class HnswSearcher {
     return n;
   }
 
-  private int addPassing(int through, RowSet filter, int from, int limit) {
+  private int addPassing(int via, RowSet filter, int from, int limit) {
     int[] ids = scratch.ids;
     long[] visited = scratch.visited;
-    long list = graph.list0(through);
+    long list = graph.list0(via);
     int n = from;
-    for (int i = 0; i < graph.width0 && n < limit; i++) {
+    for (int i = 0; i < graph.maxDegree0 && n < limit; i++) {
       int neighbour = NativeMemory.intAt(list + 4L * i);
       if (neighbour < 0) {
         break;
@@ -335,61 +335,61 @@ final class HnswSearcher {
   /// Walks level 0 through all rows and keeps the best `ef` that pass filter and range in
   /// `scratch.found`. The walk goes on while it can still improve those, or, in a range search,
   /// while it is inside the range or among the best `ef` rows of any kind. False when it gave up
-  /// after scoring more than `budget` rows.
-  boolean walkKeeping(@Nullable RowSet filter, SearchParams params, int ef, int budget) {
-    TopK found = scratch.found;
+  /// after scoring more than `visitLimit` rows.
+  boolean searchFiltered(@Nullable RowSet filter, SearchParams params, int ef, int visitLimit) {
+    TopK found = scratch.results;
     found.reset(ef, rows.metric());
     LongHeap candidates = scratch.candidates;
     candidates.clear();
     start(entryRow, entrySimilarity, graph.rows, ef);
-    keep(entryRow, entrySimilarity, filter, params);
-    SortedPool pool = scratch.pool;
+    collect(entryRow, entrySimilarity, filter, params);
+    CandidatePool pool = scratch.pool;
     candidates.push(pool.keys[0]);
     int[] ids = scratch.ids;
     float[] similarities = scratch.similarities;
     int scored = 0;
     while (!candidates.isEmpty()) {
       long key = candidates.pop();
-      if (isHopeless(similarityOf(key), params)) {
+      if (canPrune(similarityOf(key), params)) {
         break;
       }
       int n = unvisitedNeighbours(nodeOf(key));
       scored += n;
-      if (scored > budget) {
+      if (scored > visitLimit) {
         return false;
       }
-      rows.gather(query, factor, ids, n, similarities);
+      rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
-        if (!isHopeless(similarities[i], params)) {
+        if (!canPrune(similarities[i], params)) {
           long next = key(similarities[i], ids[i]);
           candidates.push(next);
           if (params.isRange() && (!pool.isFull() || next < pool.last())) {
             pool.insert(next);
           }
-          keep(ids[i], similarities[i], filter, params);
+          collect(ids[i], similarities[i], filter, params);
         }
       }
     }
     return true;
   }
 
-  private void keep(int row, float similarity, @Nullable RowSet filter, SearchParams params) {
+  private void collect(int row, float similarity, @Nullable RowSet filter, SearchParams params) {
     if (filter == null || filter.contains(row)) {
-      float score = rows.score(similarity);
+      float score = rows.toScore(similarity);
       if (params.inRange(score, rows.metric())) {
-        scratch.found.offer(row, score);
+        scratch.results.offer(row, score);
       }
     }
   }
 
   /// Whether neither a row of this similarity nor what lies behind it can improve the result.
-  private boolean isHopeless(float similarity, SearchParams params) {
-    TopK found = scratch.found;
+  private boolean canPrune(float similarity, SearchParams params) {
+    TopK found = scratch.results;
     if (found.isFull()) {
       float worst = found.worstScore();
       return similarity < (rows.metric().isLargerBetter() ? worst : -worst);
     }
-    SortedPool pool = scratch.pool;
+    CandidatePool pool = scratch.pool;
     if (!params.isRange() || !pool.isFull() || similarity > similarityOf(pool.last())) {
       return false;
     }

@@ -62,11 +62,11 @@ public final class IndexParams {
           "failed to check vector dimension, should be larger than 0 and smaller than math.MaxInt");
     }
     BuildParams build = parseBuild(type, params);
-    if (type == IndexType.MINHASH_LSH && dim < 8 * build.bands().elementBytes()) {
+    if (type == IndexType.MINHASH_LSH && dim < 8 * build.minHashParams().elementBytes()) {
       throw DbException.invalid("mh_element_bit_width should not be larger than dim " + dim);
     }
-    if (build.coding() != null) {
-      CodingParams.fitted(type, build.coding(), dim);
+    if (build.quantization() != null) {
+      QuantizationParams.fitted(type, build.quantization(), dim);
     }
   }
 
@@ -175,17 +175,19 @@ public final class IndexParams {
               buildInt(params, "M", DEFAULT_M, 2, 2048),
               buildInt(params, "efConstruction", DEFAULT_EF_CONSTRUCTION, 1, Integer.MAX_VALUE));
       case HNSW_SQ, HNSW_PQ, HNSW_PRQ ->
-          parseBuild(IndexType.HNSW, params).coded(type, CodingParams.parse(type, params));
+          parseBuild(IndexType.HNSW, params)
+              .withQuantization(type, QuantizationParams.parse(type, params));
       case DISKANN -> {
         int degree = lenient(params, "max_degree", DEFAULT_DEGREE, 2048);
         int width = lenient(params, "search_list_size", DEFAULT_BUILD_LIST, Integer.MAX_VALUE);
         yield BuildParams.hnsw(Math.max(2, (degree + 1) / 2), width)
-            .coded(type, CodingParams.parse(type, params));
+            .withQuantization(type, QuantizationParams.parse(type, params));
       }
       case IVF_FLAT, BIN_IVF_FLAT ->
           BuildParams.ivfFlat(buildInt(params, "nlist", DEFAULT_NLIST, 1, MAX_LISTS));
       case IVF_SQ8, IVF_PQ, IVF_RABITQ, SCANN ->
-          parseBuild(IndexType.IVF_FLAT, params).coded(type, CodingParams.parse(type, params));
+          parseBuild(IndexType.IVF_FLAT, params)
+              .withQuantization(type, QuantizationParams.parse(type, params));
       case SPARSE_INVERTED_INDEX, SPARSE_WAND -> {
         try {
           ratio(params, "drop_ratio_build");
@@ -205,13 +207,13 @@ public final class IndexParams {
   }
 
   /// Any number of bands is taken, and made one that the signature has room for.
-  private static BandParams bands(Map<String, String> params, boolean byJaccard) {
+  private static MinHashParams bands(Map<String, String> params, boolean byJaccard) {
     int bits = buildInt(params, "mh_element_bit_width", 8, 8, 256);
     if (bits % 8 != 0) {
       throw DbException.invalid("mh_element_bit_width (" + bits + ") should be a multiple of 8");
     }
     int count = buildInt(params, "mh_lsh_band", 1, Integer.MIN_VALUE, Integer.MAX_VALUE);
-    return new BandParams(count, bits / 8, byJaccard);
+    return new MinHashParams(count, bits / 8, byJaccard);
   }
 
   /// The contract's server takes any value of these and goes by its own where it can't use one.
@@ -259,14 +261,14 @@ public final class IndexParams {
     return parseSearch(type, metric, k, k, params);
   }
 
-  /// The same, but with `minWidth` as the least `ef` that is taken.
+  /// The same, but with `minEf` as the least `ef` that is taken.
   public static SearchParams parseSearch(
-      IndexType type, MetricType metric, int k, int minWidth, Map<String, String> params) {
+      IndexType type, MetricType metric, int k, int minEf, Map<String, String> params) {
     try {
       int ef = 0;
       int nprobe = 0;
       switch (type.resolved()) {
-        case HNSW -> ef = parseEf(type, k, minWidth, params);
+        case HNSW -> ef = parseEf(type, k, minEf, params);
         case IVF_FLAT -> nprobe = searchInt(params, "nprobe", 8, 1, MAX_LISTS);
         default -> {}
       }
@@ -277,12 +279,13 @@ public final class IndexParams {
       float rangeFilter = searchFloat(params, "range_filter");
       checkRange(metric, radius, rangeFilter);
       boolean isRefined = type.isCoded() && type != IndexType.IVF_PQ && type != IndexType.DISKANN;
-      float refineK = isRefined ? refineK(type, k, minWidth, params) : 1;
+      float refineK = isRefined ? refineK(type, k, minEf, params) : 1;
       if (metric.isOfLists()) {
         refineK = nearestPerHit(params);
       }
       SparseParams sparse = parseSparse(metric, params);
-      return new SearchParams(ef, nprobe, radius, rangeFilter, refineK, sparse, BandParams.DEFAULT);
+      return new SearchParams(
+          ef, nprobe, radius, rangeFilter, refineK, sparse, MinHashParams.DEFAULT);
     } catch (BadParam e) {
       throw DbException.verbatim(ErrorCode.UNEXPECTED, String.valueOf(e.getMessage())).asInput();
     }
@@ -294,7 +297,7 @@ public final class IndexParams {
       throw new BadParam("minhash not support range search");
     }
     searchInt(params, "refine_k", 1, 1, Integer.MAX_VALUE);
-    BandParams bands = bands(params, searchFlag(params, "mh_search_with_jaccard"));
+    MinHashParams bands = bands(params, searchFlag(params, "mh_search_with_jaccard"));
     return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, SparseParams.DEFAULT, bands);
   }
 
@@ -309,11 +312,11 @@ public final class IndexParams {
   }
 
   /// How many times `k` rows are scored by their vectors.
-  private static float refineK(IndexType type, int k, int minWidth, Map<String, String> params)
+  private static float refineK(IndexType type, int k, int minEf, Map<String, String> params)
       throws BadParam {
     if (type == IndexType.SCANN) {
       int reordered = searchInt(params, "reorder_k", k, 1, Integer.MAX_VALUE);
-      if (reordered < minWidth) {
+      if (reordered < minEf) {
         throw new BadParam("reorder_k(" + reordered + ") should be larger than k(" + k + ")");
       }
       return Math.max(1, (float) reordered / k);
@@ -342,8 +345,8 @@ public final class IndexParams {
     float dropRatio = ratio(params, "drop_ratio_search");
     // Tells other engines how much to leave out; searches are exact here, whatever it says.
     String margin = "dim_max_score_ratio";
-    float wanted = searchFloat(params, margin);
-    if (wanted < 0.5f || wanted > 1.3f) {
+    float expected = searchFloat(params, margin);
+    if (expected < 0.5f || expected > 1.3f) {
       throw outOfRange(params, margin, "[0.500000, 1.300000]");
     }
     if (metric != MetricType.BM25) {
@@ -381,7 +384,7 @@ public final class IndexParams {
         "Out of range in json: param '" + key + "' (" + value + ") should be in range " + range);
   }
 
-  private static int parseEf(IndexType type, int k, int minWidth, Map<String, String> params)
+  private static int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
       throws BadParam {
     String key = "ef";
     if (type == IndexType.DISKANN) {
@@ -389,7 +392,7 @@ public final class IndexParams {
     }
     int min = type == IndexType.AUTOINDEX ? AUTO_MIN_EF : MIN_EF;
     int ef = searchInt(params, key, Math.max(k, min), 1, Integer.MAX_VALUE);
-    if (ef < minWidth) {
+    if (ef < minEf) {
       throw new BadParam(key + "(" + ef + ") should be larger than k(" + k + ")");
     }
     return ef;
@@ -494,9 +497,9 @@ public final class IndexParams {
     int from = value.startsWith("-") || value.startsWith("+") ? 1 : 0;
     boolean startsWithDigit =
         value.length() > from && value.charAt(from) >= '0' && value.charAt(from) <= '9';
-    String where = ", key: '" + key + "', value: '" + text + "'";
+    String description = ", key: '" + key + "', value: '" + text + "'";
     throw new BadParam(
-        (startsWithDigit ? "wrong data type in json" : "invalid integer value") + where);
+        (startsWithDigit ? "wrong data type in json" : "invalid integer value") + description);
   }
 
   private static long parseLong(String digits, String key) throws BadParam {

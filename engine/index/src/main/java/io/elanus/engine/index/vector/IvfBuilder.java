@@ -11,14 +11,14 @@ import java.lang.foreign.MemorySegment;
 ///
 /// Confined to the caller.
 final class IvfBuilder {
-  private static final int SAMPLE_ROWS_A_LIST = 128;
+  private static final int SAMPLE_ROWS_PER_LIST = 128;
 
   private IvfBuilder() {}
 
   /// Lists without vectors when `params` asks for codes.
   static IvfLists build(VectorRows rows, BuildParams params, BuildContext context) {
     int nlist = IvfLists.effectiveNlist(params.nlist(), rows.count());
-    int sampled = nlist * SAMPLE_ROWS_A_LIST;
+    int sampled = nlist * SAMPLE_ROWS_PER_LIST;
     if (rows.isBinary()) {
       BinaryKMeans means = new BinaryKMeans(rows.matrix(), nlist, context);
       try (Workspace training = context.workspace().phase()) {
@@ -28,13 +28,18 @@ final class IvfBuilder {
         rows.keepAlive();
       }
     }
-    boolean unit = rows.metric() == MetricType.COSINE;
+    boolean spherical = rows.metric() == MetricType.COSINE;
     try (Workspace training = context.workspace().phase()) {
-      RowSample sample = RowSample.draw(rows, sampled, context.seed(), training);
-      KMeans means = new KMeans(sample.matrix(), nlist, unit, context);
+      TrainingSample sample = TrainingSample.draw(rows, sampled, context.seed(), training);
+      KMeans means = new KMeans(sample.matrix(), nlist, spherical, context);
       MemorySegment centroids = means.train(training);
       return group(
-          rows, nlist, centroids, means.assign(rows, training), params.coding() == null, context);
+          rows,
+          nlist,
+          centroids,
+          means.assign(rows, training),
+          params.quantization() == null,
+          context);
     } finally {
       rows.keepAlive();
     }
@@ -60,7 +65,7 @@ final class IvfBuilder {
     long stride = rows.matrix().strideBytes();
     MemorySegment vectors = context.allocate(withVectors ? stride * lists.length() : 0);
     for (int row = 0; row < lists.length(); row++) {
-      context.check();
+      context.checkCancelled();
       int position = next[lists.get(row)]++;
       NativeMemory.putInt(ids.address() + 4L * position, row);
       long to = vectors.address() + stride * position;
@@ -68,13 +73,13 @@ final class IvfBuilder {
         continue;
       }
       if (rows.isFloat32()) {
-        RowSample.copyRow(rows, row, to);
+        TrainingSample.copyRow(rows, row, to);
       } else {
         long from = rows.matrix().addressOf(row);
         MemorySegment.copy(NativeMemory.ALL, from, NativeMemory.ALL, to, stride);
       }
     }
-    MemorySegment[] parts = {centroids, starts, ids, vectors};
-    return new IvfLists(rows, nlist, parts);
+    MemorySegment[] sections = {centroids, starts, ids, vectors};
+    return new IvfLists(rows, nlist, sections);
   }
 }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /// gets its rows; when the filter leaves fewer rows than `nprobe` lists hold, it is scanned
 /// exactly. A range search goes on until two lists in a row gave nothing.
 ///
-/// Lists may hold codes instead of vectors ([CodedRows]). Those rank the rows, and the stored
-/// vectors score as many as the search refines; a range search reads the vectors.
+/// Lists may hold codes instead of vectors ([QuantizedVectors]). Those rank the rows, and the
+/// stored vectors score as many as the search refines; a range search reads the vectors.
 ///
 /// Several queries at once read a list of vectors once for all that probe it.
 ///
@@ -23,27 +23,27 @@ public final class IvfIndex implements VectorIndex {
   /// `nprobe` when the caller gives none.
   private static final int DEFAULT_NPROBE = 8;
 
-  private static final int LISTS_BEYOND_END_RANGE = 2;
+  private static final int MAX_LISTS_OUT_OF_RANGE = 2;
 
   /// Positions of a list that are scored at once.
-  static final int BATCH = 256;
+  static final int BATCH_SIZE = 256;
 
   /// Queries that pass through the lists together, and lists that they may want altogether.
-  private static final int QUERIES_AT_ONCE = 64;
+  private static final int QUERY_BATCH_SIZE = 64;
 
-  private static final int VISITS_AT_ONCE = 1 << 16;
+  private static final int MAX_PROBES_PER_BATCH = 1 << 16;
 
   private final VectorRows rows;
   private final IvfLists lists;
-  private final @Nullable CodedRows codes;
+  private final @Nullable QuantizedVectors codes;
 
-  IvfIndex(VectorRows rows, IvfLists lists, @Nullable CodedRows codes) {
+  IvfIndex(VectorRows rows, IvfLists lists, @Nullable QuantizedVectors codes) {
     this.rows = rows;
     this.lists = lists;
     this.codes = codes;
   }
 
-  @Nullable CodedRows codes() {
+  @Nullable QuantizedVectors codes() {
     return codes;
   }
 
@@ -75,8 +75,8 @@ public final class IvfIndex implements VectorIndex {
   @Override
   public long sizeBytes() {
     MemorySegment norms = rows.norms();
-    long coded = codes == null ? 0 : codes.sizeBytes();
-    return lists.sizeBytes() + coded + (norms == null ? 0 : norms.byteSize());
+    long quantized = codes == null ? 0 : codes.sizeBytes();
+    return lists.sizeBytes() + quantized + (norms == null ? 0 : norms.byteSize());
   }
 
   VectorRows vectorRows() {
@@ -90,19 +90,19 @@ public final class IvfIndex implements VectorIndex {
   @Override
   public void search(
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
-    RowSet set = filter == null || filter.isFull() ? null : filter;
+    RowSet accepted = filter == null || filter.isFull() ? null : filter;
     rows.checkFilter(filter);
-    Scratch scratch = Scratch.POOL.take();
+    SearchScratch scratch = SearchScratch.POOL.acquire();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
     int nprobe = nprobe(params);
     try {
-      if (isScanCheaper(set, nprobe, k)) {
-        ExactScan.scan(rows, params, set, scratch);
+      if (isScanCheaper(accepted, nprobe, k)) {
+        ExactScan.scan(rows, params, accepted, scratch);
       } else if (codes != null && !params.isRange()) {
-        probeCodes(scratch, codes, params, set, nprobe, out);
+        probeQuantized(scratch, codes, params, accepted, nprobe, out);
       } else {
-        probe(scratch, params, set, nprobe, out);
+        probe(scratch, params, accepted, nprobe, out);
       }
     } finally {
       rows.keepAlive();
@@ -111,15 +111,15 @@ public final class IvfIndex implements VectorIndex {
     }
     out.finish();
     scratch.queries.clear();
-    Scratch.POOL.give(scratch);
+    SearchScratch.POOL.release(scratch);
   }
 
   private int nprobe(SearchParams params) {
     return Math.min(params.nprobe() > 0 ? params.nprobe() : DEFAULT_NPROBE, lists.nlist);
   }
 
-  private boolean isScanCheaper(@Nullable RowSet set, int nprobe, int k) {
-    int matching = set == null ? rows.count() : set.cardinality();
+  private boolean isScanCheaper(@Nullable RowSet accepted, int nprobe, int k) {
+    int matching = accepted == null ? rows.count() : accepted.cardinality();
     return matching <= Math.max((long) rows.count() * nprobe / lists.nlist, k);
   }
 
@@ -133,30 +133,30 @@ public final class IvfIndex implements VectorIndex {
       SearchParams params,
       @Nullable RowSet filter,
       TopK[] outs) {
-    RowSet set = filter == null || filter.isFull() ? null : filter;
+    RowSet accepted = filter == null || filter.isFull() ? null : filter;
     int nprobe = nprobe(params);
-    if (codes != null || params.isRange() || isScanCheaper(set, nprobe, k)) {
+    if (codes != null || params.isRange() || isScanCheaper(accepted, nprobe, k)) {
       VectorIndex.super.searchAll(queries, from, to, k, params, filter, outs);
       return;
     }
     rows.checkFilter(filter);
-    Scratch scratch = Scratch.POOL.take();
-    int together = Math.clamp(VISITS_AT_ONCE / nprobe, 1, QUERIES_AT_ONCE);
-    for (int q = from; q < to; q += together) {
-      int end = Math.min(q + together, to);
+    SearchScratch scratch = SearchScratch.POOL.acquire();
+    int batchSize = Math.clamp(MAX_PROBES_PER_BATCH / nprobe, 1, QUERY_BATCH_SIZE);
+    for (int q = from; q < to; q += batchSize) {
+      int end = Math.min(q + batchSize, to);
       for (int i = q; i < end; i++) {
         outs[i].reset(k, rows.metric());
       }
       scratch.queries.set(rows, queries, q, end - q, outs);
       try {
-        probeTogether(scratch, params, set, nprobe);
+        probeBatch(scratch, params, accepted, nprobe);
       } finally {
         rows.keepAlive();
         java.lang.ref.Reference.reachabilityFence(lists);
       }
       scratch.queries.clear();
     }
-    Scratch.POOL.give(scratch);
+    SearchScratch.POOL.release(scratch);
     for (int q = from; q < to; q++) {
       if (outs[q].isFull()) {
         outs[q].finish();
@@ -166,30 +166,30 @@ public final class IvfIndex implements VectorIndex {
     }
   }
 
-  private void probeTogether(
-      Scratch scratch, SearchParams params, @Nullable RowSet set, int nprobe) {
+  private void probeBatch(
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe) {
     QueryBatch queries = scratch.queries;
-    long[] visits = new long[queries.count() * nprobe]; // The list above the query.
+    long[] probes = new long[queries.count() * nprobe]; // The list above the query.
     for (int q = 0; q < queries.count(); q++) {
-      LongHeap order = order(scratch, q);
+      LongHeap order = rankLists(scratch, q);
       for (int i = 0; i < nprobe; i++) {
-        visits[q * nprobe + i] = (long) HnswSearcher.nodeOf(order.pop()) << 32 | q;
+        probes[q * nprobe + i] = (long) HnswSearcher.nodeOf(order.pop()) << 32 | q;
       }
     }
-    Arrays.sort(visits);
+    Arrays.sort(probes);
     int next = 0;
-    while (next < visits.length) {
+    while (next < probes.length) {
       int first = next;
-      int list = (int) (visits[first] >> 32);
-      while (next < visits.length && visits[next] >> 32 == list) {
+      int list = (int) (probes[first] >> 32);
+      while (next < probes.length && probes[next] >> 32 == list) {
         next++;
       }
       int end = lists.start(list + 1);
-      for (int from = lists.start(list); from < end; from += BATCH) {
-        int n = positions(scratch, set, from, Math.min(end, from + BATCH));
+      for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+        int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
         for (int i = first; i < next; i++) {
-          int q = (int) visits[i];
-          score(scratch, q, set, from, n);
+          int q = (int) probes[i];
+          score(scratch, q, accepted, from, n);
           ExactScan.offerGathered(
               rows, 0, params, scratch.ids, scratch.similarities, n, queries.out(q));
         }
@@ -198,49 +198,50 @@ public final class IvfIndex implements VectorIndex {
   }
 
   private void probe(
-      Scratch scratch, SearchParams params, @Nullable RowSet set, int nprobe, TopK out) {
-    LongHeap order = order(scratch, 0);
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe, TopK out) {
+    LongHeap order = rankLists(scratch, 0);
     // What is nearer than a range, as all that earlier pages of an iterator gave, ends no search.
     SearchParams radius = params.withRange(params.radius(), Float.NaN);
-    int beyondInARow = 0;
+    int consecutiveMisses = 0;
     for (int probed = 0; !order.isEmpty(); probed++) {
       if (probed >= nprobe
-          && (params.isRange() ? beyondInARow >= LISTS_BEYOND_END_RANGE : out.isFull())) {
+          && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : out.isFull())) {
         break;
       }
-      float nearest = scan(scratch, params, set, HnswSearcher.nodeOf(order.pop()), out);
+      float nearest = scanList(scratch, params, accepted, HnswSearcher.nodeOf(order.pop()), out);
       if (nearest > Float.NEGATIVE_INFINITY) {
-        beyondInARow = radius.inRange(rows.score(nearest), rows.metric()) ? 0 : beyondInARow + 1;
+        consecutiveMisses =
+            radius.inRange(rows.toScore(nearest), rows.metric()) ? 0 : consecutiveMisses + 1;
       }
     }
   }
 
-  private void probeCodes(
-      Scratch scratch,
-      CodedRows coded,
+  private void probeQuantized(
+      SearchScratch scratch,
+      QuantizedVectors quantized,
       SearchParams params,
-      @Nullable RowSet set,
+      @Nullable RowSet accepted,
       int nprobe,
       TopK out) {
-    LongHeap order = order(scratch, 0);
-    BestKeys best = scratch.best;
-    best.reset(coded.reranked(out.limit(), 0, params));
-    coded.aim(scratch.queries.address(0), scratch.aimed);
+    LongHeap order = rankLists(scratch, 0);
+    ReservoirTopK best = scratch.reservoir;
+    best.reset(quantized.rerankCount(out.limit(), 0, params));
+    quantized.prepareQuery(scratch.queries.address(0), scratch.quantizedQuery);
     for (int probed = 0; !order.isEmpty() && (probed < nprobe || !best.isFull()); probed++) {
       long next = order.pop();
       int list = HnswSearcher.nodeOf(next);
       float base = HnswSearcher.similarityOf(next);
       int end = lists.start(list + 1);
-      for (int from = lists.start(list); from < end; from += BATCH) {
-        int n = positions(scratch, set, from, Math.min(end, from + BATCH));
-        int[] positions = set == null ? null : scratch.moreIds;
-        coded.estimate(scratch.aimed, base, positions, from, n, scratch.similarities);
+      for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+        int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+        int[] positions = accepted == null ? null : scratch.auxIds;
+        quantized.estimate(scratch.quantizedQuery, base, positions, from, n, scratch.similarities);
         offer(scratch, n);
       }
     }
     int found = best.finish();
-    for (int from = 0; from < found; from += BATCH) {
-      int n = Math.min(BATCH, found - from);
+    for (int from = 0; from < found; from += BATCH_SIZE) {
+      int n = Math.min(BATCH_SIZE, found - from);
       for (int i = 0; i < n; i++) {
         scratch.ids[i] = HnswSearcher.nodeOf(best.key(from + i));
       }
@@ -249,8 +250,8 @@ public final class IvfIndex implements VectorIndex {
     }
   }
 
-  private static void offer(Scratch scratch, int n) {
-    BestKeys best = scratch.best;
+  private static void offer(SearchScratch scratch, int n) {
+    ReservoirTopK best = scratch.reservoir;
     float floor = HnswSearcher.similarityOf(best.worst());
     for (int i = 0; i < n; i++) {
       // Also true without a floor, which is no number then.
@@ -261,29 +262,29 @@ public final class IvfIndex implements VectorIndex {
   }
 
   /// The rows of the set at the positions `from .. to`, and where those are.
-  private int positions(Scratch scratch, @Nullable RowSet set, int from, int to) {
+  private int collectPositions(SearchScratch scratch, @Nullable RowSet accepted, int from, int to) {
     WorkScope.checkCancelled();
     int n = 0;
-    for (int at = from; at < to; at++) {
-      int row = lists.rowIdAt(at);
-      scratch.moreIds[n] = at;
+    for (int position = from; position < to; position++) {
+      int row = lists.rowIdAt(position);
+      scratch.auxIds[n] = position;
       scratch.ids[n] = row;
-      n += set == null || set.contains(row) ? 1 : 0;
+      n += accepted == null || accepted.contains(row) ? 1 : 0;
     }
     return n;
   }
 
-  private void scoreVectors(Scratch scratch, int n) {
+  private void scoreVectors(SearchScratch scratch, int n) {
     WorkScope.checkCancelled();
     QueryBatch queries = scratch.queries;
-    rows.gather(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+    rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
   }
 
   /// The lists, those nearest to a query first.
-  private LongHeap order(Scratch scratch, int query) {
+  private LongHeap rankLists(SearchScratch scratch, int query) {
     WorkScope.checkCancelled();
-    scratch.ensureBatch(Math.max(BATCH, lists.nlist));
-    lists.rank(scratch.queries.address(query), scratch.similarities);
+    scratch.ensureBatch(Math.max(BATCH_SIZE, lists.nlist));
+    lists.scoreCentroids(scratch.queries.address(query), scratch.similarities);
     LongHeap order = scratch.candidates;
     order.clear();
     for (int i = 0; i < lists.nlist; i++) {
@@ -293,13 +294,13 @@ public final class IvfIndex implements VectorIndex {
   }
 
   /// Scores one list; the greatest similarity of its rows, negative infinity when it has none.
-  private float scan(
-      Scratch scratch, SearchParams params, @Nullable RowSet set, int list, TopK out) {
+  private float scanList(
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int list, TopK out) {
     int end = lists.start(list + 1);
     float nearest = Float.NEGATIVE_INFINITY;
-    for (int from = lists.start(list); from < end; from += BATCH) {
-      int n = positions(scratch, set, from, Math.min(end, from + BATCH));
-      score(scratch, 0, set, from, n);
+    for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+      int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+      score(scratch, 0, accepted, from, n);
       ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
       for (int i = 0; i < n; i++) {
         nearest = Math.max(nearest, scratch.similarities[i]);
@@ -308,16 +309,16 @@ public final class IvfIndex implements VectorIndex {
     return nearest;
   }
 
-  /// Scores the `n` rows that [#positions] found from `from` on.
-  private void score(Scratch scratch, int query, @Nullable RowSet set, int from, int n) {
+  /// Scores the `n` rows that [#collectPositions] found from `from` on.
+  private void score(SearchScratch scratch, int query, @Nullable RowSet accepted, int from, int n) {
     long address = scratch.queries.address(query);
     float factor = scratch.queries.factor(query);
     if (codes != null) {
       scoreVectors(scratch, n);
-    } else if (set == null) {
-      lists.block(address, factor, from, n, scratch.similarities);
+    } else if (accepted == null) {
+      lists.scoreRange(address, factor, from, n, scratch.similarities);
     } else {
-      lists.gather(address, factor, scratch.moreIds, n, scratch.similarities);
+      lists.scorePositions(address, factor, scratch.auxIds, n, scratch.similarities);
     }
   }
 }

@@ -22,39 +22,39 @@ import java.lang.foreign.MemorySegment;
 /// Immutable.
 final class IvfLists {
   /// The engine whose contract is followed asks for as many rows a list at least.
-  private static final int MIN_ROWS_A_LIST = 39;
+  private static final int MIN_ROWS_PER_LIST = 39;
 
   final int nlist;
   final MemorySegment centroids;
   final MemorySegment starts;
   final MemorySegment rowIds;
   final MemorySegment vectors;
-  final RowMatrix matrix;
-  private final RowMatrix listed;
+  final RowMatrix centroidMatrix;
+  private final RowMatrix listVectors;
   private final VectorRows rows;
   private final boolean isL2;
   private final long startsAddress;
   private final long rowIdsAddress;
 
-  /// `parts` are the four parts in the order of the table.
-  IvfLists(VectorRows rows, int nlist, MemorySegment[] parts) {
+  /// `sections` are the four parts in the order of the table.
+  IvfLists(VectorRows rows, int nlist, MemorySegment[] sections) {
     this.rows = rows;
     this.nlist = nlist;
-    centroids = parts[0];
-    starts = parts[1];
-    rowIds = parts[2];
-    vectors = parts[3];
+    centroids = sections[0];
+    starts = sections[1];
+    rowIds = sections[2];
+    vectors = sections[3];
     isL2 = rows.isL2();
-    matrix = new RowMatrix(centroids.address(), rows.queryBytes(), rows.dim(), nlist);
+    centroidMatrix = new RowMatrix(centroids.address(), rows.queryBytes(), rows.dim(), nlist);
     long stride = rows.matrix().strideBytes();
-    listed = new RowMatrix(vectors.address(), stride, rows.dim(), rows.count());
+    listVectors = new RowMatrix(vectors.address(), stride, rows.dim(), rows.count());
     startsAddress = starts.address();
     rowIdsAddress = rowIds.address();
   }
 
   /// Lists really made when a user asks for `nlist` over so few rows.
   static int effectiveNlist(int nlist, int rows) {
-    return Math.clamp(rows / MIN_ROWS_A_LIST, 1, nlist);
+    return Math.clamp(rows / MIN_ROWS_PER_LIST, 1, nlist);
   }
 
   int start(int list) {
@@ -70,50 +70,51 @@ final class IvfLists {
   }
 
   /// How near each centroid is to the query, larger is nearer, for the order of probing.
-  void rank(long query, float[] out) {
+  void scoreCentroids(long query, float[] out) {
     if (rows.isBinary()) {
-      rows.stored(query, new NarrowKernels.Rows(matrix, null, 0, nlist), out);
+      rows.scoreNonFloat32(query, new NarrowKernels.Rows(centroidMatrix, null, 0, nlist), out);
     } else if (isL2) {
-      VectorKernels.BEST.squaredL2Block(query, matrix, 0, nlist, out);
+      VectorKernels.BEST.squaredL2Block(query, centroidMatrix, 0, nlist, out);
       for (int i = 0; i < nlist; i++) {
         out[i] = -out[i];
       }
     } else {
-      VectorKernels.BEST.dotBlock(query, matrix, 0, nlist, out);
+      VectorKernels.BEST.dotBlock(query, centroidMatrix, 0, nlist, out);
     }
   }
 
   /// Similarities (see [VectorRows]) of the positions `from .. from + count`.
-  void block(long query, float factor, int from, int count, float[] out) {
+  void scoreRange(long query, float factor, int from, int count, float[] out) {
     if (!rows.isFloat32()) {
-      stored(query, factor, new NarrowKernels.Rows(listed, null, from, count), out);
+      scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, null, from, count), out);
       return;
     }
     if (isL2) {
-      VectorKernels.BEST.squaredL2Block(query, listed, from, count, out);
+      VectorKernels.BEST.squaredL2Block(query, listVectors, from, count, out);
     } else {
-      VectorKernels.BEST.dotBlock(query, listed, from, count, out);
+      VectorKernels.BEST.dotBlock(query, listVectors, from, count, out);
     }
     scale(factor, count, out);
   }
 
   /// Similarities of the positions `positions[0 .. count)`.
-  void gather(long query, float factor, int[] positions, int count, float[] out) {
+  void scorePositions(long query, float factor, int[] positions, int count, float[] out) {
     if (!rows.isFloat32()) {
-      stored(query, factor, new NarrowKernels.Rows(listed, positions, 0, count), out);
+      scoreNonFloat32(query, factor, new NarrowKernels.Rows(listVectors, positions, 0, count), out);
       return;
     }
     if (isL2) {
-      VectorKernels.BEST.squaredL2Gather(query, listed, positions, count, out);
+      VectorKernels.BEST.squaredL2Gather(query, listVectors, positions, count, out);
     } else {
-      VectorKernels.BEST.dotGather(query, listed, positions, count, out);
+      VectorKernels.BEST.dotGather(query, listVectors, positions, count, out);
     }
     scale(factor, count, out);
   }
 
   /// Numbers that are not float32 can't be stored at unit length: norms are counted here.
-  private void stored(long query, float factor, NarrowKernels.Rows positions, float[] out) {
-    rows.stored(query, positions, out);
+  private void scoreNonFloat32(
+      long query, float factor, NarrowKernels.Rows positions, float[] out) {
+    rows.scoreNonFloat32(query, positions, out);
     if (rows.norms() != null) {
       for (int i = 0; i < positions.count(); i++) {
         out[i] *= factor * rows.rowFactor(rowIdAt(positions.indexOf(i)));
@@ -122,9 +123,9 @@ final class IvfLists {
   }
 
   private void scale(float factor, int count, float[] out) {
-    float by = isL2 ? -1 : factor;
+    float multiplier = isL2 ? -1 : factor;
     for (int i = 0; i < count; i++) {
-      out[i] *= by;
+      out[i] *= multiplier;
     }
   }
 }

@@ -18,16 +18,16 @@ final class KMeans {
 
   private final RowMatrix sample;
   private final int k;
-  private final boolean unit;
+  private final boolean spherical;
   private final BuildContext context;
   private final MemorySegment memory;
   private final RowMatrix centroids;
   private final float[] halfNorms;
 
-  KMeans(RowMatrix sample, int k, boolean unit, BuildContext context) {
+  KMeans(RowMatrix sample, int k, boolean spherical, BuildContext context) {
     this.sample = sample;
     this.k = k;
-    this.unit = unit;
+    this.spherical = spherical;
     this.context = context;
     int dim = sample.dim();
     memory = context.allocate(4L * dim * k);
@@ -61,21 +61,21 @@ final class KMeans {
     sums.fill((byte) 0);
     int[] counts = new int[k];
     for (int row = 0; row < nearest.length(); row++) {
-      context.check();
+      context.checkCancelled();
       int c = nearest.get(row);
       counts[c]++;
-      long at = sample.addressOf(row);
+      long address = sample.addressOf(row);
       for (int i = 0; i < dim; i++) {
         long s = (long) c * dim + i;
         sums.setAtIndex(
             ValueLayout.JAVA_DOUBLE,
             s,
-            sums.getAtIndex(ValueLayout.JAVA_DOUBLE, s) + NativeMemory.floatAt(at + 4L * i));
+            sums.getAtIndex(ValueLayout.JAVA_DOUBLE, s) + NativeMemory.floatAt(address + 4L * i));
       }
     }
     int[] weights = counts.clone();
     for (int c = 0; c < k; c++) {
-      context.check();
+      context.checkCancelled();
       int from = counts[c] > 0 ? c : halveLargest(weights);
       // An empty cluster takes half of the largest one, a hair's breadth beside it.
       float shift = from == c ? 0 : 1e-3f;
@@ -103,12 +103,12 @@ final class KMeans {
 
   private void finishCentroids() {
     for (int c = 0; c < k; c++) {
-      long at = centroids.addressOf(c);
-      float squared = KERNELS.dot(at, at, centroids.dim());
-      if (unit) {
+      long address = centroids.addressOf(c);
+      float squared = KERNELS.dot(address, address, centroids.dim());
+      if (spherical) {
         float inverse = VectorKernels.inverseNorm(squared);
         for (int i = 0; i < centroids.dim(); i++) {
-          NativeMemory.putFloat(at + 4L * i, inverse * NativeMemory.floatAt(at + 4L * i));
+          NativeMemory.putFloat(address + 4L * i, inverse * NativeMemory.floatAt(address + 4L * i));
         }
         halfNorms[c] = 0;
       } else {
@@ -149,11 +149,11 @@ final class KMeans {
   private int nearest(long row, float[] dots) {
     KERNELS.dotBlock(row, centroids, 0, k, dots);
     int best = 0;
-    float most = Float.NEGATIVE_INFINITY;
+    float max = Float.NEGATIVE_INFINITY;
     for (int c = 0; c < k; c++) {
       float value = dots[c] - halfNorms[c];
-      if (value > most) {
-        most = value;
+      if (value > max) {
+        max = value;
         best = c;
       }
     }

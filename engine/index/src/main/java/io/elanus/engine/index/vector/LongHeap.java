@@ -27,24 +27,24 @@ final class LongHeap {
       WorkScope.reserve(sizeBytes());
       values = Arrays.copyOf(values, 2 * size);
     }
-    int at = size++;
-    while (at > 0) {
-      int parent = (at - 1) >> 1;
+    int position = size++;
+    while (position > 0) {
+      int parent = (position - 1) >> 1;
       if (values[parent] <= value) {
         break;
       }
-      values[at] = values[parent];
-      at = parent;
+      values[position] = values[parent];
+      position = parent;
     }
-    values[at] = value;
+    values[position] = value;
   }
 
   long pop() {
     long top = values[0];
     long value = values[--size];
-    int at = 0;
+    int position = 0;
     while (true) {
-      int child = 2 * at + 1;
+      int child = 2 * position + 1;
       if (child >= size) {
         break;
       }
@@ -54,10 +54,10 @@ final class LongHeap {
       if (values[child] >= value) {
         break;
       }
-      values[at] = values[child];
-      at = child;
+      values[position] = values[child];
+      position = child;
     }
-    values[at] = value;
+    values[position] = value;
     return top;
   }
 

@@ -27,36 +27,37 @@ public final class MinHashIndex implements VectorIndex {
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final Column column;
-  final BandParams params;
+  final MinHashParams params;
   final @Nullable MemorySegment entries;
 
-  MinHashIndex(Column column, BandParams params, @Nullable MemorySegment entries) {
+  MinHashIndex(Column column, MinHashParams params, @Nullable MemorySegment entries) {
     this.column = column;
     this.params = params;
     this.entries = entries;
   }
 
-  static MinHashIndex build(Column column, BandParams params, Workspace workspace) {
-    Signatures rows = new Signatures(column, params);
+  static MinHashIndex build(Column column, MinHashParams params, Workspace workspace) {
+    MinHashSignatures rows = new MinHashSignatures(column, params);
     MemorySegment entries = workspace.allocate(entryBytes(column, params));
     workspace.reserveHeap(8L * rows.count());
-    long[] ofBand = new long[rows.count()];
+    long[] bandEntries = new long[rows.count()];
     byte[] signature = new byte[column.type().widthBytes(column.dim())];
     for (int band = 0; band < rows.bands; band++) {
-      for (int row = 0; row < ofBand.length; row++) {
+      for (int row = 0; row < bandEntries.length; row++) {
         workspace.check();
         rows.copy(row, signature);
-        ofBand[row] = key(signature, band, rows.bandBytes) | row;
+        bandEntries[row] = key(signature, band, rows.bandBytes) | row;
       }
-      Arrays.sort(ofBand);
-      MemorySegment.copy(ofBand, 0, entries, ENTRY, 8L * band * ofBand.length, ofBand.length);
+      Arrays.sort(bandEntries);
+      MemorySegment.copy(
+          bandEntries, 0, entries, ENTRY, 8L * band * bandEntries.length, bandEntries.length);
     }
     workspace.releaseHeap(8L * rows.count());
     return new MinHashIndex(column, params, entries);
   }
 
-  static long entryBytes(Column column, BandParams params) {
-    return 8L * new Signatures(column, params).bands * column.rows();
+  static long entryBytes(Column column, MinHashParams params) {
+    return 8L * new MinHashSignatures(column, params).bands * column.rows();
   }
 
   private static long key(byte[] signature, int band, int bandBytes) {
@@ -97,16 +98,21 @@ public final class MinHashIndex implements VectorIndex {
 
   @Override
   public void search(
-      Column queries, int query, int k, SearchParams search, @Nullable RowSet filter, TopK out) {
+      Column queries,
+      int query,
+      int k,
+      SearchParams searchParams,
+      @Nullable RowSet filter,
+      TopK out) {
     Invariant.check(filter == null || filter.rows() == rows(), "filter over another segment");
     out.reset(k, MetricType.MHJACCARD);
     byte[] signature = queries.sliceAt(query).toArray(ValueLayout.JAVA_BYTE);
-    boolean byJaccard = search.bands().byJaccard();
+    boolean byJaccard = searchParams.bands().scoreByJaccard();
     if (entries == null) {
-      new Signatures(column, search.bands())
+      new MinHashSignatures(column, searchParams.bands())
           .scan(MemorySegment.ofArray(signature), 0, byJaccard, filter, out);
     } else {
-      Signatures rows = new Signatures(column, params);
+      MinHashSignatures rows = new MinHashSignatures(column, params);
       for (int band = 0; band < rows.bands; band++) {
         searchBand(rows, entries, band, signature, byJaccard, filter, out);
       }
@@ -116,7 +122,7 @@ public final class MinHashIndex implements VectorIndex {
 
   /// Offers the rows of which this is the first common band, so that each is offered once.
   private static void searchBand(
-      Signatures rows,
+      MinHashSignatures rows,
       MemorySegment entries,
       int band,
       byte[] signature,
@@ -127,14 +133,16 @@ public final class MinHashIndex implements VectorIndex {
     long key = key(signature, band, rows.bandBytes);
     long end = (band + 1L) * rows.count();
     Cancellation cancellation = WorkScope.cancellation();
-    for (long at = lowerBound(entries, end - rows.count(), end, key); at < end; at++) {
+    for (long position = lowerBound(entries, end - rows.count(), end, key);
+        position < end;
+        position++) {
       cancellation.check();
-      long entry = entries.getAtIndex(ENTRY, at);
+      long entry = entries.getAtIndex(ENTRY, position);
       if (entry >>> 32 != key >>> 32) {
         break;
       }
       int row = (int) entry;
-      if ((filter == null || filter.contains(row)) && rows.commonBand(query, row) == band) {
+      if ((filter == null || filter.contains(row)) && rows.firstMatchingBand(query, row) == band) {
         out.offer(row, byJaccard ? rows.jaccard(query, row) : 1);
       }
     }

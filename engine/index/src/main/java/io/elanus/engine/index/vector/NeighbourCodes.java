@@ -1,6 +1,6 @@
 package io.elanus.engine.index.vector;
 
-import io.elanus.engine.index.vector.kernel.CodeKernels;
+import io.elanus.engine.index.vector.kernel.FastScanKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -14,7 +14,7 @@ import java.util.Arrays;
 ///
 /// | part | content |
 /// | --- | --- |
-/// | `blocks` | `rows × blockBytes`: `16 × groups` int32 links, -1 where there is none; then `groups` groups of codes, see [io.elanus.engine.index.vector.kernel.CodeKernels]; zeros up to a multiple of 64 |
+/// | `blocks` | `rows × blockBytes`: `16 × groups` int32 links, -1 where there is none; then `groups` groups of codes, see [FastScanKernels]; zeros up to a multiple of 64 |
 /// | `codebooks` | `subspaces × subDim × 16` float32: coordinate `j` of centroid `k` of sub-space `s` at `(s × subDim + j) × 16 + k` |
 ///
 /// Immutable.
@@ -28,14 +28,14 @@ final class NeighbourCodes {
   private static final int GROUP = 16;
 
   /// Centroids at either end of a coordinate that may be outliers.
-  private static final int ENDS = 3;
+  private static final int TRIMMED_CENTROIDS = 3;
 
   /// How far apart the outermost of 16 centroids are, in multiples of the distance between those
-  /// within the [#ENDS], where values are spread as usual.
-  private static final float FULL_TO_INNER = 2.2f;
+  /// within the [#TRIMMED_CENTROIDS], where values are spread as usual.
+  private static final float FULL_TO_TRIMMED_RANGE = 2.2f;
 
   /// Sub-spaces that are wider than that, in squared distance, hold outliers.
-  private static final float MAX_EXCESS = 4;
+  private static final float OUTLIER_RANGE_FACTOR = 4;
 
   final int dim;
   final int subDim;
@@ -49,7 +49,7 @@ final class NeighbourCodes {
 
   /// The squared distance that the table resolves, where outliers would make it too coarse for all
   /// other values; 0 where there are none.
-  private final float usualWidth;
+  private final float clipRange;
 
   NeighbourCodes(int dim, int subDim, int m, MemorySegment blocks, MemorySegment codebooks) {
     this.dim = dim;
@@ -61,12 +61,12 @@ final class NeighbourCodes {
     this.codebooks = codebooks;
     this.centroids = codebooks.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED);
     this.blocksAddress = blocks.address();
-    this.usualWidth = usualWidth();
+    this.clipRange = clipRange();
   }
 
-  private float usualWidth() {
+  private float clipRange() {
     float widest = 0;
-    float usual = 0;
+    float widestTrimmed = 0;
     for (int s = 0; s < subspaces; s++) {
       float full = 0;
       float inner = 0;
@@ -74,17 +74,18 @@ final class NeighbourCodes {
         float[] values = Arrays.copyOfRange(centroids, 16 * x, 16 * x + 16);
         Arrays.sort(values);
         float outer = values[15] - values[0];
-        float within = FULL_TO_INNER * (values[15 - ENDS] - values[ENDS]);
+        float within =
+            FULL_TO_TRIMMED_RANGE * (values[15 - TRIMMED_CENTROIDS] - values[TRIMMED_CENTROIDS]);
         full += outer * outer;
         inner += within * within;
       }
       widest = Math.max(widest, full);
-      usual = Math.max(usual, inner);
+      widestTrimmed = Math.max(widestTrimmed, inner);
     }
-    return widest > MAX_EXCESS * usual ? usual : 0;
+    return widest > OUTLIER_RANGE_FACTOR * widestTrimmed ? widestTrimmed : 0;
   }
 
-  static boolean fits(int dim) {
+  static boolean supportsDim(int dim) {
     return dim >= MIN_DIM && dim <= MAX_DIM;
   }
 
@@ -134,33 +135,34 @@ final class NeighbourCodes {
   /// Fills the scratch's table with what each code of each sub-space adds to the similarity with
   /// the query, scaled so that the widest sub-space spans `0 .. MAX_ENTRY`. By distance, outliers
   /// don't widen it: whatever is farther away than usual is equally bad.
-  void fillTable(long query, boolean isL2, Scratch scratch) {
+  void fillTable(long query, boolean isL2, SearchScratch scratch) {
     float[] padded = scratch.codeQuery;
     NativeMemory.copyOut(query, padded, dim);
     Arrays.fill(padded, dim, padded.length, 0);
-    float[] terms = scratch.codeTerms;
-    float widest = CodeKernels.BEST.terms(padded, centroids, subDim, isL2, terms);
+    float[] partialScores = scratch.partialScores;
+    float widest =
+        FastScanKernels.BEST.computePartialScores(padded, centroids, subDim, isL2, partialScores);
     byte[] table = scratch.codeTable;
-    if (isL2 && usualWidth > 0) {
-      fillNearest(terms, table);
+    if (isL2 && clipRange > 0) {
+      fillClipped(partialScores, table);
       return;
     }
     float scale = MAX_ENTRY / Math.max(widest, Float.MIN_NORMAL);
     for (int i = 0; i < 16 * subspaces; i++) {
-      table[i] = (byte) (int) (terms[i] * scale + 0.5f);
+      table[i] = (byte) (int) (partialScores[i] * scale + 0.5f);
     }
   }
 
-  private void fillNearest(float[] terms, byte[] table) {
-    float scale = MAX_ENTRY / usualWidth;
+  private void fillClipped(float[] partialScores, byte[] table) {
+    float scale = MAX_ENTRY / clipRange;
     for (int from = 0; from < 16 * subspaces; from += 16) {
       float best = 0;
       for (int i = from; i < from + 16; i++) {
-        best = Math.max(best, terms[i]);
+        best = Math.max(best, partialScores[i]);
       }
       for (int i = from; i < from + 16; i++) {
-        float behind = Math.min(MAX_ENTRY, (best - terms[i]) * scale);
-        table[i] = (byte) (int) (MAX_ENTRY - behind + 0.5f);
+        float penalty = Math.min(MAX_ENTRY, (best - partialScores[i]) * scale);
+        table[i] = (byte) (int) (MAX_ENTRY - penalty + 0.5f);
       }
     }
   }
@@ -168,7 +170,7 @@ final class NeighbourCodes {
   /// The code of a vector in a sub-space; `vector` is padded with zeros to `subspaces × subDim`.
   static int nearest(float[] centroids, float[] vector, int subspace, int subDim) {
     int best = 0;
-    float least = Float.POSITIVE_INFINITY;
+    float min = Float.POSITIVE_INFINITY;
     for (int k = 0; k < 16; k++) {
       float distance = 0;
       for (int j = 0; j < subDim; j++) {
@@ -176,8 +178,8 @@ final class NeighbourCodes {
         float d = vector[x] - centroids[16 * x + k];
         distance += d * d;
       }
-      if (distance < least) {
-        least = distance;
+      if (distance < min) {
+        min = distance;
         best = k;
       }
     }

@@ -1,7 +1,7 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.memory.Workspace;
-import io.elanus.engine.index.vector.kernel.CodeKernels;
+import io.elanus.engine.index.vector.kernel.FastScanKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -41,7 +41,7 @@ final class NeighbourCodesBuilder {
 
   private void train() {
     try (Workspace training = context.workspace().phase()) {
-      RowSample sample = RowSample.draw(rows, SAMPLE_ROWS, context.seed(), training);
+      TrainingSample sample = TrainingSample.draw(rows, SAMPLE_ROWS, context.seed(), training);
       ParallelRows.run(
           0,
           subspaces,
@@ -53,7 +53,7 @@ final class NeighbourCodesBuilder {
     }
   }
 
-  private void trainSubspace(RowSample sample, int s) {
+  private void trainSubspace(TrainingSample sample, int s) {
     int n = sample.matrix().rows();
     float[] points = new float[n * subDim];
     for (int i = 0; i < n; i++) {
@@ -72,12 +72,12 @@ final class NeighbourCodesBuilder {
       }
     }
     for (int i = 0; i < ITERATIONS; i++) {
-      improve(points, means, random);
+      iterate(points, means, random);
     }
     System.arraycopy(means, 0, centroids, 16 * s * subDim, 16 * subDim);
   }
 
-  private void improve(float[] points, float[] means, SplittableRandom random) {
+  private void iterate(float[] points, float[] means, SplittableRandom random) {
     int n = points.length / subDim;
     double[] sums = new double[16 * subDim];
     int[] counts = new int[16];
@@ -120,9 +120,9 @@ final class NeighbourCodesBuilder {
   private void read(int row, MemorySegment buffer, float[] vector) {
     float factor = rows.rowFactor(row);
     try {
-      long at = rows.asQuery(row, buffer.address());
+      long address = rows.asQuery(row, buffer.address());
       for (int i = 0; i < rows.dim(); i++) {
-        vector[i] = factor * NativeMemory.floatAt(at + 4L * i);
+        vector[i] = factor * NativeMemory.floatAt(address + 4L * i);
       }
     } finally {
       java.lang.ref.Reference.reachabilityFence(buffer);
@@ -150,13 +150,13 @@ final class NeighbourCodesBuilder {
   private void writeBlock(NeighbourCodes built, int row, MemorySegment codes) {
     long list = graph.list0(row);
     long block = built.block(row);
-    boolean isOver = false;
+    boolean isPastEnd = false;
     for (int i = 0; i < built.width(); i++) {
-      int link = i < graph.width0 && !isOver ? NativeMemory.intAt(list + 4L * i) : -1;
-      isOver |= link < 0;
+      int link = i < graph.maxDegree0 && !isPastEnd ? NativeMemory.intAt(list + 4L * i) : -1;
+      isPastEnd |= link < 0;
       NativeMemory.putInt(block + 4L * i, link);
       if (link >= 0) {
-        long lane = built.codes(block, i >> 4) + CodeKernels.laneOf(i & 15);
+        long lane = built.codes(block, i >> 4) + FastScanKernels.laneOf(i & 15);
         long code = (long) link * subspaces;
         for (int s = 0; s < subspaces; s += 2) {
           int low = codes.get(ValueLayout.JAVA_BYTE, code + s);

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /// Hands out the rows `from .. to` in small ranges to a few threads and returns when all are done
 /// and no thread works on rows any more. An interrupt of one of the threads ends the run with
-/// [io.elanus.base.error.ErrorCode#CANCELED].
+/// [ErrorCode#CANCELED].
 ///
 /// Thread-safe: ranges come from one counter.
 final class ParallelRows {
-  private static final int RANGE = 32;
+  private static final int BATCH_ROWS = 32;
 
   private final AtomicInteger next;
   private final int to;
@@ -35,14 +35,14 @@ final class ParallelRows {
 
   /// Makes a worker for each thread.
   interface WorkerFactory {
-    Worker make();
+    Worker create();
   }
 
   /// Runs until every row was worked on; rethrows the first failure. A helper that starts after the
   /// last range was taken does nothing, so an executor that never runs it holds nobody up.
   static void run(int from, int to, BuildContext context, WorkerFactory factory) {
     ParallelRows rows = new ParallelRows(from, to, context);
-    int helpers = Math.min(context.parallelism() - 1, (to - from) / RANGE);
+    int helpers = Math.min(context.parallelism() - 1, (to - from) / BATCH_ROWS);
     for (int i = 0; i < helpers; i++) {
       try {
         context.executor().execute(() -> rows.help(factory));
@@ -73,12 +73,12 @@ final class ParallelRows {
 
   private void work(WorkerFactory factory) {
     try {
-      Worker worker = factory.make();
-      for (int from = next.getAndAdd(RANGE); from < to; from = next.getAndAdd(RANGE)) {
+      Worker worker = factory.create();
+      for (int from = next.getAndAdd(BATCH_ROWS); from < to; from = next.getAndAdd(BATCH_ROWS)) {
 
         // Checked per row, because extreme parameters make a single row slow.
-        for (int row = from; row < Math.min(to, from + RANGE); row++) {
-          context.check();
+        for (int row = from; row < Math.min(to, from + BATCH_ROWS); row++) {
+          context.checkCancelled();
           if (Thread.currentThread().isInterrupted()) {
             throw DbException.described(ErrorCode.CANCELED, "index build was interrupted");
           }

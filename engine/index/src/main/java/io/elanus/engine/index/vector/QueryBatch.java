@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 /// Confined to the caller.
 final class QueryBatch {
   private MemorySegment memory = MemorySegment.NULL;
-  private MemorySegment stored = MemorySegment.NULL;
+  private MemorySegment staging = MemorySegment.NULL;
   private float[] factors = new float[1];
   private TopK[] outs = {TopK.NONE};
   private int count;
@@ -38,12 +38,12 @@ final class QueryBatch {
         queries.dim());
     queryBytes = rows.queryBytes();
     count = n;
-    long need = (long) queryBytes * n;
-    if (memory.byteSize() < need) {
-      memory = VectorRows.allocate(need);
+    long requiredBytes = (long) queryBytes * n;
+    if (memory.byteSize() < requiredBytes) {
+      memory = VectorRows.allocate(requiredBytes);
     }
-    if (stored.byteSize() < rows.matrix().strideBytes()) {
-      stored = VectorRows.allocate(rows.matrix().strideBytes());
+    if (staging.byteSize() < rows.matrix().strideBytes()) {
+      staging = VectorRows.allocate(rows.matrix().strideBytes());
     }
     if (factors.length < n) {
       factors = new float[n];
@@ -54,7 +54,7 @@ final class QueryBatch {
 
   private void put(int i, VectorRows rows, Column queries, int query, TopK out) {
     Invariant.check(query < queries.rows(), "query %d of %d", query, queries.rows());
-    rows.putQuery(queries, query, stored, address(i));
+    rows.putQuery(queries, query, staging, address(i));
     factors[i] = rows.queryFactor(address(i));
     outs[i] = out;
   }

@@ -93,9 +93,9 @@ final class ReproducibleScan {
   private float score(long vector) {
     if (metric == MetricType.L2) {
       double sum = 0;
-      for (long at = 0; at < 4L * dim; at += 4) {
+      for (long pos = 0; pos < 4L * dim; pos += 4) {
         double difference =
-            (double) NativeMemory.floatAt(query + at) - NativeMemory.floatAt(vector + at);
+            (double) NativeMemory.floatAt(query + pos) - NativeMemory.floatAt(vector + pos);
         sum += difference * difference;
       }
       return (float) sum;
@@ -106,8 +106,8 @@ final class ReproducibleScan {
 
   private double dot(long a, long b) {
     double sum = 0;
-    for (long at = 0; at < 4L * dim; at += 4) {
-      sum += (double) NativeMemory.floatAt(a + at) * NativeMemory.floatAt(b + at);
+    for (long pos = 0; pos < 4L * dim; pos += 4) {
+      sum += (double) NativeMemory.floatAt(a + pos) * NativeMemory.floatAt(b + pos);
     }
     return sum;
   }

@@ -15,15 +15,15 @@ final class ScratchPool<T> {
   static final long MAX_RETAINED_BYTES = 2 << 20;
 
   private final AtomicReferenceArray<@Nullable T> slots = new AtomicReferenceArray<>(SLOTS);
-  private final Supplier<T> maker;
+  private final Supplier<T> factory;
   private final ToLongFunction<T> sizeBytes;
 
-  ScratchPool(Supplier<T> maker, ToLongFunction<T> sizeBytes) {
+  ScratchPool(Supplier<T> factory, ToLongFunction<T> sizeBytes) {
     this.sizeBytes = sizeBytes;
-    this.maker = maker;
+    this.factory = factory;
   }
 
-  T take() {
+  T acquire() {
     for (int i = 0; i < SLOTS; i++) {
       if (slots.getPlain(i) != null) {
         T found = slots.getAndSet(i, null);
@@ -32,10 +32,10 @@ final class ScratchPool<T> {
         }
       }
     }
-    return maker.get();
+    return factory.get();
   }
 
-  void give(T scratch) {
+  void release(T scratch) {
     long bytes = sizeBytes.applyAsLong(scratch);
     if (bytes > MAX_RETAINED_BYTES) {
       WorkScope.release(bytes); // It was reserved as it grew.

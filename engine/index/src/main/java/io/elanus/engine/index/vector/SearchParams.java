@@ -24,7 +24,7 @@ public record SearchParams(
     float rangeFilter,
     float refineK,
     SparseParams sparse,
-    BandParams bands,
+    MinHashParams bands,
     boolean reproducible) {
   /// Everything by default, no range.
   public static final SearchParams DEFAULT = new SearchParams(0, 0, Float.NaN, Float.NaN);
@@ -36,18 +36,18 @@ public record SearchParams(
       float rangeFilter,
       float refineK,
       SparseParams sparse,
-      BandParams bands) {
+      MinHashParams bands) {
     this(ef, nprobe, radius, rangeFilter, refineK, sparse, bands, false);
   }
 
   /// For dense vectors.
   public SearchParams(int ef, int nprobe, float radius, float rangeFilter) {
-    this(ef, nprobe, radius, rangeFilter, 1, SparseParams.DEFAULT, BandParams.DEFAULT);
+    this(ef, nprobe, radius, rangeFilter, 1, SparseParams.DEFAULT, MinHashParams.DEFAULT);
   }
 
   /// For sparse vectors.
   public static SearchParams ofSparse(SparseParams sparse) {
-    return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, sparse, BandParams.DEFAULT);
+    return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, sparse, MinHashParams.DEFAULT);
   }
 
   public static SearchParams ofEf(int ef) {

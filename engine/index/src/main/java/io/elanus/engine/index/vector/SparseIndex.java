@@ -7,12 +7,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Sparse vectors by inner product or BM25, exact. With postings a search reads only what may be
-/// among the best ([SparseSearch]); without, or when few rows pass the filter, it scans.
+/// among the best ([MaxScoreSearcher]); without, or when few rows pass the filter, it scans.
 ///
 /// Thread-safe: immutable but for a sum that is taken when it is first asked for.
 public final class SparseIndex implements VectorIndex {
   /// Postings that are read in the time in which one row is scored.
-  private static final int POSTINGS_A_ROW = 32;
+  private static final int POSTINGS_PER_ROW_SCAN = 32;
 
   final SparseRows rows;
   private final MetricType metric;
@@ -60,19 +60,19 @@ public final class SparseIndex implements VectorIndex {
 
   /// The sum of the lengths of all rows.
   long totalLength() {
-    long known = totalLength;
-    if (known < 0) {
-      known = 0;
+    long total = totalLength;
+    if (total < 0) {
+      total = 0;
       try {
         for (int row = 0; row < rows.count(); row++) {
-          known += (long) rows.length(row);
+          total += (long) rows.length(row);
         }
       } finally {
         rows.keepAlive();
       }
-      totalLength = known;
+      totalLength = total;
     }
-    return known;
+    return total;
   }
 
   /// What a stored index consists of.
@@ -86,21 +86,21 @@ public final class SparseIndex implements VectorIndex {
     Invariant.check(filter == null || filter.rows() == rows.count(), "filter over another segment");
     Invariant.check(
         params.sparse().isBm25() == (metric == MetricType.BM25), "parameters of another metric");
-    SparseScratch scratch = SparseScratch.POOL.take();
+    SparseScratch scratch = SparseScratch.POOL.acquire();
     out.reset(k, metric);
     scratch.query.set(queries, query, params.sparse().dropRatio());
     try {
       if (postings == null || isScanCheaper(postings, scratch.query, filter)) {
         rows.scan(scratch.query, 0, params, filter, out);
       } else {
-        new SparseSearch(postings, rows, params, scratch).search(filter, out);
+        new MaxScoreSearcher(postings, rows, params, scratch).search(filter, out);
       }
     } finally {
       rows.keepAlive();
       java.lang.ref.Reference.reachabilityFence(postings);
     }
     out.finish();
-    SparseScratch.POOL.give(scratch);
+    SparseScratch.POOL.release(scratch);
   }
 
   private static boolean isScanCheaper(
@@ -108,11 +108,11 @@ public final class SparseIndex implements VectorIndex {
     if (filter == null || filter.isFull()) {
       return false;
     }
-    long read = 0;
+    long postingCount = 0;
     for (int i = 0; i < query.count; i++) {
-      int number = postings.find(query.terms[i]);
-      read += number < 0 ? 0 : postings.start(number + 1) - postings.start(number);
+      int ordinal = postings.ordinalOf(query.terms[i]);
+      postingCount += ordinal < 0 ? 0 : postings.start(ordinal + 1) - postings.start(ordinal);
     }
-    return (long) filter.cardinality() * POSTINGS_A_ROW < read;
+    return (long) filter.cardinality() * POSTINGS_PER_ROW_SCAN < postingCount;
   }
 }

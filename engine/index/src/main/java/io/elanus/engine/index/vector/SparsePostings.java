@@ -19,75 +19,75 @@ import java.lang.foreign.MemorySegment;
 ///
 /// 1. a bound of all postings of the term: the largest value and the smallest length of their rows,
 ///    2 float32;
-/// 2. if there are more than [#CELL_POSTINGS], cells of [#shift] rows each: the number of the first
-///    posting of this cell or of a later one, int32, and the bound of the cell's own;
-/// 3. if one row in [#ROWS_A_POSTING] or more has the term, a bit per row, in int64.
+/// 2. if there are more than [#BLOCK_POSTINGS], cells of [#blockShift] rows each: the number of the
+///    first posting of this cell or of a later one, int32, and the bound of the cell's own;
+/// 3. if one row in [#MAX_ROWS_PER_POSTING] or more has the term, a bit per row, in int64.
 ///
 /// Lengths are 0, and the last part is empty, unless the metric is BM25: nothing else asks for
 /// them.
 ///
 /// Immutable.
 final class SparsePostings {
-  static final int PARTS = 7;
+  static final int SECTION_COUNT = 7;
   static final int BOUND_BYTES = 8;
-  static final int CELL_BYTES = 4 + BOUND_BYTES;
+  static final int BLOCK_BYTES = 4 + BOUND_BYTES;
 
   /// A cell has between this and half of it, where a term's rows are spread evenly.
-  static final int CELL_POSTINGS = 64;
+  static final int BLOCK_POSTINGS = 64;
 
   /// Bits take no more memory than the postings.
-  static final int ROWS_A_POSTING = 64;
+  static final int MAX_ROWS_PER_POSTING = 64;
 
-  final MemorySegment[] parts;
+  final MemorySegment[] sections;
   final int termCount;
   private final long terms;
   private final long starts;
   private final long rows;
   private final long values;
-  private final long guideStarts;
-  private final long guides;
+  private final long skipStarts;
+  private final long skipData;
   private final long lengths;
 
-  /// `parts` are those of the table, in its order.
-  SparsePostings(MemorySegment[] parts) {
-    this.parts = parts;
-    termCount = (int) (parts[0].byteSize() / 4);
-    terms = parts[0].address();
-    starts = parts[1].address();
-    rows = parts[2].address();
-    values = parts[3].address();
-    guideStarts = parts[4].address();
-    guides = parts[5].address();
-    lengths = parts[6].address();
+  /// `sections` are those of the table, in its order.
+  SparsePostings(MemorySegment[] sections) {
+    this.sections = sections;
+    termCount = (int) (sections[0].byteSize() / 4);
+    terms = sections[0].address();
+    starts = sections[1].address();
+    rows = sections[2].address();
+    values = sections[3].address();
+    skipStarts = sections[4].address();
+    skipData = sections[5].address();
+    lengths = sections[6].address();
   }
 
   /// Cells in the guide of a term that has `postings` of `rows` rows.
-  static int cells(int postings, int rows) {
-    return postings > CELL_POSTINGS ? ((rows - 1) >> shift(postings, rows)) + 1 : 0;
+  static int blockCount(int postings, int rows) {
+    return postings > BLOCK_POSTINGS ? ((rows - 1) >> blockShift(postings, rows)) + 1 : 0;
   }
 
   /// The cells of such a term have 2^shift rows each, at least 64.
-  static int shift(int postings, int rows) {
-    return Long.SIZE - 1 - Long.numberOfLeadingZeros((long) CELL_POSTINGS * rows / postings);
+  static int blockShift(int postings, int rows) {
+    return Long.SIZE - 1 - Long.numberOfLeadingZeros((long) BLOCK_POSTINGS * rows / postings);
   }
 
   /// How many int64 of bits there are in the guide.
-  static int words(int postings, int rows) {
-    boolean isDense = postings > CELL_POSTINGS && (long) postings * ROWS_A_POSTING >= rows;
+  static int bitmapWords(int postings, int rows) {
+    boolean isDense = postings > BLOCK_POSTINGS && (long) postings * MAX_ROWS_PER_POSTING >= rows;
     return isDense ? (rows + Long.SIZE - 1) / Long.SIZE : 0;
   }
 
   int postingCount() {
-    return (int) (parts[2].byteSize() / 4);
+    return (int) (sections[2].byteSize() / 4);
   }
 
   /// Of all guides, in units of 4 bytes.
-  int guideLength() {
-    return (int) (parts[5].byteSize() / 4);
+  int skipDataLength() {
+    return (int) (sections[5].byteSize() / 4);
   }
 
   /// The number of a term, or -1.
-  int find(int term) {
+  int ordinalOf(int term) {
     int low = 0;
     int high = termCount - 1;
     while (low <= high) {
@@ -105,8 +105,8 @@ final class SparsePostings {
     return -1;
   }
 
-  int start(int number) {
-    return NativeMemory.intAt(starts + 4L * number);
+  int start(int ordinal) {
+    return NativeMemory.intAt(starts + 4L * ordinal);
   }
 
   int rowAt(int posting) {
@@ -119,7 +119,7 @@ final class SparsePostings {
 
   /// The length of a row; 0 unless the metric is BM25.
   float lengthOf(int row) {
-    return parts[6].byteSize() == 0 ? 0 : NativeMemory.floatAt(lengths + 4L * row);
+    return sections[6].byteSize() == 0 ? 0 : NativeMemory.floatAt(lengths + 4L * row);
   }
 
   /// What a posting is worth to a query of weight 1.
@@ -131,8 +131,8 @@ final class SparsePostings {
   }
 
   /// Address of a term's guide.
-  long guide(int number) {
-    return guides + 4L * NativeMemory.intAt(guideStarts + 4L * number);
+  long skipDataAddress(int ordinal) {
+    return skipData + 4L * NativeMemory.intAt(skipStarts + 4L * ordinal);
   }
 
   /// What no posting that the bound at an address is for exceeds.
@@ -142,8 +142,8 @@ final class SparsePostings {
 
   long sizeBytes() {
     long total = 0;
-    for (MemorySegment part : parts) {
-      total += part.byteSize();
+    for (MemorySegment section : sections) {
+      total += section.byteSize();
     }
     return total;
   }

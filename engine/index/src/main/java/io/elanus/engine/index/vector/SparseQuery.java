@@ -14,7 +14,7 @@ final class SparseQuery {
   /// No vector has this index.
   private static final int EMPTY = -1;
 
-  private static final int GOLDEN = 0x9E3779B9;
+  private static final int GOLDEN_RATIO = 0x9E3779B9;
 
   /// A term, its weight and up to four slots of the table.
   private static final long TERM_BYTES = 40;
@@ -45,11 +45,11 @@ final class SparseQuery {
     for (int i = 0; i < entries; i++) {
       weights[i] = data.get(FLOAT, from + 8L * i + 4);
     }
-    float least = threshold(entries, dropRatio);
+    float min = threshold(entries, dropRatio);
     count = 0;
     for (int i = 0; i < entries; i++) {
       float weight = data.get(FLOAT, from + 8L * i + 4);
-      if (weight > 0 && weight >= least) {
+      if (weight > 0 && weight >= min) {
         terms[count] = data.get(INT, from + 8L * i);
         weights[count++] = weight;
       }
@@ -76,7 +76,7 @@ final class SparseQuery {
     }
     Arrays.fill(keys, EMPTY);
     for (int i = 0; i < count; i++) {
-      int slot = (terms[i] * GOLDEN) >>> shift;
+      int slot = (terms[i] * GOLDEN_RATIO) >>> shift;
       while (keys[slot] != EMPTY) {
         slot = (slot + 1) & (size - 1);
       }
@@ -87,7 +87,7 @@ final class SparseQuery {
 
   /// The weight of a term, 0 when the query doesn't have it.
   float weightOf(int term) {
-    int slot = (term * GOLDEN) >>> shift;
+    int slot = (term * GOLDEN_RATIO) >>> shift;
     while (keys[slot] != EMPTY) {
       if (keys[slot] == term) {
         return values[slot];

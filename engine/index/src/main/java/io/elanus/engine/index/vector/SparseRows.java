@@ -31,10 +31,10 @@ final class SparseRows {
   static SparseRows of(Column column) {
     Invariant.check(column.type() == DataType.SPARSE_FLOAT_VECTOR, "sparse %s", column.type());
     MemorySegment offsets = Objects.requireNonNull(column.offsets());
-    return new SparseRows(column, inNative(column.data()), inNative(offsets));
+    return new SparseRows(column, toNative(column.data()), toNative(offsets));
   }
 
-  private static MemorySegment inNative(MemorySegment bytes) {
+  private static MemorySegment toNative(MemorySegment bytes) {
     if (bytes.isNative()) {
       return bytes;
     }
@@ -47,16 +47,16 @@ final class SparseRows {
   }
 
   /// Address of a row's first entry; that of the next row is where it ends.
-  long entries(int row) {
+  long entriesAddress(int row) {
     return data.address() + NativeMemory.intAt(offsets.address() + 4L * row);
   }
 
   /// The sum of a row's values: how many terms a text has.
   float length(int row) {
     double sum = 0;
-    long end = entries(row + 1);
-    for (long at = entries(row); at < end; at += ENTRY_BYTES) {
-      sum += NativeMemory.floatAt(at + 4);
+    long end = entriesAddress(row + 1);
+    for (long address = entriesAddress(row); address < end; address += ENTRY_BYTES) {
+      sum += NativeMemory.floatAt(address + 4);
     }
     return (float) sum;
   }
@@ -65,11 +65,11 @@ final class SparseRows {
   float score(int row, SparseQuery query, SparseParams scoring) {
     float length = scoring.isBm25() ? length(row) : 0;
     double sum = 0;
-    long end = entries(row + 1);
-    for (long at = entries(row); at < end; at += ENTRY_BYTES) {
-      float weight = query.weightOf(NativeMemory.intAt(at));
+    long end = entriesAddress(row + 1);
+    for (long address = entriesAddress(row); address < end; address += ENTRY_BYTES) {
+      float weight = query.weightOf(NativeMemory.intAt(address));
       if (weight > 0) {
-        sum += weight * scoring.impact(NativeMemory.floatAt(at + 4), length);
+        sum += weight * scoring.impact(NativeMemory.floatAt(address + 4), length);
       }
     }
     return (float) sum;

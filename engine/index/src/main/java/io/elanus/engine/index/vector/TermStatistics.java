@@ -25,7 +25,7 @@ public final class TermStatistics {
   private long length;
 
   /// The terms' lowest bits: most terms of a row are told from them by one look.
-  private final long bits;
+  private final long termMask;
 
   /// The terms of all queries of a sparse column, as the constructor wants them.
   public static int[] termsOf(Column queries) {
@@ -42,12 +42,12 @@ public final class TermStatistics {
   public TermStatistics(int[] terms) {
     this.terms = new int[terms.length];
     this.rowsWithTerm = new long[terms.length];
-    long some = 0;
+    long mask = 0;
     for (int i = 0; i < terms.length; i++) {
       this.terms[i] = terms[i] ^ Integer.MIN_VALUE;
-      some |= 1L << terms[i];
+      mask |= 1L << terms[i];
     }
-    this.bits = some;
+    this.termMask = mask;
   }
 
   public long rows() {
@@ -71,17 +71,17 @@ public final class TermStatistics {
 
   /// Queries of counted terms with each count multiplied by how rare its term is. They have no
   /// other terms than these.
-  public Column weigh(Column queries) {
-    double[] rarity = new double[terms.length];
+  public Column applyIdf(Column queries) {
+    double[] idf = new double[terms.length];
     for (int i = 0; i < terms.length; i++) {
-      rarity[i] = Math.log1p((rows - rowsWithTerm[i] + 0.5) / (rowsWithTerm[i] + 0.5));
+      idf[i] = Math.log1p((rows - rowsWithTerm[i] + 0.5) / (rowsWithTerm[i] + 0.5));
     }
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, queries.rows());
     for (int query = 0; query < queries.rows(); query++) {
       ByteBuffer row = ByteBuffer.wrap(queries.bytesAt(query)).order(ByteOrder.LITTLE_ENDIAN);
-      for (int at = 0; at < row.capacity(); at += SparseRows.ENTRY_BYTES) {
-        int place = Arrays.binarySearch(terms, row.getInt(at) ^ Integer.MIN_VALUE);
-        row.putFloat(at + 4, (float) (row.getFloat(at + 4) * rarity[place]));
+      for (int pos = 0; pos < row.capacity(); pos += SparseRows.ENTRY_BYTES) {
+        int position = Arrays.binarySearch(terms, row.getInt(pos) ^ Integer.MIN_VALUE);
+        row.putFloat(pos + 4, (float) (row.getFloat(pos + 4) * idf[position]));
       }
       out.addBytes(row.array());
     }
@@ -128,17 +128,17 @@ public final class TermStatistics {
       return;
     }
     for (int i = 0; i < terms.length; i++) {
-      int number = postings.find(terms[i] ^ Integer.MIN_VALUE);
-      rowsWithTerm[i] += number < 0 ? 0 : postings.start(number + 1) - postings.start(number);
+      int ordinal = postings.ordinalOf(terms[i] ^ Integer.MIN_VALUE);
+      rowsWithTerm[i] += ordinal < 0 ? 0 : postings.start(ordinal + 1) - postings.start(ordinal);
     }
     rows += sparse.rows();
     length += sparse.totalLength();
     if (visible != null) {
-      subtractHidden(sparse.rows, visible);
+      subtractInvisible(sparse.rows, visible);
     }
   }
 
-  private void subtractHidden(SparseRows all, RowSet visible) {
+  private void subtractInvisible(SparseRows all, RowSet visible) {
     try {
       for (int row = 0; row < all.count(); row++) {
         if (!visible.contains(row)) {
@@ -150,16 +150,16 @@ public final class TermStatistics {
     }
   }
 
-  private void count(SparseRows of, int row, int times) {
-    rows += times;
-    length += times * (long) of.length(row);
-    long end = of.entries(row + 1);
-    for (long at = of.entries(row); at < end; at += SparseRows.ENTRY_BYTES) {
-      int term = NativeMemory.intAt(at);
-      if ((bits >>> term & 1) != 0) {
-        int place = Arrays.binarySearch(terms, term ^ Integer.MIN_VALUE);
-        if (place >= 0) {
-          rowsWithTerm[place] += times;
+  private void count(SparseRows source, int row, int sign) {
+    rows += sign;
+    length += sign * (long) source.length(row);
+    long end = source.entriesAddress(row + 1);
+    for (long pos = source.entriesAddress(row); pos < end; pos += SparseRows.ENTRY_BYTES) {
+      int term = NativeMemory.intAt(pos);
+      if ((termMask >>> term & 1) != 0) {
+        int position = Arrays.binarySearch(terms, term ^ Integer.MIN_VALUE);
+        if (position >= 0) {
+          rowsWithTerm[position] += sign;
         }
       }
     }

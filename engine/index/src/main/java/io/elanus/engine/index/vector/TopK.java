@@ -99,22 +99,22 @@ public final class TopK {
   }
 
   private void siftUp(long key) {
-    int at = size++;
-    while (at > 0) {
-      int parent = (at - 1) >> 1;
+    int position = size++;
+    while (position > 0) {
+      int parent = (position - 1) >> 1;
       if (keys[parent] >= key) {
         break;
       }
-      keys[at] = keys[parent];
-      at = parent;
+      keys[position] = keys[parent];
+      position = parent;
     }
-    keys[at] = key;
+    keys[position] = key;
   }
 
   private void siftDown(long key) {
-    int at = 0;
+    int position = 0;
     while (true) {
-      int child = 2 * at + 1;
+      int child = 2 * position + 1;
       if (child >= size) {
         break;
       }
@@ -124,10 +124,10 @@ public final class TopK {
       if (keys[child] <= key) {
         break;
       }
-      keys[at] = keys[child];
-      at = child;
+      keys[position] = keys[child];
+      position = child;
     }
-    keys[at] = key;
+    keys[position] = key;
   }
 
   /// How many hits are taken at most.
@@ -151,12 +151,12 @@ public final class TopK {
   }
 
   /// Gives the rows other numbers in the same order.
-  public void renumber(IntUnaryOperator numberOf) {
+  public void renumber(IntUnaryOperator mapping) {
     for (int i = 0; i < size; i++) {
-      replaceRow(i, numberOf.applyAsInt((int) keys[i]));
+      replaceRow(i, mapping.applyAsInt((int) keys[i]));
     }
     for (int i = 0; i < tiedCount; i++) {
-      tied[i] = numberOf.applyAsInt(tied[i]);
+      tied[i] = mapping.applyAsInt(tied[i]);
     }
   }
 

@@ -3,7 +3,7 @@ package io.elanus.engine.index.vector;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
-import io.elanus.engine.index.vector.quantize.Coding;
+import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.quantize.Quantizer;
 
 /// Builds an index over a vector column without nulls.
@@ -33,10 +33,11 @@ public final class VectorIndexBuilder {
       BuildParams params, MetricType metric, Column vectors, BuildContext context) {
     if (vectors.type() == DataType.SPARSE_FLOAT_VECTOR) {
       SparseRows rows = SparseRows.of(vectors);
-      return new SparseIndex(rows, metric, SparseBuilder.build(rows, metric, context.workspace()));
+      return new SparseIndex(
+          rows, metric, SparsePostingsBuilder.build(rows, metric, context.workspace()));
     }
     if (metric == MetricType.MHJACCARD) {
-      return MinHashIndex.build(vectors, params.bands(), context.workspace());
+      return MinHashIndex.build(vectors, params.minHashParams(), context.workspace());
     }
     VectorRows rows = VectorRows.forBuild(vectors, metric, context.workspace());
     long heapBytes = heapBytes(rows, params, context.parallelism());
@@ -54,14 +55,14 @@ public final class VectorIndexBuilder {
     long perThread =
         THREAD_BYTES + 32L * rows.dim() + rows.count() / 8 + 32 * candidates + 160L * params.m();
     long lists = (16L + 4L * threads) * Math.min(params.nlist(), rows.count());
-    Coding coding = params.coding();
+    Quantization quantization = params.quantization();
     // An index whose lookup tables do not fit would build, and then exhaust the heap in searches.
     long tables =
-        coding == null
+        quantization == null
             ? 0
             : SEARCHES
                 * Quantizer.queryTableBytes(
-                    CodingParams.fitted(params.type(), coding, rows.dim()), rows.dim());
+                    QuantizationParams.fitted(params.type(), quantization, rows.dim()), rows.dim());
     return threads * perThread + lists + tables;
   }
 
@@ -72,16 +73,19 @@ public final class VectorIndexBuilder {
       case IVF_FLAT -> new IvfIndex(rows, IvfBuilder.build(rows, params, context), null);
       case IVF_SQ8, IVF_PQ, IVF_RABITQ, SCANN -> {
         IvfLists lists = IvfBuilder.build(rows, params, context);
-        yield new IvfIndex(rows, lists, CodesBuilder.build(rows, params, lists, context));
+        yield new IvfIndex(
+            rows, lists, QuantizedVectorsBuilder.build(rows, params, lists, context));
       }
       case HNSW_SQ, HNSW_PQ, HNSW_PRQ -> {
         HnswGraph graph = graph(rows, params, context);
-        yield new HnswIndex(rows, graph, CodesBuilder.build(rows, params, null, context));
+        yield new HnswIndex(
+            rows, graph, QuantizedVectorsBuilder.build(rows, params, null, context));
       }
       case DISKANN -> {
         HnswGraph graph = graph(rows, params, context);
-        CodedRows codes = CodesBuilder.build(rows, params, null, context);
-        yield new HnswIndex(rows, graph, codes, NodeBlocks.write(rows, graph, context.workspace()));
+        QuantizedVectors codes = QuantizedVectorsBuilder.build(rows, params, null, context);
+        yield new HnswIndex(
+            rows, graph, codes, DiskNodeBlocks.write(rows, graph, context.workspace()));
       }
       case AUTOINDEX -> auto(rows, params, context);
       case BIN_FLAT, BIN_IVF_FLAT, SPARSE_INVERTED_INDEX, SPARSE_WAND, MINHASH_LSH ->
@@ -93,11 +97,11 @@ public final class VectorIndexBuilder {
   /// norms once.
   public static VectorIndex exact(Column vectors, MetricType metric) {
     if (metric == MetricType.MHJACCARD) {
-      return new MinHashIndex(vectors, BandParams.DEFAULT, null);
+      return new MinHashIndex(vectors, MinHashParams.DEFAULT, null);
     }
     return vectors.type() == DataType.SPARSE_FLOAT_VECTOR
         ? new SparseIndex(SparseRows.of(vectors), metric, null)
-        : FlatIndex.over(vectors, metric);
+        : FlatIndex.of(vectors, metric);
   }
 
   private static HnswGraph graph(VectorRows rows, BuildParams params, BuildContext context) {
@@ -112,34 +116,35 @@ public final class VectorIndexBuilder {
     }
     HnswGraph graph = graph(rows, params, context);
     HnswIndex plain = new HnswIndex(rows, graph);
-    if (rows.isBinary() || !NeighbourCodes.fits(rows.dim())) {
+    if (rows.isBinary() || !NeighbourCodes.supportsDim(rows.dim())) {
       return plain;
     }
     NeighbourCodes codes = NeighbourCodesBuilder.build(rows, graph, context);
-    HnswIndex coded = new HnswIndex(rows, graph.withLinks(codes.blocks, codes.blockBytes), codes);
-    return isAsGood(coded, plain) ? coded : plain;
+    HnswIndex quantized =
+        new HnswIndex(rows, graph.withLinks(codes.blocks, codes.blockBytes), codes);
+    return isAsGood(quantized, plain) ? quantized : plain;
   }
 
   /// Whether codes tell the rows apart: searches for some of them must find nearly what a walk by
   /// the vectors finds.
-  private static boolean isAsGood(HnswIndex coded, HnswIndex plain) {
+  private static boolean isAsGood(HnswIndex quantized, HnswIndex plain) {
     Column column = plain.vectors();
     SearchParams params = SearchParams.ofEf(TRIAL_EF);
     TopK want = new TopK();
-    TopK got = new TopK();
-    int wanted = 0;
+    TopK actual = new TopK();
+    int expected = 0;
     int found = 0;
     for (int i = 0; i < TRIALS && column.rows() > 0; i++) {
       int query = (int) ((long) column.rows() * i / TRIALS);
       plain.search(column, query, TRIAL_K, params, null, want);
-      coded.search(column, query, TRIAL_K, params, null, got);
+      quantized.search(column, query, TRIAL_K, params, null, actual);
       float worst = want.scoreAt(want.size() - 1);
-      wanted += want.size();
-      for (int hit = 0; hit < got.size(); hit++) {
-        float score = got.scoreAt(hit);
+      expected += want.size();
+      for (int hit = 0; hit < actual.size(); hit++) {
+        float score = actual.scoreAt(hit);
         found += (plain.metric().isLargerBetter() ? score >= worst : score <= worst) ? 1 : 0;
       }
     }
-    return found >= MIN_FOUND * wanted;
+    return found >= MIN_FOUND * expected;
   }
 }

@@ -9,7 +9,7 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.kernel.PageAdvice;
-import io.elanus.engine.index.vector.quantize.Coding;
+import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.quantize.Quantizer;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// | 8 | 4 | version; 1, or 2 for kinds from 6 on, 3 for kind 9, 4 for kind 10, 5 for kind 11, 6 over lists |
 /// | 12 | 4 | kind: 1 FLAT, 2 HNSW, 3 IVF_FLAT, 4 HNSW with codes, 5 sparse without guides (postings are built anew), 6 HNSW walked by codes, 7 IVF with codes, 8 DISKANN, 9 IVF with codes in groups, 10 MinHash, 11 sparse |
 /// | 16 | 2 | metric: 1 L2, 2 IP, 3 COSINE, 4 HAMMING, 5 JACCARD, 6 SUBSTRUCTURE, 7 SUPERSTRUCTURE, 8 BM25, 9 MHJACCARD |
-/// | 18 | 2 | over lists of vectors the number of their [io.elanus.base.schema.DataType], else 0 |
+/// | 18 | 2 | over lists of vectors the number of their [DataType], else 0 |
 /// | 20 | 4 | dim, 0 for sparse |
 /// | 24 | 4 | rows; over lists the vectors in all of them |
 /// | 28 | 24 | six int32 of the kind; HNSW: M, efConstruction, upper rows, highest level, entry slot (-1 without upper rows), dimensions a sub-space (0 without codes); IVF_FLAT: nlist, then 0; sparse: terms, postings, length of the guides, then 0; MinHash: bands, bytes of a number, then 0; FLAT: 0 |
@@ -55,15 +55,15 @@ import org.jspecify.annotations.Nullable;
 /// | 13 | upper links | HNSW, with codes too | |
 /// | 14 | blocks of links and codes | HNSW with codes | see [NeighbourCodes] |
 /// | 15 | codebooks | HNSW with codes | |
-/// | 16 | blocks of links and vectors | DISKANN | see [NodeBlocks] |
+/// | 16 | blocks of links and vectors | DISKANN | see [DiskNodeBlocks] |
 /// | 20 | centroids | IVF_FLAT | see [IvfLists] |
 /// | 21 | list starts | IVF_FLAT | |
 /// | 22 | row ids | IVF_FLAT | |
 /// | 23 | vectors in list order | IVF_FLAT | |
 /// | 30 to 36 | terms, starts, rows, values, guide starts, guides, lengths | sparse | see [SparsePostings] |
 /// | 40 | coding | 6 to 9 | eight int32: place of the index type in [#CODED] and of the code in [#CODES_OF], parts, bits, stages, 1 if refined, 0, 0 |
-/// | 41 | trained numbers | 6 to 9 | float32, see [io.elanus.engine.index.vector.quantize.Quantizer] |
-/// | 42 | codes | 6 to 9 | see [CodesByRow], for kind 9 [CodesByGroup] |
+/// | 41 | trained numbers | 6 to 9 | float32, see [Quantizer] |
+/// | 42 | codes | 6 to 9 | see [RowMajorVectors], for kind 9 [FastScanVectors] |
 /// | 50 | entries | MinHash | see [MinHashIndex] |
 ///
 /// Every checksum is verified when an index is opened. Whatever doesn't fit (bytes, lengths, a kind
@@ -96,7 +96,7 @@ public final class VectorIndexFormat {
   private static final int ROW_IDS = 22;
   private static final int LIST_VECTORS = 23;
 
-  /// The first of [SparsePostings#PARTS].
+  /// The first of [SparsePostings#SECTION_COUNT].
   private static final int POSTINGS = 30;
 
   private static final int CODING = 40;
@@ -151,15 +151,15 @@ public final class VectorIndexFormat {
           MetricType.MHJACCARD);
 
   /// Kinds of code, in the order of their numbers, which start at 0.
-  private static final List<Coding.Kind> CODES_OF =
+  private static final List<Quantization.Kind> CODES_OF =
       List.of(
-          Coding.Kind.SQ4U,
-          Coding.Kind.SQ6,
-          Coding.Kind.SQ8,
-          Coding.Kind.FP16,
-          Coding.Kind.BF16,
-          Coding.Kind.PQ,
-          Coding.Kind.RABITQ);
+          Quantization.Kind.SQ4U,
+          Quantization.Kind.SQ6,
+          Quantization.Kind.SQ8,
+          Quantization.Kind.FP16,
+          Quantization.Kind.BF16,
+          Quantization.Kind.PQ,
+          Quantization.Kind.RABITQ);
 
   private record Section(int id, MemorySegment bytes) {}
 
@@ -173,7 +173,7 @@ public final class VectorIndexFormat {
       case HnswIndex hnsw -> {
         HnswGraph g = hnsw.graph();
         List<Section> sections = sections(hnsw.vectorRows());
-        NeighbourCodes codes = hnsw.codes();
+        NeighbourCodes codes = hnsw.neighbourCodes();
         boolean isOnDisk = hnsw.type() == IndexType.DISKANN;
         int links = codes == null ? LINKS_0 : BLOCKS;
         sections.add(new Section(isOnDisk ? NODES : links, g.links0));
@@ -187,8 +187,8 @@ public final class VectorIndexFormat {
         }
         int[] params = {g.m, g.efConstruction, g.upperCount, g.maxLevel, g.entrySlot, subDim};
         int kind = codes == null ? HNSW : CODED_HNSW;
-        if (hnsw.coded() != null) {
-          addCodes(hnsw.coded(), sections);
+        if (hnsw.quantized() != null) {
+          addCodes(hnsw.quantized(), sections);
           kind = isOnDisk ? DISKANN : WALKED_BY_CODES;
         }
         yield new Parts(kind, params, hnsw, sections);
@@ -204,23 +204,23 @@ public final class VectorIndexFormat {
         int kind = IVF_FLAT;
         if (ivf.codes() != null) {
           addCodes(ivf.codes(), sections);
-          kind = ivf.codes() instanceof CodesByGroup ? IVF_GROUPS : IVF_CODES;
+          kind = ivf.codes() instanceof FastScanVectors ? IVF_GROUPS : IVF_CODES;
         }
         yield new Parts(kind, params, ivf, sections);
       }
       case SparseIndex sparse -> {
         SparsePostings postings = sparse.postings();
         List<Section> sections = new ArrayList<>();
-        for (int i = 0; i < SparsePostings.PARTS; i++) {
-          sections.add(new Section(POSTINGS + i, postings.parts[i]));
+        for (int i = 0; i < SparsePostings.SECTION_COUNT; i++) {
+          sections.add(new Section(POSTINGS + i, postings.sections[i]));
         }
         int[] params = {
-          postings.termCount, postings.postingCount(), postings.guideLength(), 0, 0, 0
+          postings.termCount, postings.postingCount(), postings.skipDataLength(), 0, 0, 0
         };
         yield new Parts(SPARSE, params, sparse, sections);
       }
       case MinHashIndex minHash -> {
-        int[] params = {minHash.params.count(), minHash.params.elementBytes(), 0, 0, 0, 0};
+        int[] params = {minHash.params.bandCount(), minHash.params.elementBytes(), 0, 0, 0, 0};
         MemorySegment entries = Objects.requireNonNull(minHash.entries);
         yield new Parts(MINHASH, params, minHash, List.of(new Section(BAND_ENTRIES, entries)));
       }
@@ -236,21 +236,21 @@ public final class VectorIndexFormat {
     return sections;
   }
 
-  private static void addCodes(CodedRows codes, List<Section> sections) {
-    Coding coding = codes.coding;
+  private static void addCodes(QuantizedVectors codes, List<Section> sections) {
+    Quantization quantization = codes.quantization;
     int[] values = {
       CODED.indexOf(codes.type),
-      CODES_OF.indexOf(coding.kind()),
-      coding.parts(),
-      coding.bits(),
-      coding.stages(),
-      coding.isRefined() ? 1 : 0
+      CODES_OF.indexOf(quantization.kind()),
+      quantization.subspaces(),
+      quantization.bits(),
+      quantization.stages(),
+      quantization.isRefined() ? 1 : 0
     };
     MemorySegment ints = VectorRows.allocate(4L * CODING_INTS);
     for (int i = 0; i < values.length; i++) {
       ints.set(INT, 4L * i, values[i]);
     }
-    MemorySegment numbers = codes.quantizer.trained();
+    MemorySegment numbers = codes.quantizer.parameters();
     if (!numbers.isNative()) {
       numbers = VectorRows.allocate(numbers.byteSize()).copyFrom(numbers);
     }
@@ -286,12 +286,12 @@ public final class VectorIndexFormat {
     write(index, false, to);
   }
 
-  /// Writes the whole block from the channel's position on; doesn't close it. `isOverLists` says
-  /// that the index is about the vectors in the lists of a column.
-  public static void write(VectorIndex index, boolean isOverLists, WritableByteChannel to)
+  /// Writes the whole block from the channel's position on; doesn't close it. `isEmbeddingList`
+  /// says that the index is about the vectors in the lists of a column.
+  public static void write(VectorIndex index, boolean isEmbeddingList, WritableByteChannel to)
       throws IOException {
     Parts parts = partsOf(index);
-    ByteBuffer header = header(parts, isOverLists ? index.vectors().type().number() : 0);
+    ByteBuffer header = header(parts, isEmbeddingList ? index.vectors().type().number() : 0);
     long offset = header.remaining();
     writeFully(to, header);
     for (Section section : parts.sections()) {
@@ -424,7 +424,7 @@ public final class VectorIndexFormat {
       long guides = intAt(36);
       long lengths = metric == MetricType.BM25 ? rows : 0;
       long[] counts = {terms, terms + 1, postings, postings, terms + 1, guides, lengths};
-      MemorySegment[] parts = new MemorySegment[SparsePostings.PARTS];
+      MemorySegment[] parts = new MemorySegment[SparsePostings.SECTION_COUNT];
       for (int i = 0; i < parts.length; i++) {
         parts[i] = section(POSTINGS + i, 4 * counts[i]);
       }
@@ -444,7 +444,7 @@ public final class VectorIndexFormat {
             metric,
             isGuided
                 ? postings(rows, metric)
-                : SparseBuilder.build(sparse, metric, Workspace.UNTRACKED));
+                : SparsePostingsBuilder.build(sparse, metric, Workspace.UNTRACKED));
       }
       if ((metric == MetricType.MHJACCARD) != (intAt(12) == MINHASH)) {
         throw damaged("kind " + intAt(12) + " by " + metric);
@@ -461,10 +461,10 @@ public final class VectorIndexFormat {
         case IVF_CODES, IVF_GROUPS ->
             new IvfIndex(vectorRows, lists(vectorRows, false), codes(vectorRows));
         case DISKANN -> {
-          int stride = NodeBlocks.strideBytes(vectorRows, Math.max(1, intAt(28)));
+          int stride = DiskNodeBlocks.strideBytes(vectorRows, Math.max(1, intAt(28)));
           HnswGraph graph = graph(rows, NODES, stride);
-          NodeBlocks blocks = NodeBlocks.of(vectorRows, graph.m, graph.links0);
-          PageAdvice.readAtRandom(graph.links0);
+          DiskNodeBlocks blocks = DiskNodeBlocks.of(vectorRows, graph.m, graph.links0);
+          PageAdvice.adviseRandom(graph.links0);
           yield new HnswIndex(vectorRows, graph, codes(vectorRows), blocks);
         }
         case WALKED_BY_CODES -> {
@@ -476,7 +476,7 @@ public final class VectorIndexFormat {
     }
 
     private MinHashIndex minHash() {
-      BandParams params = new BandParams(intAt(28), intAt(32), false);
+      MinHashParams params = new MinHashParams(intAt(28), intAt(32), false);
       if (params.elementBytes() < 1 || 8L * params.elementBytes() > vectors.dim()) {
         throw damaged("numbers of " + params.elementBytes() + " bytes");
       }
@@ -555,7 +555,7 @@ public final class VectorIndexFormat {
       int m = intAt(28);
       int dim = vectorRows.dim();
       int subDim = intAt(48);
-      if (subDim < 1 || subDim > dim || m < 1 || !NeighbourCodes.fits(dim)) {
+      if (subDim < 1 || subDim > dim || m < 1 || !NeighbourCodes.supportsDim(dim)) {
         throw damaged("codes of " + subDim + " dimensions");
       }
       int blockBytes = NeighbourCodes.blockBytes(dim, subDim, m);
@@ -565,7 +565,7 @@ public final class VectorIndexFormat {
       return new HnswIndex(vectorRows, graph, codes);
     }
 
-    private CodedRows codes(VectorRows rows) {
+    private QuantizedVectors codes(VectorRows rows) {
       MemorySegment ints = section(CODING, 4L * CODING_INTS);
       int[] values = ints.toArray(INT);
       int dim = rows.dim();
@@ -577,20 +577,24 @@ public final class VectorIndexFormat {
       if (!isKnown) {
         throw damaged("codes of kind " + values[1] + " for type " + values[0]);
       }
-      Coding.Kind kind = CODES_OF.get(values[1]);
-      Coding coding = new Coding(kind, values[2], values[3], values[4], values[5] != 0);
-      if (kind == Coding.Kind.PQ && !coding.fits(dim)) {
-        throw damaged(coding + " of " + dim + " dimensions");
+      Quantization.Kind kind = CODES_OF.get(values[1]);
+      Quantization quantization =
+          new Quantization(kind, values[2], values[3], values[4], values[5] != 0);
+      if (kind == Quantization.Kind.PQ && !quantization.isValidFor(dim)) {
+        throw damaged(quantization + " of " + dim + " dimensions");
       }
-      MemorySegment trained = section(TRAINED, 4 * Quantizer.trainedCount(coding, dim));
+      MemorySegment trained = section(TRAINED, 4 * Quantizer.parameterCount(quantization, dim));
       boolean isInGroups = intAt(12) == IVF_GROUPS;
-      long length = isInGroups ? CodesByGroup.bytes(coding, rows) : CodesByRow.bytes(coding, rows);
-      Quantizer quantizer = Quantizer.of(coding, dim, trained);
+      long length =
+          isInGroups
+              ? FastScanVectors.requiredBytes(quantization, rows)
+              : RowMajorVectors.requiredBytes(quantization, rows);
+      Quantizer quantizer = Quantizer.of(quantization, dim, trained);
       MemorySegment codes = section(CODES, length);
       IndexType type = CODED.get(values[0]);
       return isInGroups
-          ? new CodesByGroup(type, coding, quantizer, rows, codes)
-          : new CodesByRow(type, coding, quantizer, rows, codes);
+          ? new FastScanVectors(type, quantization, quantizer, rows, codes)
+          : new RowMajorVectors(type, quantization, quantizer, rows, codes);
     }
 
     private HnswGraph graph(int rows, int linkSection, long linkStrideBytes) {

@@ -104,9 +104,9 @@ final class VectorRows {
 
   /// The same rows, read from another copy: row `i` at `offset + i × strideBytes`. It gathers
   /// similarities only; queries are made by the rows of the column.
-  VectorRows placedAt(MemorySegment copy, int offset, int strideBytes) {
-    RowMatrix there = new RowMatrix(copy.address() + offset, strideBytes, dim(), count());
-    return new VectorRows(column, metric, there, copy, norms);
+  VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
+    RowMatrix relocated = new RowMatrix(copy.address() + offset, strideBytes, dim(), count());
+    return new VectorRows(column, metric, relocated, copy, norms);
   }
 
   /// Zeroed native memory that lives as long as something refers to it.
@@ -184,11 +184,11 @@ final class VectorRows {
   /// Writes row `row` of `queries`, a column of this type and dimension, as a query. `buffer` holds
   /// a row as it is stored.
   void putQuery(Column queries, int row, MemorySegment buffer, long to) {
-    long stored = matrix.strideBytes();
+    long rowBytes = matrix.strideBytes();
     if (narrow == null) {
-      MemorySegment.copy(queries.data(), stored * row, NativeMemory.ALL, to, stored);
+      MemorySegment.copy(queries.data(), rowBytes * row, NativeMemory.ALL, to, rowBytes);
     } else {
-      MemorySegment.copy(queries.data(), stored * row, buffer, 0, stored);
+      MemorySegment.copy(queries.data(), rowBytes * row, buffer, 0, rowBytes);
       narrow.widen(buffer.address(), matrix.dim(), to);
     }
   }
@@ -204,9 +204,9 @@ final class VectorRows {
   }
 
   /// Similarities of the rows `ids[0 .. count)`. `out` has room for a multiple of 4.
-  void gather(long query, float factor, int[] ids, int count, float[] out) {
+  void scoreRows(long query, float factor, int[] ids, int count, float[] out) {
     if (!isFloat32) {
-      stored(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
+      scoreNonFloat32(query, new NarrowKernels.Rows(matrix, ids, 0, count), out);
     } else if (isDistance) {
       KERNELS.squaredL2Gather(query, matrix, ids, count, out);
       negate(count, out);
@@ -221,9 +221,9 @@ final class VectorRows {
   }
 
   /// Similarities of the rows `from .. from + count`. `out` has room for a multiple of 4.
-  void block(long query, float factor, int from, int count, float[] out) {
+  void scoreRange(long query, float factor, int from, int count, float[] out) {
     if (!isFloat32) {
-      stored(query, new NarrowKernels.Rows(matrix, null, from, count), out);
+      scoreNonFloat32(query, new NarrowKernels.Rows(matrix, null, from, count), out);
     } else if (isDistance) {
       KERNELS.squaredL2Block(query, matrix, from, count, out);
       negate(count, out);
@@ -245,9 +245,9 @@ final class VectorRows {
 
   /// Similarities of rows that are not float32, lying anywhere in the form of this column; norms
   /// are left out.
-  void stored(long query, NarrowKernels.Rows rows, float[] out) {
+  void scoreNonFloat32(long query, NarrowKernels.Rows rows, float[] out) {
     if (narrow == null) {
-      bits(query, rows, out);
+      scoreBinary(query, rows, out);
     } else if (isDistance) {
       narrow.squaredL2s(query, rows, out);
       negate(rows.count(), out);
@@ -256,7 +256,7 @@ final class VectorRows {
     }
   }
 
-  private void bits(long query, NarrowKernels.Rows rows, float[] out) {
+  private void scoreBinary(long query, NarrowKernels.Rows rows, float[] out) {
     int bytes = (int) matrix.strideBytes();
     for (int i = 0; i < rows.count(); i++) {
       long row = rows.addressOf(i);
@@ -264,19 +264,19 @@ final class VectorRows {
           switch (metric) {
             case HAMMING -> -BitKernels.hamming(query, row, bytes);
             case JACCARD -> -BitKernels.jaccard(query, row, bytes);
-            case SUBSTRUCTURE -> ifTrue(BitKernels.isSubset(query, row, bytes));
-            default -> ifTrue(BitKernels.isSubset(row, query, bytes));
+            case SUBSTRUCTURE -> matchScore(BitKernels.isSubset(query, row, bytes));
+            default -> matchScore(BitKernels.isSubset(row, query, bytes));
           };
     }
   }
 
   /// Distance 0, or NaN, which no result takes in: only rows that match are hits.
-  private static float ifTrue(boolean matches) {
+  private static float matchScore(boolean matches) {
     return matches ? 0 : Float.NaN;
   }
 
   /// The wire's score of a similarity.
-  float score(float similarity) {
+  float toScore(float similarity) {
     if (isDistance) {
       return -similarity;
     }

@@ -38,7 +38,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void buildDefaultsAreThoseOfTheContract() {
+  void appliesBuildDefaults() {
     assertThat(IndexParams.parseBuild(IndexType.HNSW, Map.of()))
         .isEqualTo(BuildParams.hnsw(30, 360));
     assertThat(IndexParams.parseBuild(IndexType.IVF_FLAT, Map.of()))
@@ -70,7 +70,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void wrongBuildTypesAreNamed() {
+  void rejectsMistypedBuildParams() {
     assertThat(buildError(IndexType.HNSW, "M", "16.0"))
         .startsWith("1100 wrong data type in json")
         .endsWith(": invalid parameter");
@@ -82,7 +82,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void metricAndDataTypeMustFit() {
+  void rejectsUnsupportedMetricOrDataType() {
     assertThat(buildError(IndexType.FLAT, DataType.FLOAT_VECTOR, Map.of()))
         .isEqualTo(
             "1100 metric type not set for vector index: invalid parameter"
@@ -108,7 +108,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void searchDefaultsAndBounds() {
+  void appliesSearchDefaultsAndBounds() {
     assertThat(IndexParams.parseSearch(IndexType.HNSW, MetricType.L2, 10, Map.of()).ef())
         .isEqualTo(16);
     assertThat(IndexParams.parseSearch(IndexType.AUTOINDEX, MetricType.L2, 100, Map.of()).ef())
@@ -130,7 +130,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void wrongSearchTypesAreNamed() {
+  void rejectsMistypedSearchParams() {
     for (String json : new String[] {"32.0", "true", "null", "[32]"}) {
       assertThat(searchError(IndexType.HNSW, 10, "ef", json))
           .isEqualTo("65535 Type conflict in json: param 'ef' (" + json + ") should be integer");
@@ -140,7 +140,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void rangeBoundsMustBeInTheMetricsOrder() {
+  void rejectsInvertedRangeBounds() {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(
@@ -163,7 +163,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void parametersOfCodesAreCheckedWithTheTextsOfTheContract() {
+  void rejectsInvalidQuantizationParamsWithMilvusMessages() {
     assertThat(buildError(IndexType.HNSW_SQ, "sq_type", "FP32"))
         .isEqualTo("1100 invalid scalar quantizer type: invalid parameter");
     assertThat(buildError(IndexType.HNSW_SQ, "sq_type", "SQ4U")).isEmpty();
@@ -196,7 +196,7 @@ class IndexParamsTest {
   }
 
   @Test
-  void sparseSearchesCheckWhatTheyDoNotNeed() {
+  void validatesSparseSearchParams() {
     IndexType type = IndexType.SPARSE_INVERTED_INDEX;
     for (String ratio : new String[] {"0.49", "1.4"}) {
       assertThat(searchError(type, 10, "dim_max_score_ratio", ratio))

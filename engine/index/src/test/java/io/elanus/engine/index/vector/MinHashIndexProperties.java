@@ -33,16 +33,16 @@ class MinHashIndexProperties {
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, 8 * BYTES, rows);
     for (int row = 0; row < rows; row++) {
       byte[] signature = new byte[BYTES];
-      int alike = random.nextInt(1, 30);
+      int overlap = random.nextInt(1, 30);
       for (int i = 0; i < BYTES; i++) {
-        signature[i] = (byte) (random.nextInt(30) < alike ? i : random.nextInt(3));
+        signature[i] = (byte) (random.nextInt(30) < overlap ? i : random.nextInt(3));
       }
       out.addBytes(signature);
     }
     return out.build();
   }
 
-  private static Column part(Column rows, int from, int to) {
+  private static Column slice(Column rows, int from, int to) {
     ColumnBuilder out = new ColumnBuilder(rows.type(), rows.dim(), to - from);
     for (int row = from; row < to; row++) {
       out.addBytes(bytes(rows, row));
@@ -78,22 +78,22 @@ class MinHashIndexProperties {
     return hits;
   }
 
-  private static SearchParams params(BandParams bands) {
+  private static SearchParams params(MinHashParams bands) {
     return new SearchParams(0, 0, Float.NaN, Float.NaN, 1, SparseParams.DEFAULT, bands);
   }
 
-  private static VectorIndex build(Column rows, BandParams bands) {
+  private static VectorIndex build(Column rows, MinHashParams bands) {
     return VectorIndexBuilder.build(
-        BuildParams.minHash(bands), MetricType.MHJACCARD, rows, BuildContext.onCaller(1));
+        BuildParams.minHash(bands), MetricType.MHJACCARD, rows, BuildContext.singleThreaded(1));
   }
 
   @ParameterizedTest
   @CsvSource({"1, 1", "8, 1", "7, 1", "12, 4", "5, 4", "3, 8", "2, 3", "1, 16"})
-  void findsEveryRowWithACommonBandAndNoOther(int count, int elementBytes) throws IOException {
+  void findsExactlyTheRowsWithMatchingBand(int count, int elementBytes) throws IOException {
     Column rows = signatures(count, ROWS);
     Column queries = signatures(100 + count, 8);
     RowSet odd = RowSet.of(odd(), ROWS);
-    VectorIndex built = build(rows, new BandParams(count, elementBytes, false));
+    VectorIndex built = build(rows, new MinHashParams(count, elementBytes, false));
     ByteArrayOutputStream file = new ByteArrayOutputStream();
     VectorIndexFormat.write(built, file);
     VectorIndex opened =
@@ -109,18 +109,18 @@ class MinHashIndexProperties {
         Map<Integer, Float> all = new TreeMap<>();
         for (int row = 0; row < ROWS; row++) {
           if (filter == null || filter.contains(row)) {
-            float share = jaccard(signature, bytes(rows, row), elementBytes);
+            float similarity = jaccard(signature, bytes(rows, row), elementBytes);
             if (hasCommonBand(signature, bytes(rows, row), count, elementBytes)) {
               flags.put(row, 1f);
-              candidates.put(row, share);
+              candidates.put(row, similarity);
             }
-            if (share > 0) {
-              all.put(row, share);
+            if (similarity > 0) {
+              all.put(row, similarity);
             }
           }
         }
-        BandParams plain = new BandParams(count, elementBytes, false);
-        BandParams byJaccard = new BandParams(count, elementBytes, true);
+        MinHashParams plain = new MinHashParams(count, elementBytes, false);
+        MinHashParams byJaccard = new MinHashParams(count, elementBytes, true);
 
         TopK found = new TopK();
         opened.search(queries, query, ROWS, params(plain), filter, found);
@@ -144,35 +144,35 @@ class MinHashIndexProperties {
   }
 
   @Test
-  void partsOfAGrowingSegmentAreSearchedAlike() {
+  void chunkedScanMatchesFullScan() {
     Column rows = signatures(5, ROWS);
-    SearchParams params = params(new BandParams(8, 4, true));
-    TopK whole = new TopK();
-    TopK[] parts = {new TopK()};
-    parts[0].reset(10, MetricType.MHJACCARD);
+    SearchParams params = params(new MinHashParams(8, 4, true));
+    TopK full = new TopK();
+    TopK[] chunked = {new TopK()};
+    chunked[0].reset(10, MetricType.MHJACCARD);
 
-    VectorIndexBuilder.exact(rows, MetricType.MHJACCARD).search(rows, 7, 10, params, null, whole);
-    PartialScan scan = new PartialScan(part(rows, 7, 8), MetricType.MHJACCARD, params, parts);
-    scan.scan(new PartialScan.Rows(part(rows, 0, 256), null, 0), 0, 1, null);
-    scan.scan(new PartialScan.Rows(part(rows, 256, ROWS), null, 256), 0, 1, null);
-    parts[0].finish();
+    VectorIndexBuilder.exact(rows, MetricType.MHJACCARD).search(rows, 7, 10, params, null, full);
+    ChunkScanner scan = new ChunkScanner(slice(rows, 7, 8), MetricType.MHJACCARD, params, chunked);
+    scan.scan(new ChunkScanner.Rows(slice(rows, 0, 256), null, 0), 0, 1, null);
+    scan.scan(new ChunkScanner.Rows(slice(rows, 256, ROWS), null, 256), 0, 1, null);
+    chunked[0].finish();
 
-    assertThat(hits(parts[0])).isEqualTo(hits(whole)).containsEntry(7, 1f);
+    assertThat(hits(chunked[0])).isEqualTo(hits(full)).containsEntry(7, 1f);
   }
 
   @Test
-  void noticesEveryDamage() throws IOException {
+  void detectsEveryCorruptByte() throws IOException {
     Column rows = signatures(9, 100);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    VectorIndexFormat.write(build(rows, new BandParams(2, 4, false)), out);
+    VectorIndexFormat.write(build(rows, new MinHashParams(2, 4, false)), out);
     byte[] file = out.toByteArray();
-    for (int at = 0; at < file.length; at++) {
-      boolean isPadding = at >= 84 && at < 128;
+    for (int offset = 0; offset < file.length; offset++) {
+      boolean isPadding = offset >= 84 && offset < 128;
       byte[] bad = file.clone();
-      bad[at] ^= 4;
+      bad[offset] ^= 4;
       if (!isPadding) {
         assertThatExceptionOfType(DbException.class)
-            .as("byte %s", at)
+            .as("byte %s", offset)
             .isThrownBy(() -> VectorIndexFormat.open("key", MemorySegment.ofArray(bad), rows))
             .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
       }
@@ -180,11 +180,11 @@ class MinHashIndexProperties {
   }
 
   @Test
-  void readsParameters() {
-    Map<String, String> given = Map.of("mh_lsh_band", "8", "mh_element_bit_width", "32");
+  void parsesParameters() {
+    Map<String, String> supplied = Map.of("mh_lsh_band", "8", "mh_element_bit_width", "32");
 
-    assertThat(IndexParams.parseBuild(IndexType.MINHASH_LSH, given).bands())
-        .isEqualTo(new BandParams(8, 4, false));
+    assertThat(IndexParams.parseBuild(IndexType.MINHASH_LSH, supplied).minHashParams())
+        .isEqualTo(new MinHashParams(8, 4, false));
     assertThat(
             IndexParams.parseSearch(
                     IndexType.MINHASH_LSH,
@@ -192,7 +192,7 @@ class MinHashIndexProperties {
                     10,
                     Map.of("mh_search_with_jaccard", "\"True\""))
                 .bands())
-        .isEqualTo(new BandParams(1, 1, true));
+        .isEqualTo(new MinHashParams(1, 1, true));
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(() ->
             IndexParams.parseSearch(

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 class ParallelRowsTest {
   @Test
-  void worksOnEveryRowOnce() {
+  void processesEveryRowOnce() {
     AtomicIntegerArray seen = new AtomicIntegerArray(1000);
     try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
       ParallelRows.run(7, 1000, new BuildContext(0, pool, 4), () -> mark(seen));
@@ -39,7 +39,7 @@ class ParallelRowsTest {
   }
 
   @Test
-  void doesWithoutHelpersThatStartLateOrNever() {
+  void toleratesLateOrRejectedHelpers() {
     AtomicIntegerArray seen = new AtomicIntegerArray(1000);
     List<Runnable> late = new ArrayList<>();
     ParallelRows.run(0, 1000, new BuildContext(0, late::add, 4), () -> mark(seen));
@@ -61,7 +61,7 @@ class ParallelRowsTest {
   }
 
   @Test
-  void aFailureOfAnyThreadIsTheCallers() {
+  void propagatesWorkerFailureToCaller() {
     try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
       assertThatExceptionOfType(ArithmeticException.class)
           .isThrownBy(() ->
@@ -79,7 +79,7 @@ class ParallelRowsTest {
   }
 
   @Test
-  void anErrorOfAHelperFailsTheWhole() throws Exception {
+  void wrapsErrorThrownByHelper() throws Exception {
     // The helper runs inside execute, so it takes every row before the caller gets one.
 
     assertThatExceptionOfType(IllegalStateException.class)
@@ -96,12 +96,12 @@ class ParallelRowsTest {
 
   /// The caller frees the rows' memory once the call is over, interrupted or not.
   @Test
-  void anInterruptedCallIsOverOnlyWhenTheHelperHasLeft() throws Exception {
-    CountDownLatch helperWorks = new CountDownLatch(1);
+  void interruptedCallerWaitsForHelpers() throws Exception {
+    CountDownLatch helperStarted = new CountDownLatch(1);
     CountDownLatch callerIsInterrupted = new CountDownLatch(1);
-    CountDownLatch helperMayLeave = new CountDownLatch(1);
-    AtomicBoolean helperLeft = new AtomicBoolean();
-    CompletableFuture<Boolean> leftBeforeTheEnd = new CompletableFuture<>();
+    CountDownLatch releaseHelper = new CountDownLatch(1);
+    AtomicBoolean helperFinished = new AtomicBoolean();
+    CompletableFuture<Boolean> helperFinishedFirst = new CompletableFuture<>();
     CompletableFuture<Throwable> thrown = new CompletableFuture<>();
     Thread caller =
         Thread.ofPlatform()
@@ -111,11 +111,11 @@ class ParallelRowsTest {
                     boolean isHelper = !Thread.currentThread().getName().equals("caller");
                     return row -> {
                       if (isHelper) {
-                        helperWorks.countDown();
-                        awaitUninterruptibly(helperMayLeave);
-                        helperLeft.set(true);
+                        helperStarted.countDown();
+                        awaitUninterruptibly(releaseHelper);
+                        helperFinished.set(true);
                       } else {
-                        awaitUninterruptibly(helperWorks);
+                        awaitUninterruptibly(helperStarted);
                         Thread.currentThread().interrupt();
                         callerIsInterrupted.countDown();
                       }
@@ -127,7 +127,7 @@ class ParallelRowsTest {
               } catch (RuntimeException e) {
                 thrown.complete(e);
               }
-              leftBeforeTheEnd.complete(helperLeft.get());
+              helperFinishedFirst.complete(helperFinished.get());
             });
     caller.setName("caller");
     caller.start();
@@ -136,9 +136,9 @@ class ParallelRowsTest {
     while (caller.getState() != Thread.State.WAITING && caller.isAlive()) {
       Thread.onSpinWait();
     }
-    helperMayLeave.countDown();
+    releaseHelper.countDown();
 
-    assertThat(leftBeforeTheEnd.get(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(helperFinishedFirst.get(1, TimeUnit.MINUTES)).isTrue();
     assertThat(thrown.get(1, TimeUnit.MINUTES))
         .isInstanceOf(DbException.class)
         .hasMessageContaining("interrupted");

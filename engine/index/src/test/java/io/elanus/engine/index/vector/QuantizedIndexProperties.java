@@ -22,7 +22,8 @@ class QuantizedIndexProperties {
       Map.of("nlist", "16", "M", "8", "efConstruction", "80");
 
   /// `recall` without and with three times the rows scored by their vectors.
-  private record Kind(IndexType type, Map<String, String> params, double recall, double refined) {
+  private record IndexCase(
+      IndexType type, Map<String, String> params, double recall, double refined) {
     BuildParams build() {
       Map<String, String> all = new java.util.TreeMap<>(SIZES);
       all.putAll(params);
@@ -36,64 +37,64 @@ class QuantizedIndexProperties {
     }
   }
 
-  private static final List<Kind> KINDS = kinds();
+  private static final List<IndexCase> CASES = cases();
 
-  private static List<Kind> kinds() {
-    List<Kind> kinds = new ArrayList<>();
+  private static List<IndexCase> cases() {
+    List<IndexCase> cases = new ArrayList<>();
     for (IndexType type : List.of(IndexType.IVF_SQ8, IndexType.HNSW_SQ)) {
-      kinds.add(new Kind(type, Map.of("sq_type", "SQ4U"), 0.55, 0.9));
-      kinds.add(new Kind(type, Map.of("sq_type", "SQ6"), 0.87, 0.97));
-      kinds.add(new Kind(type, Map.of("sq_type", "SQ8"), 0.94, 0.98));
-      kinds.add(new Kind(type, Map.of("sq_type", "BF16"), 0.97, 0.98));
-      kinds.add(new Kind(type, Map.of("sq_type", "FP16"), 0.98, 0.98));
+      cases.add(new IndexCase(type, Map.of("sq_type", "SQ4U"), 0.55, 0.9));
+      cases.add(new IndexCase(type, Map.of("sq_type", "SQ6"), 0.87, 0.97));
+      cases.add(new IndexCase(type, Map.of("sq_type", "SQ8"), 0.94, 0.98));
+      cases.add(new IndexCase(type, Map.of("sq_type", "BF16"), 0.97, 0.98));
+      cases.add(new IndexCase(type, Map.of("sq_type", "FP16"), 0.98, 0.98));
     }
-    kinds.add(new Kind(IndexType.IVF_PQ, Map.of("m", "16"), 0.7, 0.7));
-    kinds.add(new Kind(IndexType.IVF_RABITQ, Map.of(), 0.15, 0.4));
-    kinds.add(new Kind(IndexType.SCANN, Map.of(), 0.35, 0.65));
-    kinds.add(new Kind(IndexType.HNSW_PQ, Map.of("m", "16", "nbits", "6"), 0.45, 0.8));
-    kinds.add(new Kind(IndexType.HNSW_PQ, Map.of("m", "8", "nbits", "12"), 0.5, 0.85));
-    kinds.add(new Kind(IndexType.DISKANN, Map.of("max_degree", "16"), 0.97, 0.97));
-    kinds.add(new Kind(IndexType.HNSW_PRQ, Map.of("m", "8", "nrq", "3"), 0.85, 0.98));
-    return kinds;
+    cases.add(new IndexCase(IndexType.IVF_PQ, Map.of("m", "16"), 0.7, 0.7));
+    cases.add(new IndexCase(IndexType.IVF_RABITQ, Map.of(), 0.15, 0.4));
+    cases.add(new IndexCase(IndexType.SCANN, Map.of(), 0.35, 0.65));
+    cases.add(new IndexCase(IndexType.HNSW_PQ, Map.of("m", "16", "nbits", "6"), 0.45, 0.8));
+    cases.add(new IndexCase(IndexType.HNSW_PQ, Map.of("m", "8", "nbits", "12"), 0.5, 0.85));
+    cases.add(new IndexCase(IndexType.DISKANN, Map.of("max_degree", "16"), 0.97, 0.97));
+    cases.add(new IndexCase(IndexType.HNSW_PRQ, Map.of("m", "8", "nrq", "3"), 0.85, 0.98));
+    return cases;
   }
 
-  private static VectorIndex build(Kind kind, MetricType metric, TestVectors vectors) {
+  private static VectorIndex build(IndexCase indexCase, MetricType metric, TestVectors vectors) {
     return VectorIndexBuilder.build(
-        kind.build(), metric, vectors.column(), BuildContext.onCaller(7));
+        indexCase.build(), metric, vectors.column(), BuildContext.singleThreaded(7));
   }
 
-  private static SearchParams thorough() {
+  private static SearchParams highRecallParams() {
     return new SearchParams(200, 12, Float.NaN, Float.NaN);
   }
 
   @Test
-  void codesFindWhatTheirSizeAllowsAndMoreWhenRefined() {
+  void reachesExpectedRecallWithAndWithoutRefinement() {
     TestVectors all = TestVectors.clustered(3, 6060, 32, 40);
     TestVectors base = all.slice(0, 6000);
     TestVectors queries = all.slice(6000, 6060);
     for (MetricType metric : METRICS) {
-      for (Kind kind : KINDS) {
-        VectorIndex index = build(kind, metric, base);
-        assertThat(index.type()).isEqualTo(kind.type);
-        double recall = TestVectors.recall(index, base, queries, 10, thorough(), null);
-        SearchParams deeper = thorough().withRefineK(3);
+      for (IndexCase indexCase : CASES) {
+        VectorIndex index = build(indexCase, metric, base);
+        assertThat(index.type()).isEqualTo(indexCase.type);
+        double recall = TestVectors.recall(index, base, queries, 10, highRecallParams(), null);
+        SearchParams deeper = highRecallParams().withRefineK(3);
         double refined = TestVectors.recall(index, base, queries, 10, deeper, null);
-        assertThat(recall).as("%s %s", kind, metric).isGreaterThan(kind.recall);
-        assertThat(refined).as("%s %s refined", kind, metric).isGreaterThan(kind.refined);
+        assertThat(recall).as("%s %s", indexCase, metric).isGreaterThan(indexCase.recall);
+        assertThat(refined).as("%s %s refined", indexCase, metric).isGreaterThan(indexCase.refined);
       }
     }
   }
 
   /// A search reads the disk in the blocks that it steps to, not in the column too.
   @Test
-  void graphOnTheDiskIsSearchedWithoutTheColumn() {
+  void diskAnnSearchDoesNotReadColumn() {
     TestVectors all = TestVectors.clustered(5, 6100, 32, 40);
     Column heap = all.slice(0, 6000).column();
     MemorySegment data = Arena.ofAuto().allocate(heap.data().byteSize(), 64).copyFrom(heap.data());
     Column column = Column.fixed(DataType.FLOAT_VECTOR, 32, 6000, data, null);
     BuildParams build = IndexParams.parseBuild(IndexType.DISKANN, Map.of("max_degree", "16"));
     VectorIndex index =
-        VectorIndexBuilder.build(build, MetricType.L2, column, BuildContext.onCaller(7));
+        VectorIndexBuilder.build(build, MetricType.L2, column, BuildContext.singleThreaded(7));
     List<List<Integer>> before = hits(index, all.slice(6000, 6100));
 
     data.fill((byte) 0);
@@ -117,39 +118,40 @@ class QuantizedIndexProperties {
     TestVectors base = all.slice(0, 6000);
     TestVectors queries = all.slice(6000, 6010);
     RowSet filter = TestVectors.randomSet(4, 6000, 0.5);
-    SearchParams range = thorough().withRange(8, 4);
-    for (Kind kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.L2, base);
+    SearchParams range = highRecallParams().withRange(8, 4);
+    for (IndexCase indexCase : CASES) {
+      VectorIndex index = build(indexCase, MetricType.L2, base);
       TopK out = new TopK();
       for (float[] query : queries.rows) {
-        index.search(TestVectors.column(query), 0, 20, thorough(), filter, out);
-        assertThat(out.size()).as("%s", kind).isEqualTo(20);
+        index.search(TestVectors.column(query), 0, 20, highRecallParams(), filter, out);
+        assertThat(out.size()).as("%s", indexCase).isEqualTo(20);
         for (int i = 0; i < out.size(); i++) {
           double score = TestVectors.score(MetricType.L2, query, base.rows[out.rowAt(i)]);
-          assertThat((double) out.scoreAt(i)).as("%s", kind).isCloseTo(score, within(1e-3));
+          assertThat((double) out.scoreAt(i)).as("%s", indexCase).isCloseTo(score, within(1e-3));
           assertThat(filter.contains(out.rowAt(i))).isTrue();
         }
       }
       double recall = TestVectors.recall(index, base, queries, 50, range, filter);
-      assertThat(recall).as("%s range", kind).isGreaterThan(0.93);
+      assertThat(recall).as("%s range", indexCase).isGreaterThan(0.93);
     }
   }
 
   @Test
-  void fewEqualOrNoRowsAreSearchedToo() {
+  void handlesDuplicateAndEmptyInput() {
     float[][] rows = new float[40][16];
     for (int i = 0; i < rows.length; i++) {
       rows[i][0] = i < 20 ? 0 : 1;
     }
-    for (Kind kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.COSINE, TestVectors.of(rows));
+    for (IndexCase indexCase : CASES) {
+      VectorIndex index = build(indexCase, MetricType.COSINE, TestVectors.of(rows));
       TopK out = new TopK();
       index.search(TestVectors.column(rows[30]), 0, 100, SearchParams.DEFAULT, null, out);
-      assertThat(TestVectors.rowsOf(out)).as("%s", kind).hasSize(40).startsWith(20, 21);
+      assertThat(TestVectors.rowsOf(out)).as("%s", indexCase).hasSize(40).startsWith(20, 21);
       io.elanus.base.column.Column none =
           new io.elanus.base.column.ColumnBuilder(DataType.FLOAT_VECTOR, 16, 1).build();
       VectorIndex empty =
-          VectorIndexBuilder.build(kind.build(), MetricType.L2, none, BuildContext.onCaller(1));
+          VectorIndexBuilder.build(
+              indexCase.build(), MetricType.L2, none, BuildContext.singleThreaded(1));
       empty.search(TestVectors.column(rows[0]), 0, 10, SearchParams.DEFAULT, null, out);
       assertThat(out.size()).isZero();
     }

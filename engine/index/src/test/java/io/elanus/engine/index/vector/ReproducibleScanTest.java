@@ -33,7 +33,7 @@ class ReproducibleScanTest {
 
   @ParameterizedTest
   @CsvSource({"L2,FLOAT_VECTOR", "IP,FLOAT_VECTOR", "COSINE,FLOAT_VECTOR", "COSINE,FLOAT16_VECTOR"})
-  void rangeOfOneScoreFindsItsRowWhateverTheKernelsRoundTo(MetricType metric, DataType type) {
+  void singleScoreRangeFindsRowDespiteKernelRounding(MetricType metric, DataType type) {
     SplittableRandom random = new SplittableRandom(1);
     ColumnBuilder builder = new ColumnBuilder(type, DIM, ROWS);
     float[] vector = new float[DIM];
@@ -44,17 +44,17 @@ class ReproducibleScanTest {
       builder.addFloatVector(vector, 0);
     }
     Column vectors = builder.build();
-    FlatIndex index = FlatIndex.over(vectors, metric);
+    FlatIndex index = FlatIndex.of(vectors, metric);
     TopK out = new TopK();
 
     for (int row = 0; row < ROWS; row++) {
       float score = expected(metric, vectors.floatVectorAt(0), vectors.floatVectorAt(row));
-      float behind = metric.isLargerBetter() ? Math.nextDown(score) : Math.nextUp(score);
+      float radius = metric.isLargerBetter() ? Math.nextDown(score) : Math.nextUp(score);
       index.search(
           vectors,
           0,
           5,
-          SearchParams.DEFAULT.withReproducibleScores().withRange(behind, score),
+          SearchParams.DEFAULT.withReproducibleScores().withRange(radius, score),
           null,
           out);
 

@@ -9,18 +9,18 @@ import org.junit.jupiter.api.Test;
 
 class RowSetTest {
   @Test
-  void countsAndFindsItsRows() {
-    RowSet set = RowSet.of(new long[] {1L << 63, 0b101}, 67);
+  void reportsCardinalityAndMembership() {
+    RowSet accepted = RowSet.of(new long[] {1L << 63, 0b101}, 67);
 
-    assertThat(set.cardinality()).isEqualTo(3);
-    assertThat(set.contains(63)).isTrue();
-    assertThat(set.contains(64)).isTrue();
-    assertThat(set.contains(65)).isFalse();
-    assertThat(set.isFull()).isFalse();
+    assertThat(accepted.cardinality()).isEqualTo(3);
+    assertThat(accepted.contains(63)).isTrue();
+    assertThat(accepted.contains(64)).isTrue();
+    assertThat(accepted.contains(65)).isFalse();
+    assertThat(accepted.isFull()).isFalse();
   }
 
   @Test
-  void theFullSetHoldsEveryRowAndNoMore() {
+  void fullSetContainsExactlyAllRows() {
     for (int rows : new int[] {0, 1, 63, 64, 65, 128}) {
       RowSet all = RowSet.all(rows);
       assertThat(all.cardinality()).isEqualTo(rows);
@@ -29,7 +29,7 @@ class RowSetTest {
   }
 
   @Test
-  void refusesBitsBeyondTheRows() {
+  void rejectsBitsBeyondRowCount() {
     for (long[] words : new long[][] {{0b1000}, {0, 1}, {0, 0, 1L << 63}}) {
       assertThatExceptionOfType(InvariantViolation.class).isThrownBy(() -> RowSet.of(words, 3));
     }
@@ -38,12 +38,13 @@ class RowSetTest {
   }
 
   @Test
-  void indexesRefuseTheSetOfAnotherSegment() {
+  void indexesRejectFilterOfWrongSize() {
     TestVectors base = TestVectors.clustered(1, 100, 4, 3);
     for (BuildParams kind :
         new BuildParams[] {BuildParams.flat(), BuildParams.hnsw(4, 20), BuildParams.ivfFlat(2)}) {
       VectorIndex index =
-          VectorIndexBuilder.build(kind, MetricType.L2, base.column(), BuildContext.onCaller(1));
+          VectorIndexBuilder.build(
+              kind, MetricType.L2, base.column(), BuildContext.singleThreaded(1));
       assertThatExceptionOfType(InvariantViolation.class)
           .isThrownBy(() ->
               index.search(base.column(), 0, 1, SearchParams.DEFAULT, RowSet.all(101), new TopK()));

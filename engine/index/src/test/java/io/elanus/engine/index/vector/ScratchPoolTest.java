@@ -7,14 +7,15 @@ import org.junit.jupiter.api.Test;
 class ScratchPoolTest {
   @Test
   void retainsScratchUnlessASearchHasGrownIt() {
-    ScratchPool<Scratch> pool = new ScratchPool<>(Scratch::new, Scratch::sizeBytes);
-    Scratch scratch = pool.take();
-    pool.give(scratch);
-    assertThat(pool.take()).isSameAs(scratch);
+    ScratchPool<SearchScratch> pool =
+        new ScratchPool<>(SearchScratch::new, SearchScratch::sizeBytes);
+    SearchScratch scratch = pool.acquire();
+    pool.release(scratch);
+    assertThat(pool.acquire()).isSameAs(scratch);
 
     scratch.pool.start(0, (int) (ScratchPool.MAX_RETAINED_BYTES / Long.BYTES));
-    pool.give(scratch);
+    pool.release(scratch);
 
-    assertThat(pool.take()).isNotSameAs(scratch);
+    assertThat(pool.acquire()).isNotSameAs(scratch);
   }
 }

@@ -28,7 +28,8 @@ class SparseIndexProperties {
   }
 
   private static VectorIndex build(Column rows, MetricType metric) {
-    return VectorIndexBuilder.build(BuildParams.sparse(), metric, rows, BuildContext.onCaller(1));
+    return VectorIndexBuilder.build(
+        BuildParams.sparse(), metric, rows, BuildContext.singleThreaded(1));
   }
 
   private static double score(Map<Long, Float> query, Map<Long, Float> row, SparseParams params) {
@@ -37,8 +38,8 @@ class SparseIndexProperties {
     for (Map.Entry<Long, Float> term : query.entrySet()) {
       double value = row.getOrDefault(term.getKey(), 0f);
       if (value > 0 && params.isBm25()) {
-        double part = 1 - params.b() + params.b() * length / params.averageLength();
-        value = value * (params.k1() + 1) / (value + params.k1() * part);
+        double lengthNorm = 1 - params.b() + params.b() * length / params.averageLength();
+        value = value * (params.k1() + 1) / (value + params.k1() * lengthNorm);
       }
       score += term.getValue() * value;
     }
@@ -88,8 +89,8 @@ class SparseIndexProperties {
     VectorIndex index = build(rows, MetricType.IP);
     List<Map<Long, Float>> vectors = vectors(rows);
     for (int query = 0; query < queries.rows(); query++) {
-      for (double share : new double[] {0, 0.01, 0.5, 1}) {
-        RowSet filter = TestVectors.randomSet(query, rows.rows(), share);
+      for (double selectivity : new double[] {0, 0.01, 0.5, 1}) {
+        RowSet filter = TestVectors.randomSet(query, rows.rows(), selectivity);
         assertBest(index, vectors, queries, query, SearchParams.DEFAULT, filter, 10);
       }
       RowSet all = RowSet.all(rows.rows());
@@ -111,7 +112,7 @@ class SparseIndexProperties {
 
   /// Many windows, in which bounds rise and fall.
   @Test
-  void thePrunedSearchAnswersExactlyLikeTheScan() {
+  void maxScoreMatchesExhaustiveScan() {
     for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
       SparseParams scoring = metric == MetricType.BM25 ? BM25 : SparseParams.DEFAULT;
       Column rows = SparseVectors.random(5, 40_000, 3000, 40, metric == MetricType.BM25);
@@ -137,7 +138,7 @@ class SparseIndexProperties {
   }
 
   @Test
-  void droppedTermsCountNoMoreAndEqualOnesStay() {
+  void dropRatioRemovesSmallestWeightsAndKeepsTies() {
     ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 4);
     for (long term = 1; term <= 4; term++) {
       rows.addBytes(SparseVectors.bytes(new TreeMap<>(Map.of(term, 1f))));
@@ -159,7 +160,7 @@ class SparseIndexProperties {
 
   /// A row is taken up once, however many terms it has with the value 0.
   @Test
-  void zerosAddNothing() {
+  void ignoresZeroValues() {
     ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 20_000);
     for (int row = 0; row < 20_000; row++) {
       float value = row % 2000 == 0 ? row : 0;
@@ -176,7 +177,7 @@ class SparseIndexProperties {
 
   /// The rows that are scored first are all different ones, however their number divides.
   @Test
-  void findsAsManyRowsAsHaveTheTerm() {
+  void thresholdSamplingLosesNoHits() {
     for (int k = 1; k <= 120; k++) {
       for (int count = 2 * k; count <= 2 * k + 3; count++) {
         ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, count);
@@ -196,7 +197,7 @@ class SparseIndexProperties {
 
   /// Files of before postings had guides.
   @Test
-  void postingsWithoutGuidesAreBuiltAnew() throws IOException {
+  void rebuildsLegacyPostingsWithoutSkipData() throws IOException {
     Column rows = SparseVectors.random(11, 700, 300, 30, true);
     Column queries = SparseVectors.random(12, 20, 300, 20, false);
     VectorIndex built = build(rows, MetricType.BM25);
@@ -222,7 +223,7 @@ class SparseIndexProperties {
   }
 
   @Test
-  void savedIndexesAnswerAsBefore() throws IOException {
+  void reopenedIndexReturnsSameHits() throws IOException {
     for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
       SearchParams params = params(metric == MetricType.IP ? SparseParams.DEFAULT : BM25);
       for (int count : new int[] {0, 700}) {

@@ -15,14 +15,15 @@ final class SparseVectors {
 
   /// Rows of up to `entries` entries of `terms` terms; some rows are empty, some indices are beyond
   /// the positive int32.
-  static Column random(long seed, int rows, int terms, int entries, boolean whole) {
+  static Column random(long seed, int rows, int terms, int entries, boolean integerValues) {
     SplittableRandom random = new SplittableRandom(seed);
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, rows);
     for (int row = 0; row < rows; row++) {
       Map<Long, Float> vector = new TreeMap<>();
       for (int i = random.nextInt(entries + 1); i > 0; i--) {
         int term = (int) (terms * Math.pow(random.nextDouble(), 4));
-        float value = whole ? 1 + random.nextInt(6) : (float) -Math.log(random.nextDouble());
+        float value =
+            integerValues ? 1 + random.nextInt(6) : (float) -Math.log(random.nextDouble());
         vector.put(term % 5 == 4 ? 0xFFFFFFFEL - term : 7L * term, value);
       }
       out.addBytes(bytes(vector));

@@ -32,10 +32,10 @@ class TermStatisticsTest {
   }
 
   @Test
-  void postingsAndRowsTellTheSame() {
+  void postingsAndScanYieldSameStatistics() {
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.sparse(), MetricType.BM25, rows(), BuildContext.onCaller(1));
+            BuildParams.sparse(), MetricType.BM25, rows(), BuildContext.singleThreaded(1));
     RowSet firstTen = RowSet.of(new long[] {1023, 0}, 100);
 
     TermStatistics byIndex = new TermStatistics(TERMS);

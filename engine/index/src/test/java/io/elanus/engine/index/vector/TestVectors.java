@@ -48,13 +48,13 @@ final class TestVectors {
   }
 
   /// The same with a share of all values replaced.
-  TestVectors withOutliers(long seed, double share, float value) {
+  TestVectors withOutliers(long seed, double fraction, float value) {
     SplittableRandom random = new SplittableRandom(seed);
     float[][] changed = new float[rows.length][];
     for (int row = 0; row < rows.length; row++) {
       changed[row] = rows[row].clone();
       for (int i = 0; i < dim; i++) {
-        if (random.nextDouble() < share) {
+        if (random.nextDouble() < fraction) {
           changed[row][i] = value;
         }
       }
@@ -95,7 +95,7 @@ final class TestVectors {
   }
 
   /// The exact `k` best rows that pass filter and range, best first, ties by lower row.
-  List<Integer> truth(
+  List<Integer> groundTruth(
       MetricType metric, float[] query, int k, SearchParams params, @Nullable RowSet filter) {
     List<Integer> passing = new ArrayList<>();
     double[] scores = new double[rows.length];
@@ -112,11 +112,11 @@ final class TestVectors {
     return passing.subList(0, Math.min(k, passing.size()));
   }
 
-  static RowSet randomSet(long seed, int rows, double share) {
+  static RowSet randomSet(long seed, int rows, double fraction) {
     SplittableRandom random = new SplittableRandom(seed);
     long[] words = new long[(rows + 63) / 64];
     for (int row = 0; row < rows; row++) {
-      if (random.nextDouble() < share) {
+      if (random.nextDouble() < fraction) {
         words[row >> 6] |= 1L << row;
       }
     }
@@ -141,15 +141,15 @@ final class TestVectors {
       @Nullable RowSet filter) {
     TopK out = new TopK();
     int hits = 0;
-    int wanted = 0;
+    int expected = 0;
     for (float[] query : queries.rows) {
-      List<Integer> truth = base.truth(index.metric(), query, k, params, filter);
+      List<Integer> groundTruth = base.groundTruth(index.metric(), query, k, params, filter);
       index.search(column(query), 0, k, params, filter, out);
       for (int row : rowsOf(out)) {
-        hits += truth.contains(row) ? 1 : 0;
+        hits += groundTruth.contains(row) ? 1 : 0;
       }
-      wanted += truth.size();
+      expected += groundTruth.size();
     }
-    return wanted == 0 ? 1 : (double) hits / wanted;
+    return expected == 0 ? 1 : (double) hits / expected;
   }
 }

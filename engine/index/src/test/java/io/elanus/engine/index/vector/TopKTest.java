@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 
 class TopKTest {
   @Test
-  void keepsTheBestWithTiesByLowerRow() {
+  void keepsBestHitsAndBreaksTiesByRow() {
     SplittableRandom random = new SplittableRandom(4);
     TopK top = new TopK();
     for (MetricType metric : List.of(MetricType.L2, MetricType.IP)) {
@@ -39,7 +39,7 @@ class TopKTest {
   }
 
   @Test
-  void takesNothingWhenKIsZero() {
+  void collectsNothingWhenKIsZero() {
     TopK top = new TopK();
     top.reset(0, MetricType.L2);
     top.offer(1, 1);
@@ -48,7 +48,7 @@ class TopKTest {
   }
 
   @Test
-  void bothZerosAreOneScore() {
+  void treatsSignedZerosAsEqual() {
     TopK top = new TopK();
     top.reset(2, MetricType.IP);
     top.offer(5, 0.0f);

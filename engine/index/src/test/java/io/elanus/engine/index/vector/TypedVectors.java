@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 
 /// Seeded vectors of every dense type, edge values among them, and what float64 says of them.
 final class TypedVectors {
-  static final List<DataType> NUMBERS =
+  static final List<DataType> NUMERIC_TYPES =
       List.of(
           DataType.FLOAT_VECTOR,
           DataType.FLOAT16_VECTOR,
@@ -19,7 +19,7 @@ final class TypedVectors {
           DataType.INT8_VECTOR);
 
   /// Zeros, subnormal and smallest normal numbers of half precision, large ones.
-  private static final float[] EDGES = {
+  private static final float[] EDGE_VALUES = {
     0f, -0f, 0x1p-24f, -0x1p-24f, 0x3ffp-24f, 0x1p-14f, -0x1.ffcp-14f, 1f, -1f, 100f, -250f
   };
 
@@ -32,7 +32,7 @@ final class TypedVectors {
   }
 
   /// Rows around `clusters` centres; every tenth row has edge values in some places.
-  static Column withEdges(DataType type, long seed, int rows, int dim, int clusters) {
+  static Column withEdgeValues(DataType type, long seed, int rows, int dim, int clusters) {
     return clustered(type, seed, rows, dim, clusters, 10);
   }
 
@@ -58,7 +58,7 @@ final class TypedVectors {
         boolean edge = (r + 1) % edgeEvery == 0 && random.nextInt(4) == 0;
         row[i] =
             edge
-                ? EDGES[random.nextInt(EDGES.length)]
+                ? EDGE_VALUES[random.nextInt(EDGE_VALUES.length)]
                 : centre[i] + 0.5f * (float) random.nextGaussian();
       }
       add(out, type, row);
@@ -117,7 +117,8 @@ final class TypedVectors {
   }
 
   /// Scores of the `k` best rows of `filter`, best first.
-  static double[] best(MetricType metric, Column queries, int query, Column rows, RowSet filter) {
+  static double[] sortedScores(
+      MetricType metric, Column queries, int query, Column rows, RowSet filter) {
     double sign = metric.isLargerBetter() ? -1 : 1;
     return IntStream.range(0, rows.rows())
         .filter(filter::contains)

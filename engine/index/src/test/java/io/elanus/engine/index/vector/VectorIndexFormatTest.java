@@ -34,13 +34,13 @@ class VectorIndexFormatTest {
           BuildParams.hnsw(6, 40),
           BuildParams.ivfFlat(8),
           new BuildParams(IndexType.AUTOINDEX, 6, 40, 0),
-          coded(IndexType.HNSW_SQ),
-          coded(IndexType.HNSW_PRQ),
-          coded(IndexType.DISKANN),
-          coded(IndexType.IVF_PQ),
-          coded(IndexType.IVF_RABITQ));
+          quantized(IndexType.HNSW_SQ),
+          quantized(IndexType.HNSW_PRQ),
+          quantized(IndexType.DISKANN),
+          quantized(IndexType.IVF_PQ),
+          quantized(IndexType.IVF_RABITQ));
 
-  private static BuildParams coded(IndexType type) {
+  private static BuildParams quantized(IndexType type) {
     return IndexParams.parseBuild(
         type, Map.of("M", "6", "efConstruction", "40", "nlist", "8", "m", "11", "nbits", "5"));
   }
@@ -53,7 +53,7 @@ class VectorIndexFormatTest {
 
   private byte[] bytesOf(BuildParams kind, MetricType metric) throws IOException {
     VectorIndex index =
-        VectorIndexBuilder.build(kind, metric, base.column(), BuildContext.onCaller(5));
+        VectorIndexBuilder.build(kind, metric, base.column(), BuildContext.singleThreaded(5));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     VectorIndexFormat.write(index, out);
     assertThat(VectorIndexFormat.sizeBytes(index)).isEqualTo(out.size());
@@ -65,11 +65,11 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void aMappedIndexAnswersLikeTheBuiltOne(@TempDir Path directory) throws IOException {
+  void mappedIndexMatchesBuiltIndex(@TempDir Path directory) throws IOException {
     for (MetricType metric : List.of(MetricType.L2, MetricType.IP, MetricType.COSINE)) {
       for (BuildParams kind : KINDS) {
         VectorIndex built =
-            VectorIndexBuilder.build(kind, metric, base.column(), BuildContext.onCaller(5));
+            VectorIndexBuilder.build(kind, metric, base.column(), BuildContext.singleThreaded(5));
         Path indexFile = directory.resolve(kind.type() + "-" + metric);
         Path columnFile = directory.resolve(kind.type() + "-" + metric + "-vectors");
         Files.write(
@@ -106,20 +106,20 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void everyFlippedBitOfHeaderAndSectionsIsNoticed() throws IOException {
+  void detectsBitFlipsInHeaderAndSections() throws IOException {
     for (BuildParams kind : KINDS) {
       byte[] good = bytesOf(kind, MetricType.COSINE);
       MemorySegment header = MemorySegment.ofArray(good);
       int step = Math.max(1, good.length / 400);
-      for (int at = 0; at < good.length; at += at < 200 ? 1 : step) {
+      for (int position = 0; position < good.length; position += position < 200 ? 1 : step) {
         byte[] bad = good.clone();
-        bad[at] ^= (byte) (1 << (at & 7));
-        if (isPadding(header, at)) {
+        bad[position] ^= (byte) (1 << (position & 7));
+        if (isPadding(header, position)) {
           continue;
         }
-        int where = at;
+        int flipped = position;
         assertThatExceptionOfType(DbException.class)
-            .as("%s byte %s", kind.type(), where)
+            .as("%s byte %s", kind.type(), flipped)
             .isThrownBy(() -> open(bad, base.column()))
             .withMessageContaining("object " + KEY)
             .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
@@ -128,15 +128,15 @@ class VectorIndexFormatTest {
   }
 
   /// Bytes between sections belong to no checksum.
-  private static boolean isPadding(MemorySegment file, int at) {
+  private static boolean isPadding(MemorySegment file, int position) {
     int sections = file.get(java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED, 52);
-    if (at < 56 + 24 * sections + 4) {
+    if (position < 56 + 24 * sections + 4) {
       return false;
     }
     for (int i = 0; i < sections; i++) {
       long offset = file.get(java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED, 64 + 24L * i);
       long length = file.get(java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED, 72 + 24L * i);
-      if (at >= offset && at < offset + length) {
+      if (position >= offset && position < offset + length) {
         return false;
       }
     }
@@ -144,13 +144,13 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void aFileCutShortIsNoticed() throws IOException {
+  void detectsTruncation() throws IOException {
     for (BuildParams kind : KINDS) {
       byte[] good = bytesOf(kind, MetricType.COSINE);
       for (int length : new int[] {0, 7, 55, 70, good.length / 2, good.length - 1}) {
-        byte[] cut = java.util.Arrays.copyOf(good, length);
+        byte[] truncated = java.util.Arrays.copyOf(good, length);
         assertThatExceptionOfType(DbException.class)
-            .isThrownBy(() -> open(cut, base.column()))
+            .isThrownBy(() -> open(truncated, base.column()))
             .withMessageContaining("object " + KEY)
             .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
       }
@@ -158,14 +158,14 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void anIndexOverListsIsNoneOfTheirVectorsAlone() throws IOException {
-    ColumnBuilder one = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, base.column().dim(), 1);
-    one.addBytes(base.column().data().toArray(ValueLayout.JAVA_BYTE));
-    Column lists = one.build();
+  void distinguishesEmbeddingListIndexFromVectorIndex() throws IOException {
+    ColumnBuilder builder = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, base.column().dim(), 1);
+    builder.addBytes(base.column().data().toArray(ValueLayout.JAVA_BYTE));
+    Column lists = builder.build();
     Column vectors = lists.elements(DataType.FLOAT_VECTOR);
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.hnsw(8, 50), MetricType.L2, vectors, BuildContext.onCaller(5));
+            BuildParams.hnsw(8, 50), MetricType.L2, vectors, BuildContext.singleThreaded(5));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     VectorIndexFormat.write(index, true, Channels.newChannel(out));
 
@@ -179,7 +179,7 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void anIndexOfANewerVersionIsRefusedForGood() throws IOException {
+  void rejectsNewerVersionAsNonRetriable() throws IOException {
     for (BuildParams kind : KINDS) {
       byte[] newer = bytesOf(kind, MetricType.L2);
       ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
@@ -201,17 +201,17 @@ class VectorIndexFormatTest {
   }
 
   @Test
-  void anOlderServerCanReadWhatItKnows() throws IOException {
+  void writesOldestSufficientVersion() throws IOException {
     for (BuildParams kind : KINDS) {
       ByteBuffer header = ByteBuffer.wrap(bytesOf(kind, MetricType.L2));
       int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(8);
-      boolean isInGroups = List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(kind.type());
-      assertThat(version).as("%s", kind).isEqualTo(isInGroups ? 3 : kind.type().isCoded() ? 2 : 1);
+      boolean isFastScan = List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(kind.type());
+      assertThat(version).as("%s", kind).isEqualTo(isFastScan ? 3 : kind.type().isCoded() ? 2 : 1);
     }
   }
 
   @Test
-  void anIndexOverAnotherColumnIsRefused() throws IOException {
+  void rejectsIndexOfDifferentColumn() throws IOException {
     byte[] good = bytesOf(BuildParams.hnsw(6, 40), MetricType.L2);
     Column shorter = base.slice(0, 1499).column();
     assertThatExceptionOfType(DbException.class)

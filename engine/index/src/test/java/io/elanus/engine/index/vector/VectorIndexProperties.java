@@ -26,47 +26,49 @@ class VectorIndexProperties {
       List.of(BuildParams.flat(), BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16));
 
   private static VectorIndex build(BuildParams kind, MetricType metric, TestVectors vectors) {
-    return VectorIndexBuilder.build(kind, metric, vectors.column(), BuildContext.onCaller(7));
+    return VectorIndexBuilder.build(kind, metric, vectors.column(), BuildContext.singleThreaded(7));
   }
 
-  private static SearchParams thorough() {
+  private static SearchParams highRecallParams() {
     return new SearchParams(200, 12, Float.NaN, Float.NaN);
   }
 
   @Test
-  void flatAnswersExactlyForEveryMetricDimensionAndFilter() {
+  void flatIsExactForEveryMetricDimensionAndFilter() {
     for (MetricType metric : METRICS) {
       for (int dim : new int[] {2, 3, 8, 33, 100}) {
         TestVectors all = TestVectors.clustered(dim, 1100, dim, 9);
         TestVectors base = all.slice(0, 1050);
-        FlatIndex index = FlatIndex.over(base.column(), metric);
-        for (double share : new double[] {0, 0.01, 0.5, 1}) {
-          RowSet filter = TestVectors.randomSet(dim, 1050, share);
+        FlatIndex index = FlatIndex.of(base.column(), metric);
+        for (double selectivity : new double[] {0, 0.01, 0.5, 1}) {
+          RowSet filter = TestVectors.randomSet(dim, 1050, selectivity);
           double recall =
               TestVectors.recall(
                   index, base, all.slice(1050, 1080), 10, SearchParams.DEFAULT, filter);
-          assertThat(recall).as("%s dim %d share %s", metric, dim, share).isGreaterThan(0.996);
+          assertThat(recall)
+              .as("%s dim %d share %s", metric, dim, selectivity)
+              .isGreaterThan(0.996);
         }
       }
     }
   }
 
   @Test
-  void graphAndListsFindAlmostAllNeighbours() {
+  void hnswAndIvfReachHighRecall() {
     for (MetricType metric : METRICS) {
       TestVectors all = TestVectors.clustered(3, 6060, 24, 40);
       TestVectors base = all.slice(0, 6000);
       TestVectors queries = all.slice(6000, 6060);
       for (BuildParams kind : KINDS) {
         VectorIndex index = build(kind, metric, base);
-        double recall = TestVectors.recall(index, base, queries, 10, thorough(), null);
+        double recall = TestVectors.recall(index, base, queries, 10, highRecallParams(), null);
         assertThat(recall).as("%s %s", kind.type(), metric).isGreaterThan(0.95);
       }
     }
   }
 
   @Test
-  void scoresAreThoseOfTheWire() {
+  void returnsExactScoresInRankOrder() {
     TestVectors all = TestVectors.clustered(5, 3010, 20, 10);
     TestVectors base = all.slice(0, 3000);
     for (MetricType metric : METRICS) {
@@ -74,7 +76,7 @@ class VectorIndexProperties {
         VectorIndex index = build(kind, metric, base);
         TopK out = new TopK();
         for (float[] query : all.slice(3000, 3010).rows) {
-          index.search(TestVectors.column(query), 0, 20, thorough(), null, out);
+          index.search(TestVectors.column(query), 0, 20, highRecallParams(), null, out);
           assertThat(out.size()).isEqualTo(20);
           for (int i = 0; i < out.size(); i++) {
             double score = TestVectors.score(metric, query, base.rows[out.rowAt(i)]);
@@ -93,19 +95,19 @@ class VectorIndexProperties {
   }
 
   @Test
-  void neverReturnsARowOutsideTheSetAndFillsUpFromIt() {
+  void returnsFullResultWithinFilter() {
     TestVectors all = TestVectors.clustered(9, 20_020, 16, 50);
     TestVectors base = all.slice(0, 20_000);
     for (BuildParams kind : KINDS) {
       VectorIndex index = build(kind, MetricType.L2, base);
-      for (double share : new double[] {0, 0.0002, 0.01, 0.2, 0.4, 0.55, 0.7, 0.95}) {
-        RowSet filter = TestVectors.randomSet(4, 20_000, share);
+      for (double selectivity : new double[] {0, 0.0002, 0.01, 0.2, 0.4, 0.55, 0.7, 0.95}) {
+        RowSet filter = TestVectors.randomSet(4, 20_000, selectivity);
         TopK out = new TopK();
         for (float[] query : all.slice(20_000, 20_020).rows) {
           index.search(TestVectors.column(query), 0, 10, SearchParams.ofEf(16), filter, out);
           assertThat(TestVectors.rowsOf(out)).allMatch(filter::contains).doesNotHaveDuplicates();
           assertThat(out.size())
-              .as("%s share %s", kind.type(), share)
+              .as("%s share %s", kind.type(), selectivity)
               .isEqualTo(Math.min(10, filter.cardinality()));
         }
       }
@@ -113,12 +115,12 @@ class VectorIndexProperties {
   }
 
   @Test
-  void filteredGraphSearchFindsAlmostAllNeighbours() {
+  void filteredHnswReachesHighRecall() {
     TestVectors all = TestVectors.clustered(9, 40_030, 32, 300);
     TestVectors base = all.slice(0, 40_000);
     Map<String, RowSet> filters = new TreeMap<>();
-    for (double share : new double[] {0.01, 0.28, 0.5, 0.9}) {
-      filters.put("share " + share, TestVectors.randomSet(4, 40_000, share));
+    for (double selectivity : new double[] {0.01, 0.28, 0.5, 0.9}) {
+      filters.put("share " + selectivity, TestVectors.randomSet(4, 40_000, selectivity));
     }
     filters.put("one side", setOf(base, row -> row[0] > 0.2));
     filters.put("islands", setOf(base, row -> (Math.round(row[0]) + Math.round(row[1])) % 2 == 0));
@@ -143,7 +145,7 @@ class VectorIndexProperties {
   }
 
   @Test
-  void kBeyondTheRowsReturnsEveryRow() {
+  void returnsAllRowsWhenKExceedsRowCount() {
     TestVectors base = TestVectors.clustered(2, 300, 5, 4);
     for (MetricType metric : METRICS) {
       for (BuildParams kind : KINDS) {
@@ -156,7 +158,7 @@ class VectorIndexProperties {
   }
 
   @Test
-  void anEmptyColumnAnswersNothing() {
+  void emptyColumnReturnsNoHits() {
     TestVectors none = TestVectors.clustered(2, 10, 5, 4).slice(0, 0);
     io.elanus.base.column.Column column =
         new io.elanus.base.column.ColumnBuilder(io.elanus.base.schema.DataType.FLOAT_VECTOR, 5, 1)
@@ -164,7 +166,7 @@ class VectorIndexProperties {
     assertThat(none.rows).isEmpty();
     for (BuildParams kind : KINDS) {
       VectorIndex index =
-          VectorIndexBuilder.build(kind, MetricType.COSINE, column, BuildContext.onCaller(1));
+          VectorIndexBuilder.build(kind, MetricType.COSINE, column, BuildContext.singleThreaded(1));
       TopK out = new TopK();
       index.search(TestVectors.column(new float[5]), 0, 10, SearchParams.DEFAULT, null, out);
       assertThat(out.size()).isZero();
@@ -181,7 +183,7 @@ class VectorIndexProperties {
     for (BuildParams kind : KINDS) {
       VectorIndex index = build(kind, MetricType.L2, base);
       TopK out = new TopK();
-      index.search(TestVectors.column(new float[] {250, 1}), 0, 4, thorough(), null, out);
+      index.search(TestVectors.column(new float[] {250, 1}), 0, 4, highRecallParams(), null, out);
       assertThat(TestVectors.rowsOf(out))
           .as("%s", kind.type())
           .containsExactly(250, 750, 1250, 1750);
@@ -218,7 +220,7 @@ class VectorIndexProperties {
             case IP -> new float[] {5, 9};
             default -> new float[] {0.6f, 0.85f};
           };
-      SearchParams params = thorough().withRange(bounds[0], bounds[1]);
+      SearchParams params = highRecallParams().withRange(bounds[0], bounds[1]);
       for (BuildParams kind : KINDS) {
         VectorIndex index = build(kind, metric, base);
         double recall = TestVectors.recall(index, base, queries, 50, params, null);
@@ -236,7 +238,7 @@ class VectorIndexProperties {
   }
 
   @Test
-  void aRangeIsFoundBehindListsThatAreNearerOrFilteredOut() {
+  void ivfRangeSearchProbesPastNearerOrFilteredLists() {
     float[][] vectors = new float[3200][];
     for (int i = 0; i < vectors.length; i++) {
       vectors[i] = new float[] {i / 100 * 10 + i % 100 * 0.01f, 0};
@@ -257,7 +259,7 @@ class VectorIndexProperties {
   }
 
   @Test
-  void searchAllAnswersLikeSingleSearches() {
+  void batchSearchMatchesSingleSearches() {
     TestVectors all = TestVectors.clustered(8, 5100, 100, 30);
     TestVectors base = all.slice(0, 5000);
     RowSet filter = TestVectors.randomSet(6, 5000, 0.3);
@@ -268,13 +270,13 @@ class VectorIndexProperties {
       for (int i = 0; i < outs.length; i++) {
         outs[i] = new TopK();
       }
-      TopK one = new TopK();
-      for (SearchParams params : List.of(thorough(), SearchParams.ofNprobe(2))) {
-        for (RowSet set : new RowSet[] {null, filter}) {
-          index.searchAll(queries, 0, 100, 10, params, set, outs);
+      TopK single = new TopK();
+      for (SearchParams params : List.of(highRecallParams(), SearchParams.ofNprobe(2))) {
+        for (RowSet accepted : new RowSet[] {null, filter}) {
+          index.searchAll(queries, 0, 100, 10, params, accepted, outs);
           for (int i = 0; i < outs.length; i++) {
-            index.search(queries, i, 10, params, set, one);
-            assertThat(TestVectors.rowsOf(outs[i])).isEqualTo(TestVectors.rowsOf(one));
+            index.search(queries, i, 10, params, accepted, single);
+            assertThat(TestVectors.rowsOf(outs[i])).isEqualTo(TestVectors.rowsOf(single));
           }
         }
       }
@@ -282,7 +284,7 @@ class VectorIndexProperties {
   }
 
   @Test
-  void oneThreadAndOneSeedGiveOneGraph() {
+  void singleThreadedBuildIsDeterministic() {
     TestVectors base = TestVectors.clustered(8, 3000, 10, 30);
     HnswIndex first = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
     HnswIndex second = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
@@ -292,7 +294,7 @@ class VectorIndexProperties {
   }
 
   @Test
-  void aGraphBuiltByFourThreadsSearchesAsWell() throws Exception {
+  void parallelBuildReachesHighRecall() throws Exception {
     TestVectors all = TestVectors.clustered(3, 8060, 24, 40);
     TestVectors base = all.slice(0, 8000);
     try (ExecutorService pool = Executors.newFixedThreadPool(4)) {
@@ -301,62 +303,62 @@ class VectorIndexProperties {
             VectorIndexBuilder.build(
                 kind, MetricType.L2, base.column(), new BuildContext(7, pool, 4));
         double recall =
-            TestVectors.recall(index, base, all.slice(8000, 8060), 10, thorough(), null);
+            TestVectors.recall(index, base, all.slice(8000, 8060), 10, highRecallParams(), null);
         assertThat(recall).as("%s", kind.type()).isGreaterThan(0.95);
       }
     }
   }
 
   @Test
-  void searchesOnManyThreadsDisturbOneAnotherNot() throws Exception {
+  void concurrentSearchesMatchSerialSearches() throws Exception {
     TestVectors all = TestVectors.clustered(3, 8100, 24, 40);
     TestVectors base = all.slice(0, 8000);
     for (BuildParams kind : KINDS) {
       VectorIndex index = build(kind, MetricType.IP, base);
-      List<List<Integer>> alone = new ArrayList<>();
+      List<List<Integer>> serial = new ArrayList<>();
       TopK out = new TopK();
       for (float[] query : all.slice(8000, 8100).rows) {
-        index.search(TestVectors.column(query), 0, 10, thorough(), null, out);
-        alone.add(TestVectors.rowsOf(out));
+        index.search(TestVectors.column(query), 0, 10, highRecallParams(), null, out);
+        serial.add(TestVectors.rowsOf(out));
       }
       try (ExecutorService pool = Executors.newFixedThreadPool(8)) {
-        List<Future<List<List<Integer>>>> answers = new ArrayList<>();
+        List<Future<List<List<Integer>>>> results = new ArrayList<>();
         for (int t = 0; t < 8; t++) {
-          answers.add(
+          results.add(
               pool.submit(() -> {
-                TopK mine = new TopK();
+                TopK topK = new TopK();
                 List<List<Integer>> found = new ArrayList<>();
                 for (float[] query : all.slice(8000, 8100).rows) {
-                  index.search(TestVectors.column(query), 0, 10, thorough(), null, mine);
-                  found.add(TestVectors.rowsOf(mine));
+                  index.search(TestVectors.column(query), 0, 10, highRecallParams(), null, topK);
+                  found.add(TestVectors.rowsOf(topK));
                 }
                 return found;
               }));
         }
-        for (Future<List<List<Integer>>> answer : answers) {
-          assertThat(answer.get(60, TimeUnit.SECONDS)).isEqualTo(alone);
+        for (Future<List<List<Integer>>> result : results) {
+          assertThat(result.get(60, TimeUnit.SECONDS)).isEqualTo(serial);
         }
       }
     }
   }
 
   @Test
-  void codesCostHardlyAnyRecallAtEqualEf() {
+  void neighbourCodesPreserveRecallAtEqualEf() {
     for (MetricType metric : METRICS) {
       for (int dim : new int[] {32, 50, 200}) {
         TestVectors all = TestVectors.clustered(13, 6060, dim, 60);
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
         VectorIndex plain = build(BuildParams.hnsw(8, 60), metric, base);
-        VectorIndex coded = build(new BuildParams(IndexType.AUTOINDEX, 8, 60, 0), metric, base);
-        assertThat(coded.type()).isEqualTo(IndexType.AUTOINDEX);
+        VectorIndex quantized = build(new BuildParams(IndexType.AUTOINDEX, 8, 60, 0), metric, base);
+        assertThat(quantized.type()).isEqualTo(IndexType.AUTOINDEX);
         SearchParams params = SearchParams.ofEf(100);
-        double without = TestVectors.recall(plain, base, queries, 10, params, null);
-        double with = TestVectors.recall(coded, base, queries, 10, params, null);
-        assertThat(with).as("%s dim %s", metric, dim).isGreaterThan(without - 0.04);
+        double baseline = TestVectors.recall(plain, base, queries, 10, params, null);
+        double recall = TestVectors.recall(quantized, base, queries, 10, params, null);
+        assertThat(recall).as("%s dim %s", metric, dim).isGreaterThan(baseline - 0.04);
         double filtered =
             TestVectors.recall(
-                coded, base, queries, 10, params, TestVectors.randomSet(2, 6000, 0.5));
+                quantized, base, queries, 10, params, TestVectors.randomSet(2, 6000, 0.5));
         assertThat(filtered).as("%s dim %s filtered", metric, dim).isGreaterThan(0.95);
       }
     }
@@ -364,30 +366,30 @@ class VectorIndexProperties {
 
   /// Rare values a hundred times the others: one of them must not cost all other rows their codes.
   @Test
-  void outliersCostTheServersChoiceNoRecall() {
+  void autoIndexPreservesRecallWithOutliers() {
     for (MetricType metric : METRICS) {
-      for (double share : new double[] {0.00002, 0.0005, 0.01}) {
-        TestVectors all = TestVectors.clustered(13, 6060, 64, 60).withOutliers(5, share, -250);
+      for (double fraction : new double[] {0.00002, 0.0005, 0.01}) {
+        TestVectors all = TestVectors.clustered(13, 6060, 64, 60).withOutliers(5, fraction, -250);
         TestVectors base = all.slice(0, 6000);
         TestVectors queries = all.slice(6000, 6060);
         SearchParams params = SearchParams.ofEf(100);
         VectorIndex plain = build(BuildParams.hnsw(8, 60), metric, base);
         VectorIndex auto = build(new BuildParams(IndexType.AUTOINDEX, 8, 60, 0), metric, base);
-        double without = TestVectors.recall(plain, base, queries, 10, params, null);
-        double with = TestVectors.recall(auto, base, queries, 10, params, null);
-        assertThat(with).as("%s share %s", metric, share).isGreaterThan(without - 0.04);
+        double baseline = TestVectors.recall(plain, base, queries, 10, params, null);
+        double recall = TestVectors.recall(auto, base, queries, 10, params, null);
+        assertThat(recall).as("%s share %s", metric, fraction).isGreaterThan(baseline - 0.04);
       }
     }
   }
 
   @Test
-  void shortVectorsGetAPlainGraph() {
+  void autoIndexBuildsPlainHnswForLowDimensions() {
     TestVectors base = TestVectors.clustered(13, 500, 8, 6);
     assertThat(build(BuildParams.auto(), MetricType.L2, base).type()).isEqualTo(IndexType.HNSW);
   }
 
   @Test
-  void codedSearchScoresByTheVectorsAndFindsTheEntryToo() {
+  void autoIndexReturnsExactScoresAndFindsEntryPoint() {
     TestVectors base = TestVectors.clustered(17, 3000, 40, 12);
     HnswIndex index =
         (HnswIndex) build(new BuildParams(IndexType.AUTOINDEX, 6, 40, 0), MetricType.L2, base);

@@ -19,17 +19,17 @@ class VectorTypesProperties {
   private static final int K = 10;
 
   private static List<DataType> types() {
-    List<DataType> types = new ArrayList<>(TypedVectors.NUMBERS);
+    List<DataType> types = new ArrayList<>(TypedVectors.NUMERIC_TYPES);
     types.add(DataType.BINARY_VECTOR);
     return types;
   }
 
   private static VectorIndex build(BuildParams kind, MetricType metric, Column vectors) {
-    return VectorIndexBuilder.build(kind, metric, vectors, BuildContext.onCaller(7));
+    return VectorIndexBuilder.build(kind, metric, vectors, BuildContext.singleThreaded(7));
   }
 
   /// Rounding of sums of `dim` products of numbers up to 250.
-  private static double rounding(MetricType metric, double score, int dim) {
+  private static double tolerance(MetricType metric, double score, int dim) {
     return metric == MetricType.COSINE ? 1e-5 : 1e-5 * Math.max(1, Math.abs(score)) + 1e-4 * dim;
   }
 
@@ -40,17 +40,21 @@ class VectorTypesProperties {
     java.util.Arrays.setAll(outs, i -> new TopK());
     index.searchAll(queries, 0, outs.length, K, SearchParams.DEFAULT, filter, outs);
     for (int q = 0; q < outs.length; q++) {
-      double[] best = TypedVectors.best(metric, queries, q, rows, filter);
-      String where = rows.type() + " " + metric + " dim " + rows.dim() + " query " + q;
-      assertThat(outs[q].size()).as(where).isEqualTo(Math.min(K, best.length));
-      assertThat(TestVectors.rowsOf(outs[q])).as(where).doesNotHaveDuplicates();
+      double[] best = TypedVectors.sortedScores(metric, queries, q, rows, filter);
+      String description = rows.type() + " " + metric + " dim " + rows.dim() + " query " + q;
+      assertThat(outs[q].size()).as(description).isEqualTo(Math.min(K, best.length));
+      assertThat(TestVectors.rowsOf(outs[q])).as(description).doesNotHaveDuplicates();
       for (int i = 0; i < outs[q].size(); i++) {
         int row = outs[q].rowAt(i);
-        double off = rounding(metric, best[i], rows.dim());
-        assertThat(filter.contains(row)).as(where).isTrue();
-        assertThat((double) outs[q].scoreAt(i)).as(where).isCloseTo(best[i], within(off));
-        double own = TypedVectors.score(metric, queries, q, rows, row);
-        assertThat((double) outs[q].scoreAt(i)).as(where).isCloseTo(own, within(off));
+        double tolerance = tolerance(metric, best[i], rows.dim());
+        assertThat(filter.contains(row)).as(description).isTrue();
+        assertThat((double) outs[q].scoreAt(i))
+            .as(description)
+            .isCloseTo(best[i], within(tolerance));
+        double rowScore = TypedVectors.score(metric, queries, q, rows, row);
+        assertThat((double) outs[q].scoreAt(i))
+            .as(description)
+            .isCloseTo(rowScore, within(tolerance));
       }
     }
   }
@@ -63,12 +67,12 @@ class VectorTypesProperties {
               ? new int[] {8, 16, 64, 72, 1000}
               : new int[] {2, 7, 16, 17, 40, 100};
       for (int dim : dims) {
-        Column rows = TypedVectors.withEdges(type, dim, 700, dim, 6);
-        Column queries = TypedVectors.withEdges(type, dim + 1, 9, dim, 6);
+        Column rows = TypedVectors.withEdgeValues(type, dim, 700, dim, 6);
+        Column queries = TypedVectors.withEdgeValues(type, dim + 1, 9, dim, 6);
         for (MetricType metric : TypedVectors.metrics(type)) {
-          for (double share : new double[] {0.02, 0.6, 1}) {
+          for (double selectivity : new double[] {0.02, 0.6, 1}) {
             assertExact(
-                FlatIndex.over(rows, metric), queries, TestVectors.randomSet(dim, 700, share));
+                FlatIndex.of(rows, metric), queries, TestVectors.randomSet(dim, 700, selectivity));
           }
         }
       }
@@ -91,13 +95,13 @@ class VectorTypesProperties {
     assertThat(TestVectors.rowsOf(out)).containsExactly(0, 1);
     assertThat(out.scoreAt(0)).isZero();
 
-    FlatIndex.over(rows.build(), MetricType.SUPERSTRUCTURE)
+    FlatIndex.of(rows.build(), MetricType.SUPERSTRUCTURE)
         .search(queries, 0, K, SearchParams.DEFAULT, null, out);
     assertThat(TestVectors.rowsOf(out)).containsExactly(1, 2);
   }
 
   @Test
-  void graphsAndListsFindAlmostAllNeighboursOfEveryType() {
+  void hnswAndIvfReachHighRecallForEveryType() {
     // So few that a graph is really walked: wider searches scan this many rows.
     SearchParams params = new SearchParams(64, 12, Float.NaN, Float.NaN);
     List<BuildParams> kinds =
@@ -120,19 +124,19 @@ class VectorTypesProperties {
     int good = 0;
     for (int q = from; q < queries.rows(); q++) {
       RowSet all = RowSet.all(index.rows());
-      double[] best = TypedVectors.best(index.metric(), queries, q, index.vectors(), all);
+      double[] best = TypedVectors.sortedScores(index.metric(), queries, q, index.vectors(), all);
       index.search(queries, q, K, params, null, out);
-      double off = rounding(index.metric(), best[K - 1], index.dim());
+      double tolerance = tolerance(index.metric(), best[K - 1], index.dim());
       for (int i = 0; i < out.size(); i++) {
-        double behind = out.scoreAt(i) - best[K - 1];
-        good += (index.metric().isLargerBetter() ? -behind : behind) <= off ? 1 : 0;
+        double difference = out.scoreAt(i) - best[K - 1];
+        good += (index.metric().isLargerBetter() ? -difference : difference) <= tolerance ? 1 : 0;
       }
     }
     return (double) good / (K * (queries.rows() - from));
   }
 
   @Test
-  void savedIndexesOfEveryTypeAnswerAsBefore() throws IOException {
+  void reopenedIndexReturnsSameHitsForEveryType() throws IOException {
     for (DataType type : types()) {
       Column rows = TypedVectors.clustered(type, 5, 900, 48, 9);
       for (MetricType metric : TypedVectors.metrics(type)) {

@@ -151,7 +151,8 @@ public final class FileImporter {
     for (SegmentMeta segment : request.segments()) {
       long timestampBytes = 8L * segment.stats().rows();
       workspace.reserveHeap(timestampBytes);
-      new SegmentWriter(store, segment.path(), request.collection().schema()).stamp(request.ts());
+      new SegmentWriter(store, segment.path(), request.collection().schema())
+          .rewriteTimestamps(request.ts());
       workspace.releaseHeap(timestampBytes);
       stamped.add(segment.withStats(segment.stats().at(request.ts())));
     }

@@ -8,7 +8,7 @@ import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.segment.KeyOrder;
+import io.elanus.engine.segment.PrimaryKeySorter;
 import io.elanus.engine.segment.RowSorter;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
@@ -195,7 +195,7 @@ final class ClusteringCompactor {
   /// output could have most of the long rows.
   private static SplitPoints splitPoints(
       PrimaryKeys samples, long[] positions, long[] bytes, int outputs) {
-    int[] order = KeyOrder.orderOf(samples);
+    int[] order = PrimaryKeySorter.sortedIndexes(samples);
     int[] splitSamples = new int[Math.max(0, outputs - 1)];
     long[] splitPositions = new long[splitSamples.length];
     long total = LongStream.of(bytes).sum();

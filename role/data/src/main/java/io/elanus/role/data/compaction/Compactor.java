@@ -66,7 +66,7 @@ public final class Compactor {
       List<LiveRows> live = inputs.live(request.inputs(), DeadRowFilter.of(request));
       inputs.verify();
       for (LiveRows input : live) {
-        input.segment().follow(schema);
+        input.segment().updateSchema(schema);
         boolean isWhole = input.rows().length == input.segment().rows();
         writer.add(
             isWhole ? input.segment().columns() : new RowGatherer(workspace).take(schema, input),

@@ -8,7 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.segment.Defaults;
+import io.elanus.engine.segment.DefaultColumns;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -44,7 +44,7 @@ final class RowGatherer {
 
   /// The rows of all `sources`, counted through, row `i` at `places[i]`.
   ColumnBatch take(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
-    sources.forEach(rows -> rows.segment().follow(schema));
+    sources.forEach(rows -> rows.segment().updateSchema(schema));
     Map<FieldId, Column> gathered = new TreeMap<>();
     for (FieldSchema field : schema.fields()) {
       List<Column> columns = new ArrayList<>();
@@ -65,7 +65,7 @@ final class RowGatherer {
   /// field.
   static Column columnOf(FieldSchema field, LiveRows rows) {
     Column column = rows.segment().column(field.id());
-    return column == null ? Defaults.column(field, 1) : column;
+    return column == null ? DefaultColumns.column(field, 1) : column;
   }
 
   private Column gather(List<Column> columns, List<LiveRows> sources, int[] positions) {

@@ -252,7 +252,7 @@ class ClusteringCompactorTest {
     long[] partitions = new long[keys.length];
     Arrays.fill(partitions, DeltaLog.ALL_PARTITIONS);
     String path = "deltas/1/" + CHANNEL + "/1";
-    DeltaLog.Written written =
+    DeltaLog.WriteResult written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     return new DeltaLogMeta(
         1, new CollectionId(1), CHANNEL, path, written.entries(), written.minTs(), written.maxTs());

@@ -54,6 +54,6 @@ final class TermWeights {
       ReadReply.TermCounts counts = (ReadReply.TermCounts) reply;
       total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
     }
-    return plan.weighed(total.weigh(plan.queries()), total.averageLength());
+    return plan.weighed(total.applyIdf(plan.queries()), total.averageLength());
   }
 }

@@ -10,8 +10,8 @@ import io.elanus.engine.index.vector.BuildParams;
 import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
-import io.elanus.engine.segment.GrowingPart;
 import io.elanus.engine.segment.GrowingSegment;
+import io.elanus.engine.segment.InterimIndexSlot;
 import io.elanus.role.query.search.Target;
 import io.elanus.wire.meta.IndexMeta;
 import java.util.List;
@@ -48,12 +48,13 @@ final class GrowingIndexer implements AutoCloseable {
     }
     for (Target target : targets) {
       if (target.segment() instanceof GrowingSegment growing) {
-        growing.takeForIndex(field).forEach(part -> submit(growing, part, type, index));
+        growing.claimIndexBuilds(field).forEach(part -> submit(growing, part, type, index));
       }
     }
   }
 
-  private void submit(GrowingSegment segment, GrowingPart part, IndexType type, IndexMeta index) {
+  private void submit(
+      GrowingSegment segment, InterimIndexSlot part, IndexType type, IndexMeta index) {
     if (!segment.retain()) {
       return;
     }
@@ -79,7 +80,7 @@ final class GrowingIndexer implements AutoCloseable {
   }
 
   private static void build(
-      GrowingPart part, IndexType type, Map<String, String> params, Workspace workspace) {
+      InterimIndexSlot part, IndexType type, Map<String, String> params, Workspace workspace) {
     @Nullable String metric = params.get("metric_type");
     if (metric == null) {
       return;
@@ -91,9 +92,9 @@ final class GrowingIndexer implements AutoCloseable {
             Math.min(asked.m(), MAX_M),
             Math.min(asked.efConstruction(), MAX_EF_CONSTRUCTION),
             asked.nlist(),
-            asked.coding(),
-            asked.bands());
-    part.use(
+            asked.quantization(),
+            asked.minHashParams());
+    part.publish(
         VectorIndexBuilder.build(
             build,
             MetricType.ofName(metric),

@@ -61,7 +61,7 @@ final class SearchRead extends ShardRead {
     int threads = shard().deps().pool().threads();
     run =
         new SegmentSearch(
-            spec.in(schema.schema()), rules, filter, local, threads, context().span());
+            spec.withSchema(schema.schema()), rules, filter, local, threads, context().span());
     return run;
   }
 

@@ -266,7 +266,7 @@ abstract class ShardRead implements WaitQueue.Waiter {
               : partitions.contains(segment.partition());
       if (isWanted && !(segment.isGrowing() && request.scope().ignoreGrowing())) {
         if (segment.segment().mayMatch(compiled)) {
-          segment.segment().follow(schema.schema());
+          segment.segment().updateSchema(schema.schema());
           targets.add(new Target(segment.id(), segment.segment(), at));
         } else {
           skipped++;

@@ -279,7 +279,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     ReadPoint at = ReadPoint.of(moment.readTs(), moment.ttlMs()).after(moment.truncatedTo());
     List<Target> targets = new ArrayList<>(held.size());
     for (LoadedSegment segment : held) {
-      segment.segment().follow(moment.schema());
+      segment.segment().updateSchema(moment.schema());
       targets.add(new Target(segment.id(), segment.segment(), at));
     }
     return targets;
@@ -341,7 +341,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       List<Target> targets = targets(held, request.moment());
       SegmentSearch run =
           new SegmentSearch(
-              spec.in(request.moment().schema()),
+              spec.withSchema(request.moment().schema()),
               rules,
               filter,
               targets,

@@ -131,7 +131,7 @@ public final class SegmentLoader {
       }
     }
     loaded.indexPaths.retainAll(wanted);
-    loaded.segment().keepFilterIndexes(wanted);
+    loaded.segment().retainScalarIndexes(wanted);
     for (DeltaLogMeta delta : request.deltas()) {
       if (!loaded.deltas.contains(delta.id())) {
         apply(loaded, read(delta));
@@ -157,7 +157,7 @@ public final class SegmentLoader {
       MemorySegment file = named(path, () -> loaded.files.openFilterIndex(path, mode));
       Supplier<ScalarIndex> opener =
           () -> named(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
-      segment.attachFilterIndex(path, field, index(loaded, mode.warmup(), opener));
+      segment.attachScalarIndex(path, field, index(loaded, mode.warmup(), opener));
     }
   }
 

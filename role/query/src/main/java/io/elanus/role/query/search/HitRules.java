@@ -5,9 +5,9 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.error.DbException;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.TopK;
-import io.elanus.engine.segment.Boosting;
 import io.elanus.engine.segment.DistinctSearch;
 import io.elanus.engine.segment.GroupSearch;
+import io.elanus.engine.segment.ScoreBooster;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
@@ -33,10 +33,11 @@ public final class HitRules {
   private static final int HIT_BYTES = 32;
 
   private final @Nullable GroupSearch groups;
-  private final @Nullable Boosting boosting;
+  private final @Nullable ScoreBooster boosting;
   private final OutputLimit limit;
 
-  private HitRules(@Nullable GroupSearch groups, @Nullable Boosting boosting, OutputLimit limit) {
+  private HitRules(
+      @Nullable GroupSearch groups, @Nullable ScoreBooster boosting, OutputLimit limit) {
     this.groups = groups;
     this.boosting = boosting;
     this.limit = limit;
@@ -58,24 +59,24 @@ public final class HitRules {
     if (target.params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE)) {
       spec = spec.exhaustive();
     }
-    return search.grouping() == null ? spec : spec.ofGroups();
+    return search.grouping() == null ? spec : spec.forGrouping();
   }
 
-  private static @Nullable Boosting boosting(
+  private static @Nullable ScoreBooster boosting(
       ReadRequest.@Nullable Boosting wanted, Function<String, @Nullable SegmentFilter> filters) {
     if (wanted == null) {
       return null;
     }
-    List<Boosting.Boost> boosts = new ArrayList<>();
+    List<ScoreBooster.Boost> boosts = new ArrayList<>();
     for (ReadRequest.Boost boost : wanted.boosts()) {
       ReadRequest.RandomScore random = boost.random();
       boosts.add(
-          new Boosting.Boost(
+          new ScoreBooster.Boost(
               filters.apply(boost.filter()),
               boost.weight(),
-              random == null ? null : new Boosting.Random(random.seed(), random.field())));
+              random == null ? null : new ScoreBooster.RandomScore(random.seed(), random.field())));
     }
-    return new Boosting(boosts, wanted.sumScores(), wanted.sumFunctions());
+    return new ScoreBooster(boosts, wanted.sumScores(), wanted.sumFunctions());
   }
 
   private static @Nullable GroupSearch groups(ReadRequest.@Nullable Grouping grouping) {
@@ -91,8 +92,8 @@ public final class HitRules {
             grouping.others());
     ReadRequest.Groups wanted = grouping.wanted();
     return wanted == null
-        ? GroupSearch.leaders(key)
-        : GroupSearch.members(key, grouping.size(), sets(key, wanted));
+        ? GroupSearch.topGroups(key)
+        : GroupSearch.topHitsPerGroup(key, grouping.size(), sets(key, wanted));
   }
 
   private static List<Set<Object>> sets(GroupKey key, ReadRequest.Groups wanted) {
@@ -123,7 +124,7 @@ public final class HitRules {
     long available = 0;
     for (Target target : targets) {
       Segment segment = target.segment();
-      available += segment.places(spec).areElements() ? depth : segment.rows();
+      available += segment.hitMapping(spec).areElements() ? depth : segment.rows();
     }
     long hits = spec.nq() * Math.min(depth, available);
     if (hits * HIT_BYTES > limit.bytes()) {

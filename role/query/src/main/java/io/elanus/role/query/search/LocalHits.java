@@ -20,7 +20,7 @@ final class LocalHits implements HitSource {
     this.segment = segment;
     this.outs = outs;
     this.rules = rules;
-    this.places = segment.places(spec);
+    this.places = segment.hitMapping(spec);
   }
 
   @Override

@@ -85,7 +85,7 @@ public final class SegmentSearch implements SegmentWork {
       Span span) {
     rules.checkHits(spec, targets);
     this.span = span;
-    this.spec = spec.within(filter);
+    this.spec = spec.withElementFilter(filter);
     this.rules = rules;
     this.filter = filter;
     this.nq = spec.nq();

@@ -16,7 +16,8 @@ public record Target(SegmentId id, Segment segment, ReadPoint at) {
   void explain(Span step, @Nullable SegmentFilter filter) {
     if (!step.equals(Span.NONE) && filter != null) {
       step.with(
-          "filter.plan", segment instanceof SealedSegment sealed ? sealed.planOf(filter) : "scan");
+          "filter.plan",
+          segment instanceof SealedSegment sealed ? sealed.describePlan(filter) : "scan");
     }
   }
 

@@ -44,7 +44,7 @@ public final class TermCount implements SegmentWork {
     Segment segment = targets.get(unit).segment();
     WorkScope.reserve(12L * terms.length);
     TermStatistics count = new TermStatistics(terms);
-    segment.countTerms(field, segment.select(targets.get(unit).at(), null), count);
+    segment.collectTermStatistics(field, segment.select(targets.get(unit).at(), null), count);
     counts[unit] = count;
   }
 

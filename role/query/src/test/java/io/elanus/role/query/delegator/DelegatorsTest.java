@@ -443,7 +443,7 @@ class DelegatorsTest {
             IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "8", "efConstruction", "50")),
             MetricType.L2,
             java.util.Objects.requireNonNull(stored.column(TestShard.VECTOR)),
-            BuildContext.onCaller(1));
+            BuildContext.singleThreaded(1));
     shard.store.put("indexes/1", out -> VectorIndexFormat.write(index, out));
     shard.indexes = List.of(index());
     SegmentMeta indexed =

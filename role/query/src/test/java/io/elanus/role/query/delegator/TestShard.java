@@ -311,7 +311,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     long[] partitions = new long[keys.length];
     Arrays.fill(partitions, DeltaLog.ALL_PARTITIONS);
     String path = "deltas/" + nextDelta;
-    DeltaLog.Written written =
+    DeltaLog.WriteResult written =
         new DeltaLog(PrimaryKeys.of(keys), ticks, partitions).write(store, path);
     deltas.add(
         new DeltaLogMeta(

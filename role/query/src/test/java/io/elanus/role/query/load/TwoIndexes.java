@@ -130,7 +130,7 @@ final class TwoIndexes {
     Column vectors = Objects.requireNonNull(columns.get(meta.fieldId()));
     VectorIndex index =
         VectorIndexBuilder.build(
-            BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.onCaller(1));
+            BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.singleThreaded(1));
     store.put(meta.path(), out -> VectorIndexFormat.write(index, out));
   }
 

@@ -44,7 +44,7 @@ final class FlushFileWriter {
   /// Stores deletes as delta log `id`.
   DeltaLogMeta write(ShardFlushState shard, DeltaBuffer deltas, long id) {
     String path = "deltas/" + shard.collectionId() + "/" + shard.vchannel() + "/" + id;
-    DeltaLog.Written written = deltas.toDeltaLog().write(objects, path);
+    DeltaLog.WriteResult written = deltas.toDeltaLog().write(objects, path);
     return new DeltaLogMeta(
         id,
         shard.collectionId(),

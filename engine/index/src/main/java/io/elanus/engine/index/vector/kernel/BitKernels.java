@@ -27,45 +27,47 @@ public final class BitKernels {
 
   /// Bits that differ.
   public static int hamming(long a, long b, int bytes) {
-    int whole = bytes & ~7;
+    int wordBytes = bytes & ~7;
     int differing = 0;
-    for (int i = 0; i < whole; i += 8) {
+    for (int i = 0; i < wordBytes; i += 8) {
       differing += Long.bitCount(longAt(a + i) ^ longAt(b + i));
     }
-    return whole == bytes
+    return wordBytes == bytes
         ? differing
         : differing
-            + Long.bitCount(tailAt(a + whole, bytes - whole) ^ tailAt(b + whole, bytes - whole));
+            + Long.bitCount(
+                tailAt(a + wordBytes, bytes - wordBytes)
+                    ^ tailAt(b + wordBytes, bytes - wordBytes));
   }
 
   /// The share of the bits set on either side that is not set on both; 1 when none is set.
   public static float jaccard(long a, long b, int bytes) {
-    int whole = bytes & ~7;
+    int wordBytes = bytes & ~7;
     int both = 0;
     int either = 0;
-    for (int i = 0; i < whole; i += 8) {
+    for (int i = 0; i < wordBytes; i += 8) {
       long x = longAt(a + i);
       long y = longAt(b + i);
       both += Long.bitCount(x & y);
       either += Long.bitCount(x | y);
     }
-    if (whole < bytes) {
-      long x = tailAt(a + whole, bytes - whole);
-      long y = tailAt(b + whole, bytes - whole);
+    if (wordBytes < bytes) {
+      long x = tailAt(a + wordBytes, bytes - wordBytes);
+      long y = tailAt(b + wordBytes, bytes - wordBytes);
       both += Long.bitCount(x & y);
       either += Long.bitCount(x | y);
     }
     return either == 0 ? 1 : (float) (either - both) / either;
   }
 
-  /// Whether every bit of `part` is set in `whole` too.
-  public static boolean isSubset(long part, long whole, int bytes) {
+  /// Whether every bit of `subset` is set in `superset` too.
+  public static boolean isSubset(long subset, long superset, int bytes) {
     int words = bytes & ~7;
     for (int i = 0; i < words; i += 8) {
-      if ((longAt(part + i) & ~longAt(whole + i)) != 0) {
+      if ((longAt(subset + i) & ~longAt(superset + i)) != 0) {
         return false;
       }
     }
-    return (tailAt(part + words, bytes - words) & ~tailAt(whole + words, bytes - words)) == 0;
+    return (tailAt(subset + words, bytes - words) & ~tailAt(superset + words, bytes - words)) == 0;
   }
 }

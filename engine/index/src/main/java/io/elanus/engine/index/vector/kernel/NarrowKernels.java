@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public abstract class NarrowKernels {
-  private static final NarrowKernels FLOAT16 = KernelChoice.narrow(DataType.FLOAT16_VECTOR);
-  private static final NarrowKernels BFLOAT16 = KernelChoice.narrow(DataType.BFLOAT16_VECTOR);
-  private static final NarrowKernels INT8 = KernelChoice.narrow(DataType.INT8_VECTOR);
+  private static final NarrowKernels FLOAT16 = KernelProvider.narrow(DataType.FLOAT16_VECTOR);
+  private static final NarrowKernels BFLOAT16 = KernelProvider.narrow(DataType.BFLOAT16_VECTOR);
+  private static final NarrowKernels INT8 = KernelProvider.narrow(DataType.INT8_VECTOR);
 
   /// The fastest kernels of this process for rows of a type; null for one that has no narrow
   /// numbers.
@@ -52,13 +52,13 @@ public abstract class NarrowKernels {
   /// `out[i] = |query - row i|²`.
   public final void squaredL2s(long query, Rows rows, float[] out) {
     for (int i = 0; i < rows.count(); i += 4) {
-      squaredL24(query, rows, i, out);
+      squaredL2x4(query, rows, i, out);
     }
   }
 
-  abstract void dot4(long query, Rows rows, int at, float[] out);
+  abstract void dot4(long query, Rows rows, int pos, float[] out);
 
-  abstract void squaredL24(long query, Rows rows, int at, float[] out);
+  abstract void squaredL2x4(long query, Rows rows, int pos, float[] out);
 
   /// Writes the `dim` numbers at `from` as float32 to `to`.
   public abstract void widen(long from, int dim, long to);

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: stateless.
 public final class PageAdvice {
   private static final int PAGE_BYTES = 4096;
-  private static final int RANDOM = 1;
-  private static final @Nullable MethodHandle ADVISE = find();
+  private static final int MADV_RANDOM = 1;
+  private static final @Nullable MethodHandle MADVISE = find();
 
   private PageAdvice() {}
 
@@ -35,15 +35,15 @@ public final class PageAdvice {
 
   /// `memory` will be read in single places all over it: a page that is missing is then read alone,
   /// without the 100 KB around it that the system would expect to be next.
-  public static void readAtRandom(MemorySegment memory) {
-    if (ADVISE == null || memory.byteSize() == 0) {
+  public static void adviseRandom(MemorySegment memory) {
+    if (MADVISE == null || memory.byteSize() == 0) {
       return;
     }
     long from = memory.address() & -PAGE_BYTES;
     long bytes = memory.address() + memory.byteSize() - from;
     try {
       // Refused advice changes nothing but speed.
-      int _ = (int) ADVISE.invokeExact(from, bytes, RANDOM);
+      int _ = (int) MADVISE.invokeExact(from, bytes, MADV_RANDOM);
     } catch (Throwable e) {
       throw new IllegalStateException("madvise", e);
     }

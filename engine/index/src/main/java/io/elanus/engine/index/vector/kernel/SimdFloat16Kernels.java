@@ -30,7 +30,8 @@ final class SimdFloat16Kernels extends NarrowKernels {
   private static final float SMALLEST_NORMAL = 0x1p-14f;
   private static final int LANES = S.length();
 
-  private final PlainNarrowKernels shorter = new PlainNarrowKernels(DataType.FLOAT16_VECTOR);
+  private final ScalarNarrowKernels scalarFallback =
+      new ScalarNarrowKernels(DataType.FLOAT16_VECTOR);
 
   private static FloatVector load(long address) {
     IntVector bits =
@@ -48,28 +49,28 @@ final class SimdFloat16Kernels extends NarrowKernels {
     return value.reinterpretAsInts().or(bits.and(Integer.MIN_VALUE)).reinterpretAsFloats();
   }
 
-  private static FloatVector query(long address) {
+  private static FloatVector loadQuery(long address) {
     return FloatVector.fromMemorySegment(S, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override
-  void dot4(long query, Rows rows, int at, float[] out) {
+  void dot4(long query, Rows rows, int pos, float[] out) {
     int dim = rows.matrix().dim();
     if (dim < LANES) {
-      shorter.dot4(query, rows, at, out);
+      scalarFallback.dot4(query, rows, pos, out);
       return;
     }
-    long r0 = rows.addressOf(at);
-    long r1 = rows.addressOf(at + 1);
-    long r2 = rows.addressOf(at + 2);
-    long r3 = rows.addressOf(at + 3);
+    long r0 = rows.addressOf(pos);
+    long r1 = rows.addressOf(pos + 1);
+    long r2 = rows.addressOf(pos + 2);
+    long r3 = rows.addressOf(pos + 3);
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
     int main = S.loopBound(dim);
     for (int i = 0; i < main; i += LANES) {
-      FloatVector v = query(query + 4L * i);
+      FloatVector v = loadQuery(query + 4L * i);
       s0 = v.fma(load(r0 + 2L * i), s0);
       s1 = v.fma(load(r1 + 2L * i), s1);
       s2 = v.fma(load(r2 + 2L * i), s2);
@@ -77,36 +78,36 @@ final class SimdFloat16Kernels extends NarrowKernels {
     }
     if (main < dim) {
       int i = dim - LANES;
-      FloatVector v = SimdKernels.keepLast(query(query + 4L * i), dim - main);
+      FloatVector v = SimdKernels.keepLast(loadQuery(query + 4L * i), dim - main);
       s0 = v.fma(load(r0 + 2L * i), s0);
       s1 = v.fma(load(r1 + 2L * i), s1);
       s2 = v.fma(load(r2 + 2L * i), s2);
       s3 = v.fma(load(r3 + 2L * i), s3);
     }
-    out[at] = s0.reduceLanes(VectorOperators.ADD);
-    out[at + 1] = s1.reduceLanes(VectorOperators.ADD);
-    out[at + 2] = s2.reduceLanes(VectorOperators.ADD);
-    out[at + 3] = s3.reduceLanes(VectorOperators.ADD);
+    out[pos] = s0.reduceLanes(VectorOperators.ADD);
+    out[pos + 1] = s1.reduceLanes(VectorOperators.ADD);
+    out[pos + 2] = s2.reduceLanes(VectorOperators.ADD);
+    out[pos + 3] = s3.reduceLanes(VectorOperators.ADD);
   }
 
   @Override
-  void squaredL24(long query, Rows rows, int at, float[] out) {
+  void squaredL2x4(long query, Rows rows, int pos, float[] out) {
     int dim = rows.matrix().dim();
     if (dim < LANES) {
-      shorter.squaredL24(query, rows, at, out);
+      scalarFallback.squaredL2x4(query, rows, pos, out);
       return;
     }
-    long r0 = rows.addressOf(at);
-    long r1 = rows.addressOf(at + 1);
-    long r2 = rows.addressOf(at + 2);
-    long r3 = rows.addressOf(at + 3);
+    long r0 = rows.addressOf(pos);
+    long r1 = rows.addressOf(pos + 1);
+    long r2 = rows.addressOf(pos + 2);
+    long r3 = rows.addressOf(pos + 3);
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
     int main = S.loopBound(dim);
     for (int i = 0; i < main; i += LANES) {
-      FloatVector v = query(query + 4L * i);
+      FloatVector v = loadQuery(query + 4L * i);
       FloatVector d0 = v.sub(load(r0 + 2L * i));
       s0 = d0.fma(d0, s0);
       FloatVector d1 = v.sub(load(r1 + 2L * i));
@@ -118,7 +119,7 @@ final class SimdFloat16Kernels extends NarrowKernels {
     }
     if (main < dim) {
       int i = dim - LANES;
-      FloatVector v = query(query + 4L * i);
+      FloatVector v = loadQuery(query + 4L * i);
       FloatVector d0 = SimdKernels.keepLast(v.sub(load(r0 + 2L * i)), dim - main);
       s0 = d0.fma(d0, s0);
       FloatVector d1 = SimdKernels.keepLast(v.sub(load(r1 + 2L * i)), dim - main);
@@ -128,22 +129,22 @@ final class SimdFloat16Kernels extends NarrowKernels {
       FloatVector d3 = SimdKernels.keepLast(v.sub(load(r3 + 2L * i)), dim - main);
       s3 = d3.fma(d3, s3);
     }
-    out[at] = s0.reduceLanes(VectorOperators.ADD);
-    out[at + 1] = s1.reduceLanes(VectorOperators.ADD);
-    out[at + 2] = s2.reduceLanes(VectorOperators.ADD);
-    out[at + 3] = s3.reduceLanes(VectorOperators.ADD);
+    out[pos] = s0.reduceLanes(VectorOperators.ADD);
+    out[pos + 1] = s1.reduceLanes(VectorOperators.ADD);
+    out[pos + 2] = s2.reduceLanes(VectorOperators.ADD);
+    out[pos + 3] = s3.reduceLanes(VectorOperators.ADD);
   }
 
   @Override
   public void widen(long from, int dim, long to) {
     if (dim < LANES) {
-      shorter.widen(from, dim, to);
+      scalarFallback.widen(from, dim, to);
       return;
     }
     for (int i = 0; i < dim; i += LANES) {
-      int at = Math.min(i, dim - LANES);
-      load(from + 2L * at)
-          .intoMemorySegment(NativeMemory.ALL, to + 4L * at, ByteOrder.LITTLE_ENDIAN);
+      int pos = Math.min(i, dim - LANES);
+      load(from + 2L * pos)
+          .intoMemorySegment(NativeMemory.ALL, to + 4L * pos, ByteOrder.LITTLE_ENDIAN);
     }
   }
 }

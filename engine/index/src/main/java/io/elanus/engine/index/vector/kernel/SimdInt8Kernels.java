@@ -20,7 +20,7 @@ final class SimdInt8Kernels extends NarrowKernels {
       VectorSpecies.of(byte.class, VectorShape.forBitSize(S.vectorBitSize() / 4));
   private static final int LANES = S.length();
 
-  private final PlainNarrowKernels shorter = new PlainNarrowKernels(DataType.INT8_VECTOR);
+  private final ScalarNarrowKernels scalarFallback = new ScalarNarrowKernels(DataType.INT8_VECTOR);
 
   private static FloatVector load(long address) {
     return (FloatVector)
@@ -28,28 +28,28 @@ final class SimdInt8Kernels extends NarrowKernels {
             .convertShape(VectorOperators.B2F, S, 0);
   }
 
-  private static FloatVector query(long address) {
+  private static FloatVector loadQuery(long address) {
     return FloatVector.fromMemorySegment(S, NativeMemory.ALL, address, ByteOrder.LITTLE_ENDIAN);
   }
 
   @Override
-  void dot4(long query, Rows rows, int at, float[] out) {
+  void dot4(long query, Rows rows, int pos, float[] out) {
     int dim = rows.matrix().dim();
     if (dim < LANES) {
-      shorter.dot4(query, rows, at, out);
+      scalarFallback.dot4(query, rows, pos, out);
       return;
     }
-    long r0 = rows.addressOf(at);
-    long r1 = rows.addressOf(at + 1);
-    long r2 = rows.addressOf(at + 2);
-    long r3 = rows.addressOf(at + 3);
+    long r0 = rows.addressOf(pos);
+    long r1 = rows.addressOf(pos + 1);
+    long r2 = rows.addressOf(pos + 2);
+    long r3 = rows.addressOf(pos + 3);
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
     int main = S.loopBound(dim);
     for (int i = 0; i < main; i += LANES) {
-      FloatVector v = query(query + 4L * i);
+      FloatVector v = loadQuery(query + 4L * i);
       s0 = v.fma(load(r0 + i), s0);
       s1 = v.fma(load(r1 + i), s1);
       s2 = v.fma(load(r2 + i), s2);
@@ -57,36 +57,36 @@ final class SimdInt8Kernels extends NarrowKernels {
     }
     if (main < dim) {
       int i = dim - LANES;
-      FloatVector v = SimdKernels.keepLast(query(query + 4L * i), dim - main);
+      FloatVector v = SimdKernels.keepLast(loadQuery(query + 4L * i), dim - main);
       s0 = v.fma(load(r0 + i), s0);
       s1 = v.fma(load(r1 + i), s1);
       s2 = v.fma(load(r2 + i), s2);
       s3 = v.fma(load(r3 + i), s3);
     }
-    out[at] = s0.reduceLanes(VectorOperators.ADD);
-    out[at + 1] = s1.reduceLanes(VectorOperators.ADD);
-    out[at + 2] = s2.reduceLanes(VectorOperators.ADD);
-    out[at + 3] = s3.reduceLanes(VectorOperators.ADD);
+    out[pos] = s0.reduceLanes(VectorOperators.ADD);
+    out[pos + 1] = s1.reduceLanes(VectorOperators.ADD);
+    out[pos + 2] = s2.reduceLanes(VectorOperators.ADD);
+    out[pos + 3] = s3.reduceLanes(VectorOperators.ADD);
   }
 
   @Override
-  void squaredL24(long query, Rows rows, int at, float[] out) {
+  void squaredL2x4(long query, Rows rows, int pos, float[] out) {
     int dim = rows.matrix().dim();
     if (dim < LANES) {
-      shorter.squaredL24(query, rows, at, out);
+      scalarFallback.squaredL2x4(query, rows, pos, out);
       return;
     }
-    long r0 = rows.addressOf(at);
-    long r1 = rows.addressOf(at + 1);
-    long r2 = rows.addressOf(at + 2);
-    long r3 = rows.addressOf(at + 3);
+    long r0 = rows.addressOf(pos);
+    long r1 = rows.addressOf(pos + 1);
+    long r2 = rows.addressOf(pos + 2);
+    long r3 = rows.addressOf(pos + 3);
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
     FloatVector s3 = s0;
     int main = S.loopBound(dim);
     for (int i = 0; i < main; i += LANES) {
-      FloatVector v = query(query + 4L * i);
+      FloatVector v = loadQuery(query + 4L * i);
       FloatVector d0 = v.sub(load(r0 + i));
       s0 = d0.fma(d0, s0);
       FloatVector d1 = v.sub(load(r1 + i));
@@ -98,7 +98,7 @@ final class SimdInt8Kernels extends NarrowKernels {
     }
     if (main < dim) {
       int i = dim - LANES;
-      FloatVector v = query(query + 4L * i);
+      FloatVector v = loadQuery(query + 4L * i);
       FloatVector d0 = SimdKernels.keepLast(v.sub(load(r0 + i)), dim - main);
       s0 = d0.fma(d0, s0);
       FloatVector d1 = SimdKernels.keepLast(v.sub(load(r1 + i)), dim - main);
@@ -108,21 +108,21 @@ final class SimdInt8Kernels extends NarrowKernels {
       FloatVector d3 = SimdKernels.keepLast(v.sub(load(r3 + i)), dim - main);
       s3 = d3.fma(d3, s3);
     }
-    out[at] = s0.reduceLanes(VectorOperators.ADD);
-    out[at + 1] = s1.reduceLanes(VectorOperators.ADD);
-    out[at + 2] = s2.reduceLanes(VectorOperators.ADD);
-    out[at + 3] = s3.reduceLanes(VectorOperators.ADD);
+    out[pos] = s0.reduceLanes(VectorOperators.ADD);
+    out[pos + 1] = s1.reduceLanes(VectorOperators.ADD);
+    out[pos + 2] = s2.reduceLanes(VectorOperators.ADD);
+    out[pos + 3] = s3.reduceLanes(VectorOperators.ADD);
   }
 
   @Override
   public void widen(long from, int dim, long to) {
     if (dim < LANES) {
-      shorter.widen(from, dim, to);
+      scalarFallback.widen(from, dim, to);
       return;
     }
     for (int i = 0; i < dim; i += LANES) {
-      int at = Math.min(i, dim - LANES);
-      load(from + at).intoMemorySegment(NativeMemory.ALL, to + 4L * at, ByteOrder.LITTLE_ENDIAN);
+      int pos = Math.min(i, dim - LANES);
+      load(from + pos).intoMemorySegment(NativeMemory.ALL, to + 4L * pos, ByteOrder.LITTLE_ENDIAN);
     }
   }
 }

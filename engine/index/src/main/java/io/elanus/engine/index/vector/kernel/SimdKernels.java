@@ -120,7 +120,7 @@ public final class SimdKernels implements VectorKernels {
 
   /// Four inner products into `out[at .. at + 4)`; the addresses `r0` to `r3` may repeat.
   private static void dot4(
-      long q, long r0, long r1, long r2, long r3, int dim, float[] out, int at) {
+      long q, long r0, long r1, long r2, long r3, int dim, float[] out, int pos) {
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
@@ -142,24 +142,24 @@ public final class SimdKernels implements VectorKernels {
       s2 = v.fma(load(r2 + p), s2);
       s3 = v.fma(load(r3 + p), s3);
     }
-    out[at] = sum(s0);
-    out[at + 1] = sum(s1);
-    out[at + 2] = sum(s2);
-    out[at + 3] = sum(s3);
+    out[pos] = sum(s0);
+    out[pos + 1] = sum(s1);
+    out[pos + 2] = sum(s2);
+    out[pos + 3] = sum(s3);
   }
 
   /// Eight inner products, of the rows `ids[at .. at + 8)`: enough independent sums to hide the
   /// latency of multiply-add when the rows are in cache.
   private static void dot8(
-      long q, long base, long stride, int dim, int[] ids, float[] out, int at) {
-    long r0 = base + ids[at] * stride;
-    long r1 = base + ids[at + 1] * stride;
-    long r2 = base + ids[at + 2] * stride;
-    long r3 = base + ids[at + 3] * stride;
-    long r4 = base + ids[at + 4] * stride;
-    long r5 = base + ids[at + 5] * stride;
-    long r6 = base + ids[at + 6] * stride;
-    long r7 = base + ids[at + 7] * stride;
+      long q, long base, long stride, int dim, int[] ids, float[] out, int pos) {
+    long r0 = base + ids[pos] * stride;
+    long r1 = base + ids[pos + 1] * stride;
+    long r2 = base + ids[pos + 2] * stride;
+    long r3 = base + ids[pos + 3] * stride;
+    long r4 = base + ids[pos + 4] * stride;
+    long r5 = base + ids[pos + 5] * stride;
+    long r6 = base + ids[pos + 6] * stride;
+    long r7 = base + ids[pos + 7] * stride;
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
@@ -193,19 +193,19 @@ public final class SimdKernels implements VectorKernels {
       s6 = v.fma(load(r6 + p), s6);
       s7 = v.fma(load(r7 + p), s7);
     }
-    out[at] = sum(s0);
-    out[at + 1] = sum(s1);
-    out[at + 2] = sum(s2);
-    out[at + 3] = sum(s3);
-    out[at + 4] = sum(s4);
-    out[at + 5] = sum(s5);
-    out[at + 6] = sum(s6);
-    out[at + 7] = sum(s7);
+    out[pos] = sum(s0);
+    out[pos + 1] = sum(s1);
+    out[pos + 2] = sum(s2);
+    out[pos + 3] = sum(s3);
+    out[pos + 4] = sum(s4);
+    out[pos + 5] = sum(s5);
+    out[pos + 6] = sum(s6);
+    out[pos + 7] = sum(s7);
   }
 
   /// As [#dot4] for squared distances.
   private static void l24(
-      long q, long r0, long r1, long r2, long r3, int dim, float[] out, int at) {
+      long q, long r0, long r1, long r2, long r3, int dim, float[] out, int pos) {
     FloatVector s0 = FloatVector.zero(S);
     FloatVector s1 = s0;
     FloatVector s2 = s0;
@@ -236,10 +236,10 @@ public final class SimdKernels implements VectorKernels {
       FloatVector d3 = masked(v.sub(load(r3 + p)), mask);
       s3 = d3.fma(d3, s3);
     }
-    out[at] = sum(s0);
-    out[at + 1] = sum(s1);
-    out[at + 2] = sum(s2);
-    out[at + 3] = sum(s3);
+    out[pos] = sum(s0);
+    out[pos + 1] = sum(s1);
+    out[pos + 2] = sum(s2);
+    out[pos + 3] = sum(s3);
   }
 
   @Override

@@ -9,7 +9,7 @@ package io.elanus.engine.index.vector.kernel;
 /// Thread-safe: stateless.
 public sealed interface VectorKernels permits SimdKernels, ScalarKernels {
   /// The fastest kernels of this process, chosen once; a constant, so calls through it inline.
-  VectorKernels BEST = KernelChoice.best();
+  VectorKernels BEST = KernelProvider.best();
 
   /// `simd-<lanes>` or `plain`, for logs.
   String name();

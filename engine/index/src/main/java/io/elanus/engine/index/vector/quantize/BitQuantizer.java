@@ -11,40 +11,42 @@ import org.jspecify.annotations.Nullable;
 /// step(i)`. RABITQ is one bit, -1 or 1, of the rotated vector; its estimates are scaled by a
 /// factor a row that makes them right on average.
 ///
-/// Trained numbers: the lows, then the steps; of RABITQ the signs of its [Rotation].
+/// Trained numbers: the lows, then the steps; of RABITQ the signs of its [HadamardRotation].
 ///
 /// Thread-safe: immutable.
 final class BitQuantizer extends Quantizer {
   private final int dim;
-  private final int used;
+  private final int encodedDim;
   private final int bits;
   private final int codeBytes;
-  private final float[] trained;
-  private final @Nullable Rotation rotation;
+  private final float[] parameters;
+  private final @Nullable HadamardRotation rotation;
 
-  BitQuantizer(Coding.Kind kind, int dim, float[] trained) {
+  BitQuantizer(Quantization.Kind kind, int dim, float[] parameters) {
     this.dim = dim;
-    this.trained = trained;
-    this.rotation = kind == Coding.Kind.RABITQ ? new Rotation(dim, trained) : null;
-    this.used = rotation == null ? dim : Rotation.padded(dim);
-    this.bits = kind == Coding.Kind.RABITQ ? 1 : kind == Coding.Kind.SQ4U ? 4 : 6;
-    this.codeBytes = codeBytes(Coding.of(kind, false), dim);
+    this.parameters = parameters;
+    this.rotation = kind == Quantization.Kind.RABITQ ? new HadamardRotation(dim, parameters) : null;
+    this.encodedDim = rotation == null ? dim : HadamardRotation.padded(dim);
+    this.bits = kind == Quantization.Kind.RABITQ ? 1 : kind == Quantization.Kind.SQ4U ? 4 : 6;
+    this.codeBytes = codeBytes(Quantization.of(kind, false), dim);
   }
 
-  static BitQuantizer rotated(int dim, long seed) {
-    return new BitQuantizer(Coding.Kind.RABITQ, dim, Rotation.randomSigns(dim, seed));
+  static BitQuantizer rabitq(int dim, long seed) {
+    return new BitQuantizer(Quantization.Kind.RABITQ, dim, HadamardRotation.randomSigns(dim, seed));
   }
 
-  static BitQuantizer train(Coding.Kind kind, RowMatrix sample, Cancellation cancellation) {
+  static BitQuantizer train(Quantization.Kind kind, RowMatrix sample, Cancellation cancellation) {
     int dim = sample.dim();
-    int levels = kind == Coding.Kind.SQ4U ? 15 : 63;
+    int levels = kind == Quantization.Kind.SQ4U ? 15 : 63;
     return new BitQuantizer(
-        kind, dim, Ranges.of(sample, cancellation, levels, kind == Coding.Kind.SQ4U));
+        kind,
+        dim,
+        QuantizationRanges.train(sample, cancellation, levels, kind == Quantization.Kind.SQ4U));
   }
 
   @Override
-  public MemorySegment trained() {
-    return MemorySegment.ofArray(trained);
+  public MemorySegment parameters() {
+    return MemorySegment.ofArray(parameters);
   }
 
   @Override
@@ -53,37 +55,37 @@ final class BitQuantizer extends Quantizer {
   }
 
   private float low(int i) {
-    return rotation == null ? trained[i] : -1;
+    return rotation == null ? parameters[i] : -1;
   }
 
   private float step(int i) {
-    return rotation == null ? trained[dim + i] : 2;
+    return rotation == null ? parameters[dim + i] : 2;
   }
 
   @Override
   public float encode(float[] vector, long to) {
     float[] values = vector;
-    float length = 0;
+    float squaredNorm = 0;
     if (rotation != null) {
-      rotation.turn(values);
+      rotation.apply(values);
     }
     int levels = (1 << bits) - 1;
-    for (int i = 0; i < used; i++) {
+    for (int i = 0; i < encodedDim; i++) {
       int level =
           rotation == null
-              ? Ranges.level(values[i], low(i), step(i), levels)
+              ? QuantizationRanges.level(values[i], low(i), step(i), levels)
               : values[i] > 0 ? 1 : 0;
-      float coded = rotation == null ? low(i) + level * step(i) : values[i];
-      length += coded * coded;
+      float decoded = rotation == null ? low(i) + level * step(i) : values[i];
+      squaredNorm += decoded * decoded;
       put(level, i, to);
     }
-    return length;
+    return squaredNorm;
   }
 
   private void put(int level, int i, long to) {
-    int at = i * bits;
-    long address = to + (at >> 3);
-    int shifted = level << (at & 7);
+    int pos = i * bits;
+    long address = to + (pos >> 3);
+    int shifted = level << (pos & 7);
     or(address, shifted);
     if (shifted > 255) {
       or(address + 1, shifted >> 8);
@@ -101,40 +103,40 @@ final class BitQuantizer extends Quantizer {
       return 1;
     }
     float sum = 0;
-    for (int i = 0; i < used; i++) {
+    for (int i = 0; i < encodedDim; i++) {
       sum += Math.abs(vector[i]);
     }
     return sum > 0 ? squaredLength / sum : 0;
   }
 
   @Override
-  public void aim(long query, CodeQuery out) {
-    out.ensure(codeBytes, used);
+  public void prepareQuery(long query, QuantizedQuery out) {
+    out.ensureCapacity(codeBytes, encodedDim);
     float[] vector = out.vector;
     java.util.Arrays.fill(vector, 0);
     NativeMemory.copyOut(query, vector, dim);
     if (rotation != null) {
-      rotation.turn(vector);
+      rotation.apply(vector);
     }
     float offset = 0;
-    for (int i = 0; i < used; i++) {
+    for (int i = 0; i < encodedDim; i++) {
       offset += vector[i] * low(i);
       vector[i] *= step(i);
     }
     out.offset = offset;
-    for (int at = 0; at < codeBytes; at++) {
-      fill(out.table, at, vector);
+    for (int pos = 0; pos < codeBytes; pos++) {
+      fillTable(out.table, pos, vector);
     }
   }
 
   /// The table of a byte: an entry is that of the value without its lowest bit, and that bit's.
-  private void fill(float[] table, int at, float[] weights) {
-    int start = 256 * at;
+  private void fillTable(float[] table, int pos, float[] weights) {
+    int start = 256 * pos;
     table[start] = 0;
     for (int bit = 0; bit < 8; bit++) {
-      int place = 8 * at + bit;
-      int i = place / bits;
-      float weight = i < used ? weights[i] * (1 << place % bits) : 0;
+      int position = 8 * pos + bit;
+      int i = position / bits;
+      float weight = i < encodedDim ? weights[i] * (1 << position % bits) : 0;
       int above = 1 << bit;
       for (int value = 0; value < above; value++) {
         table[start + above + value] = table[start + value] + weight;
@@ -143,8 +145,13 @@ final class BitQuantizer extends Quantizer {
   }
 
   @Override
-  public void products(
-      CodeQuery query, RowMatrix codes, int @Nullable [] ids, int from, int count, float[] out) {
+  public void dotProducts(
+      QuantizedQuery query,
+      RowMatrix codes,
+      int @Nullable [] ids,
+      int from,
+      int count,
+      float[] out) {
     lookUp(query, codes, codeBytes, ids, from, out, count);
   }
 }

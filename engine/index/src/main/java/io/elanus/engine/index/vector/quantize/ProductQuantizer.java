@@ -21,50 +21,51 @@ final class ProductQuantizer extends Quantizer {
   private static final int ITERATIONS = 8;
 
   private final int dim;
-  private final int parts;
-  private final int width;
+  private final int subspaces;
+  private final int subDim;
   private final int[] stageBits;
   private final int[] starts;
   private final int codeBytes;
 
   /// Off the heap: a kilobyte per dimension and stage, in every loaded segment.
-  private final MemorySegment trained;
+  private final MemorySegment codebooks;
 
   private final long address;
 
-  ProductQuantizer(Coding coding, int dim, MemorySegment trained) {
+  ProductQuantizer(Quantization quantization, int dim, MemorySegment codebooks) {
     this.dim = dim;
-    this.parts = coding.parts();
-    this.width = dim / parts;
-    this.stageBits = stageBits(coding);
-    this.starts = starts(stageBits, parts, width);
-    this.codeBytes = codeBytes(coding, dim);
-    this.trained = trained;
-    this.address = trained.address();
+    this.subspaces = quantization.subspaces();
+    this.subDim = dim / subspaces;
+    this.stageBits = stageBits(quantization);
+    this.starts = starts(stageBits, subspaces, subDim);
+    this.codeBytes = codeBytes(quantization, dim);
+    this.codebooks = codebooks;
+    this.address = codebooks.address();
   }
 
   /// The bits of each stage, at most eight.
-  private static int[] stageBits(Coding coding) {
-    int split = (coding.bits() + 7) / 8;
-    int[] bits = new int[split * coding.stages()];
+  private static int[] stageBits(Quantization quantization) {
+    int split = (quantization.bits() + 7) / 8;
+    int[] bits = new int[split * quantization.stages()];
     for (int i = 0; i < bits.length; i++) {
-      int before = i % split * coding.bits() / split;
-      bits[i] = (i % split + 1) * coding.bits() / split - before;
+      int before = i % split * quantization.bits() / split;
+      bits[i] = (i % split + 1) * quantization.bits() / split - before;
     }
     return bits;
   }
 
   /// Where in the trained numbers each code of a vector has its centroids; the end is last.
-  private static int[] starts(int[] stageBits, int parts, int width) {
-    int[] starts = new int[stageBits.length * parts + 1];
+  private static int[] starts(int[] stageBits, int subspaces, int subDim) {
+    int[] starts = new int[stageBits.length * subspaces + 1];
     for (int i = 0; i < starts.length - 1; i++) {
-      starts[i + 1] = starts[i] + (width << stageBits[i / parts]);
+      starts[i + 1] = starts[i] + (subDim << stageBits[i / subspaces]);
     }
     return starts;
   }
 
-  static long countOf(Coding coding, int dim) {
-    int[] starts = starts(stageBits(coding), coding.parts(), dim / coding.parts());
+  static long codebookFloats(Quantization quantization, int dim) {
+    int[] starts =
+        starts(stageBits(quantization), quantization.subspaces(), dim / quantization.subspaces());
     return starts[starts.length - 1];
   }
 
@@ -72,27 +73,29 @@ final class ProductQuantizer extends Quantizer {
     return 8 / bits;
   }
 
-  static int bytesUsed(Coding coding) {
+  static int bytesUsed(Quantization quantization) {
     int bytes = 0;
-    for (int bits : stageBits(coding)) {
-      bytes += (coding.parts() + perByte(bits) - 1) / perByte(bits);
+    for (int bits : stageBits(quantization)) {
+      bytes += (quantization.subspaces() + perByte(bits) - 1) / perByte(bits);
     }
     return bytes;
   }
 
-  static ProductQuantizer trained(Coding coding, RowMatrix sample, long seed, Workspace workspace) {
+  static ProductQuantizer parameters(
+      Quantization quantization, RowMatrix sample, long seed, Workspace workspace) {
     int dim = sample.dim();
-    ProductQuantizer made =
-        new ProductQuantizer(coding, dim, workspace.allocate(4 * countOf(coding, dim)));
+    ProductQuantizer quantizer =
+        new ProductQuantizer(
+            quantization, dim, workspace.allocate(4 * codebookFloats(quantization, dim)));
     try (Workspace training = workspace.phase()) {
-      Trainer trainer = made.new Trainer(sample, seed, training);
-      for (int stage = 0; stage < made.stageBits.length; stage++) {
-        for (int part = 0; part < made.parts; part++) {
-          trainer.train(stage, part);
+      Trainer trainer = quantizer.new Trainer(sample, seed, training);
+      for (int stage = 0; stage < quantizer.stageBits.length; stage++) {
+        for (int subspace = 0; subspace < quantizer.subspaces; subspace++) {
+          trainer.train(stage, subspace);
         }
       }
     }
-    return made;
+    return quantizer;
   }
 
   /// Runs k-means for one codebook at a time and leaves the residuals in the sample.
@@ -101,7 +104,7 @@ final class ProductQuantizer extends Quantizer {
     private final SplittableRandom random;
     private final Workspace workspace;
     private final MemorySegment sums;
-    private final float[] vector = new float[width];
+    private final float[] vector = new float[subDim];
     private final float[] distances = new float[256];
     private final float[] coordinates = new float[256];
 
@@ -109,61 +112,61 @@ final class ProductQuantizer extends Quantizer {
       this.sample = sample;
       this.random = new SplittableRandom(seed);
       this.workspace = workspace;
-      this.sums = workspace.allocate(8L * 256 * width);
+      this.sums = workspace.allocate(8L * 256 * subDim);
     }
 
-    void train(int stage, int part) {
+    void train(int stage, int subspace) {
       int count = 1 << stageBits[stage];
-      int start = starts[stage * parts + part];
+      int start = starts[stage * subspaces + subspace];
       for (int k = 0; k < count; k++) {
-        draw(part, start, count, k);
+        seedCentroid(subspace, start, count, k);
       }
       for (int i = 0; i < ITERATIONS; i++) {
-        iterate(part, start, count);
+        iterate(subspace, start, count);
       }
       for (int row = 0; row < sample.rows(); row++) {
-        read(row, part);
+        read(row, subspace);
         subtract(vector, 0, start, count, nearest(vector, 0, start, count, distances, coordinates));
-        NativeMemory.copy(vector, 0, sample.addressOf(row) + 4L * part * width, width);
+        NativeMemory.copy(vector, 0, sample.addressOf(row) + 4L * subspace * subDim, subDim);
       }
     }
 
-    private void read(int row, int part) {
+    private void read(int row, int subspace) {
       workspace.check();
-      NativeMemory.copyOut(sample.addressOf(row) + 4L * part * width, vector, width);
+      NativeMemory.copyOut(sample.addressOf(row) + 4L * subspace * subDim, vector, subDim);
     }
 
-    private void draw(int part, int start, int count, int k) {
-      read(random.nextInt(sample.rows()), part);
-      for (int j = 0; j < width; j++) {
+    private void seedCentroid(int subspace, int start, int count, int k) {
+      read(random.nextInt(sample.rows()), subspace);
+      for (int j = 0; j < subDim; j++) {
         NativeMemory.putFloat(addressOf(start + j * count + k), vector[j]);
       }
     }
 
-    private void iterate(int part, int start, int count) {
+    private void iterate(int subspace, int start, int count) {
       sums.fill((byte) 0);
       int[] members = new int[count];
       for (int row = 0; row < sample.rows(); row++) {
-        read(row, part);
+        read(row, subspace);
         int k = nearest(vector, 0, start, count, distances, coordinates);
         members[k]++;
-        for (int j = 0; j < width; j++) {
-          sums.setAtIndex(ValueLayout.JAVA_DOUBLE, (long) k * width + j, sum(k, j) + vector[j]);
+        for (int j = 0; j < subDim; j++) {
+          sums.setAtIndex(ValueLayout.JAVA_DOUBLE, (long) k * subDim + j, sum(k, j) + vector[j]);
         }
       }
       for (int k = 0; k < count; k++) {
         if (members[k] == 0) {
-          draw(part, start, count, k);
+          seedCentroid(subspace, start, count, k);
           continue;
         }
-        for (int j = 0; j < width; j++) {
+        for (int j = 0; j < subDim; j++) {
           NativeMemory.putFloat(addressOf(start + j * count + k), (float) (sum(k, j) / members[k]));
         }
       }
     }
 
     private double sum(int k, int j) {
-      return sums.getAtIndex(ValueLayout.JAVA_DOUBLE, (long) k * width + j);
+      return sums.getAtIndex(ValueLayout.JAVA_DOUBLE, (long) k * subDim + j);
     }
   }
 
@@ -176,7 +179,7 @@ final class ProductQuantizer extends Quantizer {
   private int nearest(
       float[] vector, int from, int start, int count, float[] distances, float[] coordinates) {
     Arrays.fill(distances, 0, count, 0);
-    for (int j = 0; j < width; j++) {
+    for (int j = 0; j < subDim; j++) {
       float value = vector[from + j];
       NativeMemory.copyOut(addressOf(start + j * count), coordinates, count);
       for (int k = 0; k < count; k++) {
@@ -192,14 +195,14 @@ final class ProductQuantizer extends Quantizer {
   }
 
   private void subtract(float[] vector, int from, int start, int count, int k) {
-    for (int j = 0; j < width; j++) {
+    for (int j = 0; j < subDim; j++) {
       vector[from + j] -= NativeMemory.floatAt(addressOf(start + j * count + k));
     }
   }
 
   @Override
-  public MemorySegment trained() {
-    return trained;
+  public MemorySegment parameters() {
+    return codebooks;
   }
 
   @Override
@@ -207,55 +210,55 @@ final class ProductQuantizer extends Quantizer {
     float[] original = Arrays.copyOf(vector, dim);
     float[] distances = new float[256];
     float[] coordinates = new float[256];
-    long at = to;
+    long pos = to;
     for (int stage = 0; stage < stageBits.length; stage++) {
       int bits = stageBits[stage];
       int perByte = perByte(bits);
-      for (int part = 0; part < parts; part++) {
-        int start = starts[stage * parts + part];
-        int k = nearest(vector, part * width, start, 1 << bits, distances, coordinates);
-        subtract(vector, part * width, start, 1 << bits, k);
-        long address = at + part / perByte;
+      for (int subspace = 0; subspace < subspaces; subspace++) {
+        int start = starts[stage * subspaces + subspace];
+        int k = nearest(vector, subspace * subDim, start, 1 << bits, distances, coordinates);
+        subtract(vector, subspace * subDim, start, 1 << bits, k);
+        long address = pos + subspace / perByte;
         int old = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, address);
-        byte value = (byte) (old | (k << (bits * (part % perByte))));
+        byte value = (byte) (old | (k << (bits * (subspace % perByte))));
         NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, address, value);
       }
-      at += (parts + perByte - 1) / perByte;
+      pos += (subspaces + perByte - 1) / perByte;
     }
-    float length = 0;
+    float squaredNorm = 0;
     for (int i = 0; i < dim; i++) {
-      float coded = original[i] - vector[i];
-      length += coded * coded;
+      float decoded = original[i] - vector[i];
+      squaredNorm += decoded * decoded;
     }
-    return length;
+    return squaredNorm;
   }
 
   @Override
-  public void aim(long query, CodeQuery out) {
-    out.ensure(codeBytes, dim);
+  public void prepareQuery(long query, QuantizedQuery out) {
+    out.ensureCapacity(codeBytes, dim);
     NativeMemory.copyOut(query, out.vector, dim);
     out.offset = 0;
     Arrays.fill(out.table, 0, 256 * codeBytes, 0);
-    int at = 0;
+    int pos = 0;
     for (int stage = 0; stage < stageBits.length; stage++) {
       int perByte = perByte(stageBits[stage]);
-      for (int part = 0; part < parts; part++) {
-        int shift = stageBits[stage] * (part % perByte);
-        fill(out, stage, part, 256 * (at + part / perByte), shift);
+      for (int subspace = 0; subspace < subspaces; subspace++) {
+        int shift = stageBits[stage] * (subspace % perByte);
+        fillTable(out, stage, subspace, 256 * (pos + subspace / perByte), shift);
       }
-      at += (parts + perByte - 1) / perByte;
+      pos += (subspaces + perByte - 1) / perByte;
     }
   }
 
   /// Adds what a part's code, `shift` bits up in its byte, contributes to each value of the byte.
-  private void fill(CodeQuery out, int stage, int part, int table, int shift) {
+  private void fillTable(QuantizedQuery out, int stage, int subspace, int table, int shift) {
     int count = 1 << stageBits[stage];
-    int start = starts[stage * parts + part];
-    float[] products = out.partProducts;
+    int start = starts[stage * subspaces + subspace];
+    float[] products = out.subspaceProducts;
     Arrays.fill(products, 0, count, 0);
-    for (int j = 0; j < width; j++) {
-      float value = out.vector[part * width + j];
-      float[] coordinates = out.numbers(addressOf(start + j * count), count);
+    for (int j = 0; j < subDim; j++) {
+      float value = out.vector[subspace * subDim + j];
+      float[] coordinates = out.copyFloats(addressOf(start + j * count), count);
       for (int k = 0; k < count; k++) {
         products[k] += value * coordinates[k];
       }
@@ -270,8 +273,13 @@ final class ProductQuantizer extends Quantizer {
   }
 
   @Override
-  public void products(
-      CodeQuery query, RowMatrix codes, int @Nullable [] ids, int from, int count, float[] out) {
+  public void dotProducts(
+      QuantizedQuery query,
+      RowMatrix codes,
+      int @Nullable [] ids,
+      int from,
+      int count,
+      float[] out) {
     lookUp(query, codes, codeBytes, ids, from, out, count);
   }
 }

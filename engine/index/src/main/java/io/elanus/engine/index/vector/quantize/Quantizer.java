@@ -15,67 +15,69 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
   /// Trains a quantizer whose codebooks live in `workspace`.
   ///
   /// @param sample at least one float32 vector; overwritten by the training
-  public static Quantizer train(Coding coding, RowMatrix sample, long seed, Workspace workspace) {
-    return switch (coding.kind()) {
-      case SQ4U, SQ6 -> BitQuantizer.train(coding.kind(), sample, workspace.cancellation());
+  public static Quantizer train(
+      Quantization quantization, RowMatrix sample, long seed, Workspace workspace) {
+    return switch (quantization.kind()) {
+      case SQ4U, SQ6 -> BitQuantizer.train(quantization.kind(), sample, workspace.cancellation());
       case SQ8, FP16, BF16 ->
-          ScalarQuantizer.train(coding.kind(), sample, workspace.cancellation());
-      case PQ -> ProductQuantizer.trained(coding, sample, seed, workspace);
-      case RABITQ -> BitQuantizer.rotated(sample.dim(), seed);
+          ScalarQuantizer.train(quantization.kind(), sample, workspace.cancellation());
+      case PQ -> ProductQuantizer.parameters(quantization, sample, seed, workspace);
+      case RABITQ -> BitQuantizer.rabitq(sample.dim(), seed);
     };
   }
 
   /// Returns the heap that the lookup table of one query takes.
-  public static long queryTableBytes(Coding coding, int dim) {
-    return switch (coding.kind()) {
+  public static long queryTableBytes(Quantization quantization, int dim) {
+    return switch (quantization.kind()) {
       case SQ8, FP16, BF16 -> 0;
-      case SQ4U, SQ6, PQ, RABITQ -> 256L * Float.BYTES * codeBytes(coding, dim);
+      case SQ4U, SQ6, PQ, RABITQ -> 256L * Float.BYTES * codeBytes(quantization, dim);
     };
   }
 
-  /// One that was stored as its [#trained] numbers, which are native and must outlive it.
-  public static Quantizer of(Coding coding, int dim, MemorySegment trained) {
+  /// One that was stored as its [#parameters] numbers, which are native and must outlive it.
+  public static Quantizer of(Quantization quantization, int dim, MemorySegment parameters) {
 
-    return switch (coding.kind()) {
+    return switch (quantization.kind()) {
       case SQ4U, SQ6, RABITQ ->
-          new BitQuantizer(coding.kind(), dim, trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
+          new BitQuantizer(
+              quantization.kind(), dim, parameters.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
       case SQ8, FP16, BF16 ->
           new ScalarQuantizer(
-              coding.kind(), dim, trained.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
-      case PQ -> new ProductQuantizer(coding, dim, trained);
+              quantization.kind(), dim, parameters.toArray(ValueLayout.JAVA_FLOAT_UNALIGNED));
+      case PQ -> new ProductQuantizer(quantization, dim, parameters);
     };
   }
 
-  /// How many numbers [#trained] has.
-  public static long trainedCount(Coding coding, int dim) {
-    return switch (coding.kind()) {
+  /// How many numbers [#parameters] has.
+  public static long parameterCount(Quantization quantization, int dim) {
+    return switch (quantization.kind()) {
       case SQ4U, SQ6, SQ8, FP16, BF16 -> 2L * dim;
-      case PQ -> ProductQuantizer.countOf(coding, dim);
-      case RABITQ -> Rotation.signCount(dim);
+      case PQ -> ProductQuantizer.codebookFloats(quantization, dim);
+      case RABITQ -> HadamardRotation.signCount(dim);
     };
   }
 
   /// Bytes of a code, a multiple of 4.
-  public static int codeBytes(Coding coding, int dim) {
+  public static int codeBytes(Quantization quantization, int dim) {
     int bits =
-        switch (coding.kind()) {
+        switch (quantization.kind()) {
           case SQ4U -> 4 * dim;
           case SQ6 -> 6 * dim;
           case SQ8 -> 8 * dim;
           case FP16, BF16 -> 16 * dim;
-          case PQ -> 8 * ProductQuantizer.bytesUsed(coding);
-          case RABITQ -> Rotation.padded(dim);
+          case PQ -> 8 * ProductQuantizer.bytesUsed(quantization);
+          case RABITQ -> HadamardRotation.padded(dim);
         };
     return (bits + 31) / 32 * 4;
   }
 
   /// Numbers that a vector to be coded must have room for; those beyond its dimension are 0.
   public static int paddedDim(int dim) {
-    return Rotation.padded(dim);
+    return HadamardRotation.padded(dim);
   }
 
   /// What was learned, to be stored.
-  public abstract MemorySegment trained();
+  public abstract MemorySegment parameters();
 
   /// Whether estimates want a factor a row, see [#scale].
   public boolean isScaled() {
@@ -93,17 +95,22 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
   }
 
   /// Prepares estimates for a query of float32 numbers.
-  public abstract void aim(long query, CodeQuery out);
+  public abstract void prepareQuery(long query, QuantizedQuery out);
 
   /// `out[i]` = estimated product of the query and code `ids[i]`, or `from + i` without ids, before
   /// factors. `codes` has its rows at any stride; `out` has room for a multiple of 4.
-  public abstract void products(
-      CodeQuery query, RowMatrix codes, int @Nullable [] ids, int from, int count, float[] out);
+  public abstract void dotProducts(
+      QuantizedQuery query,
+      RowMatrix codes,
+      int @Nullable [] ids,
+      int from,
+      int count,
+      float[] out);
 
   /// Sums of table entries, one for each of the `bytes` of a code. Codes are copied to the heap
   /// first, where the loop over them is compiled to little more than its loads.
   static void lookUp(
-      CodeQuery query,
+      QuantizedQuery query,
       RowMatrix codes,
       int bytes,
       int @Nullable [] ids,
@@ -112,7 +119,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
       int count) {
     int words = bytes / 4;
     int stride = ids == null ? (int) codes.strideBytes() / 4 : words;
-    int[] copied = query.copy(stride * count);
+    int[] copied = query.codeBuffer(stride * count);
     if (ids == null) {
       NativeMemory.copyOut(codes.addressOf(from), copied, 0, stride * count);
     } else {
@@ -130,9 +137,9 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
     float odd = 0;
     for (int w = 0; w < words; w++) {
       int code = codes[from + w];
-      int at = 1024 * w;
-      even += table[at + (code & 255)] + table[at + 256 + (code >>> 8 & 255)];
-      odd += table[at + 512 + (code >>> 16 & 255)] + table[at + 768 + (code >>> 24)];
+      int pos = 1024 * w;
+      even += table[pos + (code & 255)] + table[pos + 256 + (code >>> 8 & 255)];
+      odd += table[pos + 512 + (code >>> 16 & 255)] + table[pos + 768 + (code >>> 24)];
     }
     return even + odd;
   }

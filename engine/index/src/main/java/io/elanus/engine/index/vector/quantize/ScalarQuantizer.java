@@ -20,24 +20,24 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: immutable.
 final class ScalarQuantizer extends Quantizer {
   /// A stored byte is the level less this.
-  private static final int MIDDLE = 128;
+  private static final int BIAS = 128;
 
   private static final ValueLayout.OfShort SHORT =
       ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  private final Coding.Kind kind;
+  private final Quantization.Kind kind;
   private final int dim;
-  private final float[] trained;
+  private final float[] parameters;
   private final NarrowKernels kernels;
 
-  ScalarQuantizer(Coding.Kind kind, int dim, float[] trained) {
+  ScalarQuantizer(Quantization.Kind kind, int dim, float[] parameters) {
     this.kind = kind;
     this.dim = dim;
-    this.trained = trained;
+    this.parameters = parameters;
     this.kernels = Objects.requireNonNull(NarrowKernels.of(typeOf(kind)));
   }
 
-  private static DataType typeOf(Coding.Kind kind) {
+  private static DataType typeOf(Quantization.Kind kind) {
     return switch (kind) {
       case FP16 -> DataType.FLOAT16_VECTOR;
       case BF16 -> DataType.BFLOAT16_VECTOR;
@@ -45,37 +45,39 @@ final class ScalarQuantizer extends Quantizer {
     };
   }
 
-  static ScalarQuantizer train(Coding.Kind kind, RowMatrix sample, Cancellation cancellation) {
+  static ScalarQuantizer train(
+      Quantization.Kind kind, RowMatrix sample, Cancellation cancellation) {
     int dim = sample.dim();
-    if (kind == Coding.Kind.SQ8) {
-      return new ScalarQuantizer(kind, dim, Ranges.of(sample, cancellation, 255, false));
+    if (kind == Quantization.Kind.SQ8) {
+      return new ScalarQuantizer(
+          kind, dim, QuantizationRanges.train(sample, cancellation, 255, false));
     }
-    float[] trained = new float[2 * dim];
-    Arrays.fill(trained, dim, 2 * dim, 1);
-    return new ScalarQuantizer(kind, dim, trained);
+    float[] parameters = new float[2 * dim];
+    Arrays.fill(parameters, dim, 2 * dim, 1);
+    return new ScalarQuantizer(kind, dim, parameters);
   }
 
   @Override
-  public MemorySegment trained() {
-    return MemorySegment.ofArray(trained);
+  public MemorySegment parameters() {
+    return MemorySegment.ofArray(parameters);
   }
 
   @Override
   public float encode(float[] vector, long to) {
-    float length = 0;
+    float squaredNorm = 0;
     for (int i = 0; i < dim; i++) {
-      float coded = put(vector[i], i, to);
-      length += coded * coded;
+      float decoded = put(vector[i], i, to);
+      squaredNorm += decoded * decoded;
     }
-    return length;
+    return squaredNorm;
   }
 
   /// Writes one number and answers what it stands for.
   private float put(float value, int i, long to) {
     return switch (kind) {
       case FP16 -> {
-        float held = Math.clamp(value, -65504f, 65504f);
-        short half = Float.floatToFloat16(held);
+        float clamped = Math.clamp(value, -65504f, 65504f);
+        short half = Float.floatToFloat16(clamped);
         NativeMemory.ALL.set(SHORT, to + 2L * i, half);
         yield Float.float16ToFloat(half);
       }
@@ -86,30 +88,35 @@ final class ScalarQuantizer extends Quantizer {
         yield Float.intBitsToFloat(rounded);
       }
       default -> {
-        int level = Ranges.level(value, trained[i], trained[dim + i], 255);
-        NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, to + i, (byte) (level - MIDDLE));
-        yield trained[i] + level * trained[dim + i];
+        int level = QuantizationRanges.level(value, parameters[i], parameters[dim + i], 255);
+        NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, to + i, (byte) (level - BIAS));
+        yield parameters[i] + level * parameters[dim + i];
       }
     };
   }
 
   @Override
-  public void aim(long query, CodeQuery out) {
+  public void prepareQuery(long query, QuantizedQuery out) {
     out.ensureWeights(dim);
     long weights = out.weights.address();
     float offset = 0;
-    int middle = kind == Coding.Kind.SQ8 ? MIDDLE : 0;
+    int bias = kind == Quantization.Kind.SQ8 ? BIAS : 0;
     for (int i = 0; i < dim; i++) {
       float value = NativeMemory.floatAt(query + 4L * i);
-      offset += value * (trained[i] + middle * trained[dim + i]);
-      NativeMemory.putFloat(weights + 4L * i, value * trained[dim + i]);
+      offset += value * (parameters[i] + bias * parameters[dim + i]);
+      NativeMemory.putFloat(weights + 4L * i, value * parameters[dim + i]);
     }
     out.offset = offset;
   }
 
   @Override
-  public void products(
-      CodeQuery query, RowMatrix codes, int @Nullable [] ids, int from, int count, float[] out) {
+  public void dotProducts(
+      QuantizedQuery query,
+      RowMatrix codes,
+      int @Nullable [] ids,
+      int from,
+      int count,
+      float[] out) {
     kernels.dots(query.weights.address(), new NarrowKernels.Rows(codes, ids, from, count), out);
     float offset = query.offset;
     for (int i = 0; i < count; i++) {

@@ -1,5 +1,5 @@
-/// Short codes for vectors, the same for inverted lists and graphs. [Coding] says which,
-/// [Quantizer] turns vectors into codes and scores codes against an aimed query ([CodeQuery]).
+/// Short codes for vectors, the same for inverted lists and graphs. [Quantization] says which,
+/// [Quantizer] turns vectors into codes and scores codes against an aimed query ([QuantizedQuery]).
 /// Kinds: [ScalarQuantizer] (narrower numbers), [BitQuantizer] (few bits a dimension, one of them
 /// RaBitQ), [ProductQuantizer] (PQ and PRQ).
 @NullMarked

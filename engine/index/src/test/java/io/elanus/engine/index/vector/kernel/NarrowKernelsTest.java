@@ -18,12 +18,12 @@ class NarrowKernelsTest {
 
   @Test
   void everyHalfPrecisionNumberIsWidenedExactly() {
-    widensEvery(DataType.FLOAT16_VECTOR, 1 << 16);
-    widensEvery(DataType.BFLOAT16_VECTOR, 1 << 16);
-    widensEvery(DataType.INT8_VECTOR, 1 << 8);
+    assertWidensAllValues(DataType.FLOAT16_VECTOR, 1 << 16);
+    assertWidensAllValues(DataType.BFLOAT16_VECTOR, 1 << 16);
+    assertWidensAllValues(DataType.INT8_VECTOR, 1 << 8);
   }
 
-  private static void widensEvery(DataType type, int values) {
+  private static void assertWidensAllValues(DataType type, int values) {
     int bytes = type.widthBytes(1);
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment stored = arena.allocate((long) bytes * values);
@@ -60,7 +60,7 @@ class NarrowKernelsTest {
       NarrowKernels best = Objects.requireNonNull(NarrowKernels.of(type));
       for (int dim : new int[] {1, 2, 7, 15, 16, 17, 31, 32, 33, 100, 129, 768}) {
         check(type, best, dim, random);
-        check(type, new PlainNarrowKernels(type), dim, random);
+        check(type, new ScalarNarrowKernels(type), dim, random);
       }
     }
   }
@@ -92,10 +92,10 @@ class NarrowKernelsTest {
         kernels.dots(
             query.address(), new NarrowKernels.Rows(matrix, null, rows - count, count), block);
         for (int i = 0; i < count; i++) {
-          String where = type + " dim " + dim + " row " + i + " of " + count;
-          assertNear(where, dots[i], query, values[ids[i]], false);
-          assertNear(where, distances[i], query, values[ids[i]], true);
-          assertNear(where, block[i], query, values[rows - count + i], false);
+          String description = type + " dim " + dim + " row " + i + " of " + count;
+          assertNear(description, dots[i], query, values[ids[i]], false);
+          assertNear(description, distances[i], query, values[ids[i]], true);
+          assertNear(description, block[i], query, values[rows - count + i], false);
         }
       }
     }
@@ -116,15 +116,15 @@ class NarrowKernelsTest {
         yield Float.intBitsToFloat(half << 16);
       }
       default -> {
-        byte whole = (byte) random.nextInt(256);
-        memory.set(ValueLayout.JAVA_BYTE, row + i, whole);
-        yield whole;
+        byte int8 = (byte) random.nextInt(256);
+        memory.set(ValueLayout.JAVA_BYTE, row + i, int8);
+        yield int8;
       }
     };
   }
 
   private static void assertNear(
-      String where, float got, MemorySegment query, float[] row, boolean isL2) {
+      String description, float actual, MemorySegment query, float[] row, boolean isL2) {
     double expected = 0;
     double size = 0;
     for (int i = 0; i < row.length; i++) {
@@ -133,6 +133,6 @@ class NarrowKernelsTest {
       expected += term;
       size += Math.abs(term);
     }
-    assertThat((double) got).as(where).isCloseTo(expected, within(1e-6 * size + 1e-9));
+    assertThat((double) actual).as(description).isCloseTo(expected, within(1e-6 * size + 1e-9));
   }
 }

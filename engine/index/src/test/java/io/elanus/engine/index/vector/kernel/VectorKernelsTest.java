@@ -73,24 +73,28 @@ class VectorKernelsTest {
           kernels.squaredL2Block(query, rows, 2, count - 2, blockDistances);
 
           for (int i = 0; i < count; i++) {
-            String where = kernels.name() + " dim " + dim + " row " + i;
+            String description = kernels.name() + " dim " + dim + " row " + i;
             long row = rows.addressOf(ids[i]);
             double eps = 1e-5 * dim + 1e-6;
-            assertThat((double) dots[i]).as(where).isCloseTo(dot(query, row, dim), within(eps));
-            assertThat((double) distances[i]).as(where).isCloseTo(l2(query, row, dim), within(eps));
+            assertThat((double) dots[i])
+                .as(description)
+                .isCloseTo(dot(query, row, dim), within(eps));
+            assertThat((double) distances[i])
+                .as(description)
+                .isCloseTo(l2(query, row, dim), within(eps));
             assertThat((double) kernels.dot(query, row, dim))
-                .as(where)
+                .as(description)
                 .isCloseTo(dot(query, row, dim), within(eps));
             assertThat((double) kernels.squaredL2(query, row, dim))
-                .as(where)
+                .as(description)
                 .isCloseTo(l2(query, row, dim), within(eps));
             if (i < count - 2) {
               long blockRow = rows.addressOf(2 + i);
               assertThat((double) blockDots[i])
-                  .as(where)
+                  .as(description)
                   .isCloseTo(dot(query, blockRow, dim), within(eps));
               assertThat((double) blockDistances[i])
-                  .as(where)
+                  .as(description)
                   .isCloseTo(l2(query, blockRow, dim), within(eps));
             }
           }
@@ -105,17 +109,17 @@ class VectorKernelsTest {
   }
 
   @Test
-  void plainKernelsAgreeWithDoubleSumsForEveryDimension() {
+  void scalarKernelsAgreeWithDoubleSumsForEveryDimension() {
     checkAgainstDoubles(new ScalarKernels());
   }
 
   @Test
-  void theBestKernelsAreSimdWhenTheModuleIsThere() {
+  void selectsSimdWhenVectorModuleIsPresent() {
     assertThat(VectorKernels.BEST.name()).startsWith("simd-");
   }
 
   @Test
-  void withoutTheModuleTheProcessRunsOnPlainKernels() throws Exception {
+  void fallsBackToScalarWithoutVectorModule() throws Exception {
     String java =
         System.getProperty("java.home") + File.separator + "bin" + File.separator + "java";
     Process process =

@@ -1,0 +1,110 @@
+package io.elanus.engine.index.vector;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.VectorOrdinals;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
+
+/// An exact search through rows that lie in several columns, one after another: those of a growing
+/// segment. Scores are those of [FlatIndex], [SparseIndex] and [MinHashIndex].
+///
+/// Confined to the caller; the columns' memory must stay open until [#scan] has returned.
+public final class ChunkScanner {
+  private static final int QUERY_BATCH_SIZE = 64;
+
+  private final Column queries;
+  private final MetricType metric;
+  private final SearchParams params;
+  private final TopK[] outs;
+
+  /// Query `q` is row `q` of `queries`, with its result in `outs[q]`, which the caller resets
+  /// before and finishes after.
+  public ChunkScanner(Column queries, MetricType metric, SearchParams params, TopK[] outs) {
+    this.queries = queries;
+    this.metric = metric;
+    this.params = params;
+    this.outs = outs;
+  }
+
+  /// Offers rows to the results of the queries `from .. to`; null for `filter`, which is about the
+  /// whole segment, means all of them.
+  public void scan(Rows chunk, int from, int to, @Nullable RowSet filter) {
+    if (chunk.vectors.type() == DataType.SPARSE_FLOAT_VECTOR) {
+      scanSparse(chunk, from, to, filter);
+      return;
+    }
+    VectorOrdinals ordinals = chunk.vectors.places();
+    if (ordinals != null) {
+      scanNullable(chunk, ordinals, from, to, filter);
+      return;
+    }
+    if (metric == MetricType.MHJACCARD) {
+      MinHashSignatures signatures = new MinHashSignatures(chunk.vectors, params.bands());
+      for (int q = from; q < to; q++) {
+        MemorySegment query = queries.sliceAt(q);
+        signatures.scan(query, chunk.firstRow, params.bands().scoreByJaccard(), filter, outs[q]);
+      }
+      return;
+    }
+    MemorySegment norms = metric == MetricType.COSINE ? chunk.norms : null;
+    VectorRows vectors = VectorRows.of(chunk.vectors, metric, norms);
+    SearchScratch scratch = SearchScratch.POOL.acquire();
+    try {
+      for (int q = from; q < to; q += QUERY_BATCH_SIZE) {
+        scratch.queries.set(vectors, queries, q, Math.min(QUERY_BATCH_SIZE, to - q), outs);
+        ExactScan.scan(vectors, chunk.firstRow, params, filter, scratch);
+        scratch.queries.clear();
+      }
+    } finally {
+      vectors.keepAlive();
+    }
+    SearchScratch.POOL.release(scratch);
+  }
+
+  /// Scans the vectors alone, then gives the hits the numbers of their rows.
+  private void scanNullable(
+      Rows chunk, VectorOrdinals ordinals, int from, int to, @Nullable RowSet filter) {
+    RowSet accepted =
+        filter == null
+            ? null
+            : RowSet.of(ordinals.placesOf(filter.words(), chunk.firstRow >> 6), ordinals.count());
+    TopK[] found = new TopK[outs.length];
+    for (int q = from; q < to; q++) {
+      found[q] = new TopK();
+      found[q].reset(outs[q].k(), metric);
+    }
+    new ChunkScanner(queries, metric, params, found)
+        .scan(new Rows(chunk.vectors.vectors(), chunk.norms, 0), from, to, accepted);
+    for (int q = from; q < to; q++) {
+      for (int i = 0; i < found[q].size(); i++) {
+        int row = chunk.firstRow + ordinals.rowAt(found[q].rowAt(i));
+        outs[q].offer(row, found[q].scoreAt(i));
+      }
+      for (int ordinal : found[q].tied()) {
+        outs[q].offer(chunk.firstRow + ordinals.rowAt(ordinal), found[q].worstScore());
+      }
+    }
+  }
+
+  private void scanSparse(Rows chunk, int from, int to, @Nullable RowSet filter) {
+    SparseRows vectors = SparseRows.of(chunk.vectors);
+    SparseScratch scratch = SparseScratch.POOL.acquire();
+    try {
+      for (int q = from; q < to; q++) {
+        scratch.query.set(queries, q, params.sparse().dropRatio());
+        vectors.scan(scratch.query, chunk.firstRow, params, filter, outs[q]);
+      }
+    } finally {
+      vectors.keepAlive();
+    }
+    SparseScratch.POOL.release(scratch);
+  }
+
+  /// The rows from `firstRow` on, a multiple of 64, of a segment: native vectors and, where
+  /// [NormWriter#isNeeded], their inverse norms.
+  ///
+  /// Immutable.
+  public record Rows(Column vectors, @Nullable MemorySegment norms, int firstRow) {}
+}

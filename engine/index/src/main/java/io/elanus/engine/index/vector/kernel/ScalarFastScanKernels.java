@@ -1,0 +1,54 @@
+package io.elanus.engine.index.vector.kernel;
+
+import java.lang.foreign.ValueLayout;
+
+/// The twin of [SimdFastScanKernels] without the incubator module.
+///
+/// Thread-safe: stateless.
+public final class ScalarFastScanKernels implements FastScanKernels {
+  @Override
+  public int scoreGroup(Group group, byte[] table, int floor, short[] out, int pos) {
+    for (int v = 0; v < 16; v++) {
+      out[pos + v] = 0;
+    }
+    for (int s = 0; s < group.subspaces(); s += 2) {
+      long row = group.codes() + 8L * s;
+      for (int v = 0; v < 16; v++) {
+        int code = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + FastScanKernels.laneOf(v));
+        int sum = table[16 * s + (code & 15)] + table[16 * s + 16 + (code >> 4 & 15)];
+        out[pos + v] += (short) sum;
+      }
+    }
+    int above = 0;
+    for (int v = 0; v < 16; v++) {
+      above |= out[pos + v] > floor ? 1 << v : 0;
+    }
+    return above;
+  }
+
+  @Override
+  public float computePartialScores(
+      float[] query, float[] centroids, int subDim, boolean isL2, float[] partialScores) {
+    float widest = 0;
+    for (int s = 0; s * subDim < query.length; s++) {
+      int pos = 16 * s;
+      java.util.Arrays.fill(partialScores, pos, pos + 16, 0);
+      for (int x = s * subDim; x < (s + 1) * subDim; x++) {
+        for (int k = 0; k < 16; k++) {
+          float c = centroids[16 * x + k];
+          float d = query[x] - c;
+          partialScores[pos + k] += isL2 ? -d * d : query[x] * c;
+        }
+      }
+      float low = Float.POSITIVE_INFINITY;
+      for (int k = 0; k < 16; k++) {
+        low = Math.min(low, partialScores[pos + k]);
+      }
+      for (int k = 0; k < 16; k++) {
+        partialScores[pos + k] -= low;
+        widest = Math.max(widest, partialScores[pos + k]);
+      }
+    }
+    return widest;
+  }
+}

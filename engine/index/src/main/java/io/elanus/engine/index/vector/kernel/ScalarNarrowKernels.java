@@ -1,0 +1,64 @@
+package io.elanus.engine.index.vector.kernel;
+
+import io.elanus.base.schema.DataType;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+
+/// The twin of the SIMD forms without the incubator module, and for vectors shorter than one of
+/// their registers.
+///
+/// Thread-safe: stateless.
+final class ScalarNarrowKernels extends NarrowKernels {
+  private static final ValueLayout.OfShort SHORT =
+      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private final DataType type;
+
+  ScalarNarrowKernels(DataType type) {
+    this.type = type;
+  }
+
+  private static short shortAt(long address) {
+    return NativeMemory.ALL.get(SHORT, address);
+  }
+
+  private float elementAt(long row, int i) {
+    return switch (type) {
+      case FLOAT16_VECTOR -> Float.float16ToFloat(shortAt(row + 2L * i));
+      case BFLOAT16_VECTOR -> Float.intBitsToFloat(shortAt(row + 2L * i) << 16);
+      default -> NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + i);
+    };
+  }
+
+  @Override
+  void dot4(long query, Rows rows, int pos, float[] out) {
+    for (int r = pos; r < pos + 4; r++) {
+      long row = rows.addressOf(r);
+      float sum = 0;
+      for (int i = 0; i < rows.matrix().dim(); i++) {
+        sum += NativeMemory.floatAt(query + 4L * i) * elementAt(row, i);
+      }
+      out[r] = sum;
+    }
+  }
+
+  @Override
+  void squaredL2x4(long query, Rows rows, int pos, float[] out) {
+    for (int r = pos; r < pos + 4; r++) {
+      long row = rows.addressOf(r);
+      float sum = 0;
+      for (int i = 0; i < rows.matrix().dim(); i++) {
+        float d = NativeMemory.floatAt(query + 4L * i) - elementAt(row, i);
+        sum += d * d;
+      }
+      out[r] = sum;
+    }
+  }
+
+  @Override
+  public void widen(long from, int dim, long to) {
+    for (int i = 0; i < dim; i++) {
+      NativeMemory.putFloat(to + 4L * i, elementAt(from, i));
+    }
+  }
+}

@@ -1,0 +1,50 @@
+package io.elanus.engine.index.vector.quantize;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
+import java.util.Arrays;
+
+/// Ranges of the numbers in each dimension, cut into equal steps. The outermost few of a sample
+/// don't count: one outlier would make the steps of all others coarse.
+///
+/// Thread-safe: stateless.
+final class QuantizationRanges {
+  /// One of so many values may lie outside at either end.
+  private static final int VALUES_PER_OUTLIER = 2000;
+
+  private QuantizationRanges() {}
+
+  /// The lows of all dimensions, then their steps; the same for all when `isUniform`.
+  static float[] train(RowMatrix sample, Cancellation cancellation, int levels, boolean isUniform) {
+    int dim = sample.dim();
+    float[] trained = new float[2 * dim];
+    float[] values = new float[sample.rows()];
+    float min = Float.POSITIVE_INFINITY;
+    float max = Float.NEGATIVE_INFINITY;
+    for (int i = 0; i < dim; i++) {
+      for (int row = 0; row < sample.rows(); row++) {
+        values[row] = NativeMemory.floatAt(sample.addressOf(row) + 4L * i);
+      }
+      cancellation.check();
+      Arrays.sort(values);
+      int outliers = values.length / VALUES_PER_OUTLIER;
+      float low = values[outliers];
+      float high = values[values.length - 1 - outliers];
+      trained[i] = low;
+      trained[dim + i] = (high - low) / levels;
+      min = Math.min(min, low);
+      max = Math.max(max, high);
+    }
+    if (isUniform) {
+      Arrays.fill(trained, 0, dim, min);
+      Arrays.fill(trained, dim, 2 * dim, (max - min) / levels);
+    }
+    return trained;
+  }
+
+  /// The nearest level of a value.
+  static int level(float value, float low, float step, int levels) {
+    return step > 0 ? Math.clamp(Math.round((value - low) / step), 0, levels) : 0;
+  }
+}

@@ -1,0 +1,179 @@
+package io.elanus.engine.segment;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.eval.GroupKey;
+import io.elanus.engine.index.vector.RowSet;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.ObjIntConsumer;
+import java.util.stream.IntStream;
+
+/// Which group each row of a segment is in, as a number a row. Rows never change, so each is looked
+/// at once.
+///
+/// The dictionary of groups is bounded. A row whose group did not fit has a negative hash instead
+/// of a number, and its value is read again when that hash is asked for.
+///
+/// Thread-safe: by its own lock; numbers that were given out are not written again.
+final class GroupOrdinals {
+  private static final int BATCH_ROWS = 4096;
+  private static final long DICTIONARY_BYTES = 128 << 10;
+  private static final int ENTRY_BYTES = 56;
+
+  private final Segment segment;
+  private final GroupKey key;
+
+  @GuardedBy("this")
+  private final Map<Object, Integer> dictionary = new HashMap<>();
+
+  @GuardedBy("this")
+  private int[] groups = {};
+
+  @GuardedBy("this")
+  private int loadedRows;
+
+  @GuardedBy("this")
+  private long dictionaryBytes;
+
+  private GroupOrdinals(Segment segment, GroupKey key) {
+    this.segment = segment;
+    this.key = key;
+  }
+
+  /// The groups of a segment's rows, for as long as the segment is held.
+  static GroupOrdinals of(Segment segment, GroupKey key) {
+    return switch (segment) {
+      case SealedSegment sealed -> sealed.groups.of(segment, key);
+      case GrowingSegment growing -> growing.groups.of(segment, key);
+    };
+  }
+
+  /// The rows of `selection` that are in one of `values`, or with `exclude` those in none.
+  Selection narrow(Selection selection, Set<Object> values, boolean exclude) {
+    int[] groupOf;
+    BitSet marked = new BitSet();
+    IntStream.Builder overflow = IntStream.builder();
+    synchronized (this) {
+      loadUpTo(selection.bound());
+      groupOf = groups;
+      for (Object group : values) {
+        Integer ordinal = dictionary.get(group);
+        if (ordinal != null) {
+          marked.set(ordinal);
+        } else {
+          overflow.add(hashOf(group));
+        }
+      }
+    }
+    RowSet set = selection.asSet();
+    long[] words = set == null ? RowSet.all(selection.bound()).words() : set.words().clone();
+    int[] hashes = overflow.build().sorted().toArray();
+    BitSet lowBits = new BitSet();
+    Arrays.stream(hashes).forEach(hash -> lowBits.set(hash & 0xFFFF));
+    IntStream.Builder candidates = IntStream.builder();
+    for (int w = 0; w < words.length; w++) {
+      for (long bits = words[w]; bits != 0; bits &= bits - 1) {
+        int row = (w << 6) + Long.numberOfTrailingZeros(bits);
+        int group = groupOf[row];
+        if (group < 0 && lowBits.get(group & 0xFFFF) && Arrays.binarySearch(hashes, group) >= 0) {
+          candidates.add(row);
+        } else if ((group >= 0 && marked.get(group)) == exclude) {
+          words[w] ^= 1L << row;
+        }
+      }
+    }
+    int[] rows = candidates.build().toArray();
+    forEachValue(
+        rows,
+        (value, i) -> {
+          if (values.contains(value) == exclude) {
+            words[rows[i] >> 6] ^= 1L << rows[i];
+          }
+        });
+    return Selection.of(RowSet.of(words, selection.bound()));
+  }
+
+  private static int hashOf(Object group) {
+    return group.hashCode() | Integer.MIN_VALUE;
+  }
+
+  private static long sizeBytes(Object group) {
+    return group instanceof String text ? 48 + 2L * text.length() : 24;
+  }
+
+  private synchronized void append(Object value) {
+    Integer ordinal = dictionary.get(value);
+    if (ordinal == null && dictionaryBytes < DICTIONARY_BYTES) {
+      ordinal = dictionary.size();
+      dictionary.put(value, ordinal);
+      dictionaryBytes += ENTRY_BYTES + sizeBytes(value);
+    }
+    groups[loadedRows++] = ordinal == null ? hashOf(value) : ordinal;
+  }
+
+  private void forEachValue(int[] rows, ObjIntConsumer<Object> action) {
+    RowBatches.forEach(
+        segment,
+        rows,
+        key.fields(),
+        (batch, from) -> {
+          Column column = key.valuesOf(field -> Objects.requireNonNull(batch.column(field.id())));
+          for (int i = 0; i < batch.rows(); i++) {
+            action.accept(GroupKey.valueAt(column, i), from + i);
+          }
+        });
+  }
+
+  @GuardedBy("this")
+  private void loadUpTo(int bound) {
+    if (groups.length < bound) {
+      groups = Arrays.copyOf(groups, Math.max(bound, Math.min(segment.rows(), 2 * groups.length)));
+    }
+    while (loadedRows < bound) {
+      int[] rows = new int[Math.min(BATCH_ROWS, bound - loadedRows)];
+      for (int i = 0; i < rows.length; i++) {
+        rows[i] = loadedRows + i;
+      }
+      forEachValue(rows, (value, _) -> append(value));
+    }
+  }
+
+  /// The groups of rows, as [GroupKey#valueAt] has them.
+  static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
+    var fetched = segment.fetch(rows, key.fields());
+    var column = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));
+    WorkScope.reserve(GroupKey.boxedBytes(column));
+    Object[] values = new Object[rows.length];
+    for (int i = 0; i < values.length; i++) {
+      values[i] = GroupKey.valueAt(column, i);
+    }
+    return values;
+  }
+
+  /// The groups of a segment's rows by the last keys that were asked for.
+  ///
+  /// Thread-safe: by its own lock.
+  static final class Cache {
+    private static final int MAX_ENTRIES = 2;
+
+    @GuardedBy("this")
+    private final Map<GroupKey, GroupOrdinals> byKey = new LinkedHashMap<>(4, 0.75f, true);
+
+    synchronized GroupOrdinals of(Segment segment, GroupKey key) {
+      // Rows that a search may not see must not fail it.
+      GroupKey lenient = new GroupKey(key.field(), key.path(), key.jsonType(), false, key.others());
+      GroupOrdinals groups = byKey.computeIfAbsent(lenient, k -> new GroupOrdinals(segment, k));
+      if (byKey.size() > MAX_ENTRIES) {
+        byKey.remove(byKey.keySet().iterator().next());
+      }
+      return groups;
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package io.elanus.engine.segment;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.eval.Predicate;
+import java.util.Arrays;
+import java.util.function.UnaryOperator;
+
+/// What both kinds of segment do with lists of rows.
+///
+/// Thread-safe: stateless.
+final class PrimaryKeyRows {
+  private static final int BLOCK_ROWS = 4096;
+
+  /// Sorting needs two copies of the keys and of their order besides the input.
+  private static final long SORT_BYTES_PER_ROW = 40;
+
+  private PrimaryKeyRows() {}
+
+  /// Reserves the memory of the string keys of `rows`.
+  static void reserveStrings(Segment.FieldReader keys, int[] rows) {
+    long bytes = 0;
+    for (int row : rows) {
+      bytes += 48 + 2L * keys.dataBytes(row);
+    }
+    WorkScope.reserve(bytes);
+  }
+
+  /// Applies `select`, which sorts rows and keeps the first `limit`, to one block of `rows` after
+  /// another together with the rows kept so far. The memory needed then depends on `limit` only.
+  static int[] selectInBlocks(int[] rows, long limit, UnaryOperator<int[]> select) {
+    int[] kept = {};
+    int from = 0;
+    while (from < rows.length) {
+      int count =
+          (int)
+              Math.min(rows.length - from, Math.max(BLOCK_ROWS, 4 * Math.min(limit, rows.length)));
+      try (var _ = WorkScope.temporary()) {
+        WorkScope.reserve(SORT_BYTES_PER_ROW * (kept.length + count));
+        int[] block = Arrays.copyOf(kept, kept.length + count);
+        System.arraycopy(rows, from, block, kept.length, count);
+        kept = select.apply(block);
+      }
+      from += count;
+    }
+    return kept;
+  }
+
+  /// The rows in key order, of equal keys the newest, at most `limit` (-1 = all).
+  static int[] firstByKey(Segment segment, int[] rows, long limit) {
+    return selectInBlocks(
+        rows, limit < 0 ? rows.length : limit, block -> firstOfBlock(segment, block, limit));
+  }
+
+  private static int[] firstOfBlock(Segment segment, int[] rows, long limit) {
+    PrimaryKeys keys = segment.keysAt(rows);
+    int[] order = PrimaryKeySorter.sortedIndexes(keys);
+    int[] first = new int[order.length];
+    int n = 0;
+    for (int i = 0; i < order.length; ) {
+      if (limit >= 0 && n == limit) {
+        break;
+      }
+      int best = rows[order[i]];
+      int next = i + 1;
+      while (next < order.length && PrimaryKeys.compare(keys, order[i], keys, order[next]) == 0) {
+        best = newer(segment, best, rows[order[next]]);
+        next++;
+      }
+      first[n++] = best;
+      i = next;
+    }
+    return Arrays.copyOf(first, n);
+  }
+
+  /// The row with the larger timestamp, the later one when they are equal.
+  static int newer(Segment segment, int a, int b) {
+    int byTs = Long.compareUnsigned(segment.rowTsAt(a), segment.rowTsAt(b));
+    return byTs != 0 ? (byTs > 0 ? a : b) : Math.max(a, b);
+  }
+
+  /// The rows of `candidates`, ascending and each once, that pass what the filter asks besides
+  /// keys.
+  static Selection applyResidualFilter(
+      Segment segment, SegmentFilter filter, int bound, int[] candidates, int count) {
+    int[] rows = Arrays.copyOf(candidates, count);
+    Arrays.sort(rows);
+    int n = 0;
+    for (int i = 0; i < rows.length; i++) {
+      if (i == 0 || rows[i] != rows[i - 1]) {
+        rows[n++] = rows[i];
+      }
+    }
+    rows = Arrays.copyOf(rows, n);
+    Predicate remainder = filter.residual();
+    if (remainder == null || n == 0) {
+      return Selection.ofList(bound, rows);
+    }
+    long[] bits = RowBatches.test(segment, rows, filter.residualFields(), remainder);
+    remainder.sample(bits);
+    int passed = 0;
+    for (int i = 0; i < n; i++) {
+      if ((bits[i >> 6] >>> i & 1) != 0) {
+        rows[passed++] = rows[i];
+      }
+    }
+    return Selection.ofList(bound, Arrays.copyOf(rows, passed));
+  }
+}

@@ -1,0 +1,191 @@
+package io.elanus.engine.segment;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.VectorIndexBuilder;
+import io.elanus.engine.index.vector.VectorIndexFormat;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.Channels;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/// Searches by an index over the vectors in lists, against those that score every row.
+class EmbeddingListIndexTest {
+  private static final int DIM = 16;
+  private static final int ROWS = 5000;
+  private static final int QUERIES = 30;
+  private static final int K = 10;
+  private static final FieldId KEY = new FieldId(100);
+  private static final FieldId LISTS = new FieldId(101);
+  private static final CollectionSchema SCHEMA =
+      new CollectionSchema(
+          "c",
+          "",
+          false,
+          1,
+          List.of(
+              FieldSchema.of(KEY.value(), "id", DataType.INT64)
+                  .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false)),
+              FieldSchema.of(LISTS.value(), "s[v]", DataType.ARRAY_OF_VECTOR)
+                  .withTypeParams(Map.of("dim", "" + DIM))));
+
+  private final SplittableRandom random = new SplittableRandom(11);
+  private final List<SealedSegment> opened = new ArrayList<>();
+
+  /// Lists of up to `max` vectors. With a spread, those of a list lie around one of 50 topics.
+  private Column lists(int rows, int max, double spread) {
+    SplittableRandom topics = new SplittableRandom(3);
+    double[][] centres = new double[50][DIM];
+    for (double[] centre : centres) {
+      java.util.Arrays.setAll(centre, d -> topics.nextGaussian());
+    }
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, DIM, rows);
+    for (int row = 0; row < rows; row++) {
+      double[] centre = centres[random.nextInt(centres.length)];
+      List<Float> numbers = new ArrayList<>();
+      for (int i = random.nextInt(row % 100 == 0 ? 0 : 1, max + 1) * DIM; i > 0; i--) {
+        double noise = random.nextGaussian();
+        numbers.add((float) (spread == 0 ? noise : centre[i % DIM] + spread * noise));
+      }
+      out.addFloats(numbers);
+    }
+    return out.build();
+  }
+
+  private SealedSegment segment(Column lists) {
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
+    for (int row = 0; row < ROWS; row++) {
+      keys.addInteger(row);
+    }
+    MemoryObjectStore store = new MemoryObjectStore();
+    SegmentWriter writer = new SegmentWriter(store, "segments/1", SCHEMA);
+    writer.add(new ColumnBatch(ROWS, Map.of(KEY, keys.build(), LISTS, lists)), new HybridTs(1));
+    writer.finish();
+    SealedSegment segment = SealedSegment.open(store, "segments/1");
+    opened.add(segment);
+    return segment;
+  }
+
+  @AfterEach
+  void release() {
+    opened.forEach(SealedSegment::release);
+  }
+
+  /// As the stored index is opened.
+  private static void attach(SealedSegment segment, BuildParams params, MetricType metric) {
+    segment.attachIndex(
+        LISTS,
+        column -> {
+          VectorIndex built =
+              VectorIndexBuilder.build(
+                  params,
+                  metric.ofVectors(),
+                  column.elements(DataType.FLOAT_VECTOR),
+                  BuildContext.singleThreaded(7));
+          ByteArrayOutputStream file = new ByteArrayOutputStream();
+          try {
+            VectorIndexFormat.write(built, true, Channels.newChannel(file));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          return VectorIndexFormat.open("i", MemorySegment.ofArray(file.toByteArray()), column);
+        });
+  }
+
+  private static List<Set<Integer>> search(
+      SealedSegment segment, SearchSpec spec, @org.jspecify.annotations.Nullable String filter) {
+    TopK[] outs = new TopK[spec.nq()];
+    java.util.Arrays.setAll(outs, i -> new TopK());
+    SegmentFilter compiled = filter == null ? null : SegmentFilter.compile(filter, SCHEMA);
+    segment.search(spec, segment.select(new HybridTs(9), compiled), 0, outs.length, outs);
+    List<Set<Integer>> found = new ArrayList<>();
+    for (TopK out : outs) {
+      Set<Integer> hits = new TreeSet<>();
+      for (int i = 0; i < out.size(); i++) {
+        hits.add(out.rowAt(i));
+      }
+      found.add(hits);
+    }
+    return found;
+  }
+
+  private static double recall(List<Set<Integer>> found, List<Set<Integer>> exact) {
+    int common = 0;
+    int all = 0;
+    for (int q = 0; q < exact.size(); q++) {
+      all += exact.get(q).size();
+      exact.get(q).retainAll(found.get(q));
+      common += exact.get(q).size();
+    }
+    return (double) common / all;
+  }
+
+  @ParameterizedTest
+  @ValueSource(doubles = {0, 0.5})
+  void reachesHighRecall(double spread) {
+    Column lists = lists(ROWS, 12, spread);
+    Column queries = lists(QUERIES, 5, spread).elements(DataType.FLOAT_VECTOR);
+    Column queryLists = lists(QUERIES, 5, spread);
+    Map<BuildParams, MetricType> kinds =
+        Map.of(
+            BuildParams.hnsw(16, 100), MetricType.MAX_SIM_L2,
+            BuildParams.ivfFlat(64), MetricType.MAX_SIM_IP,
+            BuildParams.auto(), MetricType.MAX_SIM_COSINE);
+    Map<String, String> params = Map.of("ef", "100", "nprobe", "24");
+    SealedSegment exact = segment(lists);
+    kinds.forEach((build, metric) -> {
+      SealedSegment indexed = segment(lists);
+      attach(indexed, build, metric);
+      SearchSpec maxSim = new SearchSpec(LISTS, metric, queryLists, K, params);
+      SearchSpec elementLevel = new SearchSpec(LISTS, metric.ofVectors(), queries, K, params);
+      for (String filter : new String[] {null, "id % 3 != 0", "id < 40"}) {
+        for (SearchSpec spec : List.of(maxSim, elementLevel)) {
+          assertThat(recall(search(indexed, spec, filter), search(exact, spec, filter)))
+              .as("%s by %s, %s", build.type(), spec.metric(), filter)
+              .isGreaterThanOrEqualTo(0.95);
+        }
+      }
+    });
+  }
+
+  @Test
+  void honoursRetrievalAnnRatio() {
+    Column lists = lists(ROWS, 12, 0);
+    SealedSegment exact = segment(lists);
+    SealedSegment indexed = segment(lists);
+    attach(indexed, BuildParams.hnsw(16, 100), MetricType.MAX_SIM);
+    Column queries = lists(QUERIES, 5, 0);
+    SearchSpec few =
+        new SearchSpec(LISTS, MetricType.MAX_SIM, queries, K, Map.of("retrieval_ann_ratio", "2"));
+    SearchSpec many = new SearchSpec(LISTS, MetricType.MAX_SIM, queries, K, Map.of());
+
+    assertThat(recall(search(indexed, few, null), search(exact, few, null))).isBetween(0.2, 0.9);
+    assertThat(recall(search(indexed, many, null), search(exact, many, null)))
+        .isGreaterThanOrEqualTo(0.95);
+  }
+}

@@ -1,0 +1,145 @@
+package io.elanus.engine.segment;
+
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Schemas and rows of tests.
+final class SegmentFixtures {
+  static final FieldId KEY = new FieldId(100);
+  static final FieldId VECTOR = new FieldId(101);
+  static final FieldId NUMBER = new FieldId(102);
+  static final FieldId TEXT = new FieldId(103);
+  static final FieldId REAL = new FieldId(104);
+  static final FieldId ARRAY = new FieldId(105);
+  static final int DIM = 4;
+
+  private SegmentFixtures() {}
+
+  /// What a row holds; the key is `key`, as number or as text.
+  record Row(
+      long key,
+      float[] vector,
+      @Nullable Long number,
+      String text,
+      float real,
+      @Nullable List<String> array) {}
+
+  static CollectionSchema schema(boolean stringKeys) {
+    FieldSchema key =
+        FieldSchema.of(KEY.value(), "pk", stringKeys ? DataType.VARCHAR : DataType.INT64)
+            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+    FieldSchema vector =
+        FieldSchema.of(VECTOR.value(), "vec", DataType.FLOAT_VECTOR)
+            .withTypeParams(Map.of("dim", Integer.toString(DIM)));
+    FieldSchema number =
+        FieldSchema.of(NUMBER.value(), "num", DataType.INT64)
+            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+    FieldSchema array =
+        new FieldSchema(
+            ARRAY,
+            "arr",
+            "",
+            DataType.ARRAY,
+            DataType.VARCHAR,
+            new FieldSchema.Flags(false, false, false, false, false, true, false),
+            Map.of("max_capacity", "4", "max_length", "9"),
+            null);
+    return new CollectionSchema(
+        "c",
+        "",
+        false,
+        1,
+        List.of(
+            key,
+            vector,
+            number,
+            FieldSchema.of(TEXT.value(), "text", DataType.VARCHAR)
+                .withTypeParams(Map.of("enable_match", "true", "enable_analyzer", "true")),
+            FieldSchema.of(REAL.value(), "real", DataType.FLOAT),
+            array));
+  }
+
+  static Column queries(float[] query) {
+    ColumnBuilder queries = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, query.length / DIM);
+    for (int position = 0; position < query.length; position += DIM) {
+      queries.addFloatVector(query, position);
+    }
+    return queries.build();
+  }
+
+  static String stringKey(long key) {
+    return "k" + key;
+  }
+
+  static Row row(Rng rng, long key) {
+    float[] vector = new float[DIM];
+    for (int i = 0; i < DIM; i++) {
+      vector[i] = rng.nextInt(2000) / 1000f - 1;
+    }
+    @Nullable Long number = rng.nextInt(10) == 0 ? null : (long) rng.nextInt(50);
+    return new Row(key, vector, number, "t" + rng.nextInt(9), rng.nextInt(100) / 10f, array(rng));
+  }
+
+  private static @Nullable List<String> array(Rng rng) {
+    if (rng.nextInt(8) == 0) {
+      return null;
+    }
+    List<String> array = new ArrayList<>();
+    for (int i = rng.nextInt(5); i > 0; i--) {
+      array.add("e".repeat(rng.nextInt(3)) + rng.nextInt(4));
+    }
+    return array;
+  }
+
+  static ColumnBatch batch(List<Row> rows, boolean stringKeys) {
+    int n = rows.size();
+    ColumnBuilder key = new ColumnBuilder(stringKeys ? DataType.VARCHAR : DataType.INT64, 0, n);
+    ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, n);
+    ColumnBuilder number = new ColumnBuilder(DataType.INT64, 0, n);
+    ColumnBuilder text = new ColumnBuilder(DataType.VARCHAR, 0, n);
+    ColumnBuilder real = new ColumnBuilder(DataType.FLOAT, 0, n);
+    ColumnBuilder array = new ColumnBuilder(DataType.ARRAY, 0, n);
+    ArrayRows.Writer elements = new ArrayRows.Writer(DataType.VARCHAR);
+    for (Row row : rows) {
+      if (stringKeys) {
+        key.addText(stringKey(row.key));
+      } else {
+        key.addInteger(row.key);
+      }
+      vector.addFloatVector(row.vector, 0);
+      if (row.number == null) {
+        number.addNull();
+      } else {
+        number.addInteger(row.number);
+      }
+      text.addText(row.text);
+      real.addFloat(row.real);
+      if (row.array == null) {
+        array.addNull();
+      } else {
+        row.array.forEach(elements::addText);
+        array.addBytes(elements.finish());
+      }
+    }
+    Map<FieldId, io.elanus.base.column.Column> columns = new TreeMap<>();
+    columns.put(KEY, key.build());
+    columns.put(VECTOR, vector.build());
+    columns.put(NUMBER, number.build());
+    columns.put(TEXT, text.build());
+    columns.put(REAL, real.build());
+    columns.put(ARRAY, array.build());
+    return new ColumnBatch(n, columns);
+  }
+}
