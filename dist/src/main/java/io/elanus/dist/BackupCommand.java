@@ -11,21 +11,21 @@ import org.apache.commons.cli.Option;
 import org.apache.commons.cli.Options;
 import org.apache.commons.cli.ParseException;
 
-/// `elanus backup` and `elanus restore`: the data folder of a stopped server to another folder and
-/// back, or one collection of a server that runs.
+/// Implements `elanus backup` and `elanus restore`, for either the data directory of a stopped
+/// server or one collection of a running server.
 ///
 /// Confined to the main thread.
 final class BackupCommand {
   private static final String HELP =
       """
-      Usage: elanus backup --to FOLDER [--data FOLDER]
-             elanus restore --from FOLDER [--data FOLDER]
-             elanus backup --collection [DATABASE.]NAME --to FOLDER [--uri HOST:PORT] [--login USER:PASSWORD]
-             elanus restore --collection [DATABASE.]NAME --from FOLDER [--uri HOST:PORT] [--login USER:PASSWORD]
-      Copies everything that a stopped standalone server stores (default: ./elanus-data), with checksums, or makes its
-      data folder from such a copy. Repeated, either goes on where it was; a backup then takes only what has changed.
-      With --collection the server runs (default: 127.0.0.1:19530), and FOLDER is one of its object store: for a standalone
-      server it lies in its data folder, below objects/. Restoring makes a new collection.\
+      Usage: elanus backup --to DIR [--data DIR]
+             elanus restore --from DIR [--data DIR]
+             elanus backup --collection [DATABASE.]NAME --to DIR [--uri HOST:PORT] [--login USER:PASSWORD]
+             elanus restore --collection [DATABASE.]NAME --from DIR [--uri HOST:PORT] [--login USER:PASSWORD]
+      Without --collection, backs up or restores the data directory of a stopped standalone server (default:
+      ./elanus-data), with checksums. Both commands can be resumed, and a repeated backup copies only changed files.
+      With --collection, connects to a running server (default: 127.0.0.1:19530). DIR is then a path in its object
+      store, which is objects/ in a standalone data directory. A restore creates a new collection.\
       """;
 
   private BackupCommand() {}
@@ -41,7 +41,8 @@ final class BackupCommand {
     }
     String directory = line.getOptionValue(directoryOption);
     if (directory == null || !line.getArgList().isEmpty()) {
-      throw new UsageException("needs --" + directoryOption + " FOLDER and nothing else", command);
+      throw new UsageException(
+          "needs --" + directoryOption + " DIR and no positional arguments", command);
     }
     if (line.hasOption("collection")) {
       Logging.toConsole();

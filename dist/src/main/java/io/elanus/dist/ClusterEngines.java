@@ -25,12 +25,12 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/// The stores of a process of a cluster, as its settings name them: etcd, Kafka, S3. Each is
-/// connected when it is first asked for.
+/// Creates the storage engines of a cluster process from its settings: etcd, Kafka and S3. Each
+/// connects on first use.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 final class ClusterEngines {
-  /// Whose keys these are.
+  /// The configuration records that only cluster processes read.
   static final List<Class<? extends Record>> RECORDS =
       List.of(StoresConfig.class, EtcdConfig.class, KafkaConfig.class, S3Config.class);
 
@@ -46,9 +46,13 @@ final class ClusterEngines {
     this.s3 = ConfigBinder.bind(S3Config.class, settings);
   }
 
-  /// For people; without passwords.
+  /// Describes the stores for logs and the status page, without credentials.
   String description() {
-    return etcd + ", " + kafka + ", " + (stores.isRemote() ? s3 : "folder " + stores.localPath());
+    return etcd
+        + ", "
+        + kafka
+        + ", "
+        + (stores.isRemote() ? s3 : "directory " + stores.localPath());
   }
 
   private Path localDirectory() {
@@ -66,7 +70,7 @@ final class ClusterEngines {
     return new Opened(threads);
   }
 
-  /// Asked on one thread.
+  /// Confined to the startup thread.
   private final class Opened implements EngineSource {
     private final Threads threads;
     private @Nullable MetaStore meta;
@@ -86,7 +90,7 @@ final class ClusterEngines {
     public MetaStore meta() {
       MetaStore open = meta;
       if (open == null) {
-        // Not the clock: two processes that start at once need different names.
+        // A clock-based seed could collide between processes that start simultaneously.
         open = EtcdMetaStore.open(etcd, threads, new Rng(new SecureRandom().nextLong()));
         meta = open;
       }

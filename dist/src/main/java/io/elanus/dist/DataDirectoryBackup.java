@@ -15,11 +15,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/// A copy of everything that a standalone server stores, taken while it is stopped: `files/`, the
-/// data folder without what a start makes anew, and `SHA256SUMS`, which comes last and is in the
-/// form of the tool `sha256sum`. Without it the backup is not complete.
+/// An offline backup of a standalone server. It consists of `files/`, a copy of the data directory
+/// without transient files, and `SHA256SUMS` in the format of `sha256sum`. The checksum file is
+/// written last and marks the backup as complete.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class DataDirectoryBackup {
   private static final String FORMAT = "FORMAT";
   private static final List<String> EXCLUDED =
@@ -29,7 +29,7 @@ final class DataDirectoryBackup {
   private final Path files;
   private final Path checksumFile;
 
-  /// Is there while the backup isn't complete.
+  /// Exists while a backup is running or after it was interrupted.
   private final Path incompleteMarker;
 
   DataDirectoryBackup(Path directory) {
@@ -39,14 +39,17 @@ final class DataDirectoryBackup {
     this.incompleteMarker = directory.resolve("SHA256SUMS.unfinished");
   }
 
-  /// Brings the backup up to date with `data`; files that it has already are not copied again, also
-  /// when an earlier run was interrupted. Answers what was done in one line.
+  /// Creates or updates the backup from the data directory `data`. Unchanged files are skipped, so
+  /// an interrupted run can be resumed.
+  ///
+  /// @return a one-line summary
+  /// @throws StartupException if a server has locked the data directory
   String create(Path data) throws IOException, StartupException {
     if (!Files.exists(data.resolve(FORMAT))) {
-      throw new IOException(data + " is no data folder: it has no file " + FORMAT);
+      throw new IOException(data + " is not a data directory: it has no file " + FORMAT);
     }
     if (realPath(directory).startsWith(realPath(data))) {
-      throw new IOException("the backup " + directory + " would lie within the data folder");
+      throw new IOException("the backup " + directory + " must not be within the data directory");
     }
     try (DataDirectory _ = DataDirectory.open(data)) {
       List<String> names = list(data);
@@ -74,51 +77,55 @@ final class DataDirectoryBackup {
     }
   }
 
-  /// Makes the data folder `to`, which must not hold any data yet, from the backup, and checks
-  /// every file. An interrupted run goes on where it was. Answers what was done in one line.
+  /// Restores the backup into a new data directory and verifies every checksum. An interrupted run
+  /// can be resumed.
+  ///
+  /// @return a one-line summary
+  /// @throws IOException if the backup is incomplete or corrupt, or `to` already contains data
   String restore(Path to) throws IOException {
     Path data = to.toAbsolutePath().normalize();
     if (!Files.exists(checksumFile)) {
       throw new IOException(
           Files.exists(incompleteMarker)
-              ? "the backup " + directory + " is not complete; take it again"
-              : directory + " is no backup: it has no file SHA256SUMS");
+              ? "the backup " + directory + " is not complete; run the backup again"
+              : directory + " is not a backup: it has no file SHA256SUMS");
     }
     if (Files.exists(data.resolve(FORMAT))) {
-      throw new IOException(data + " holds data already; choose another folder");
+      throw new IOException(data + " already contains data; choose another directory");
     }
     Map<String, String> all = read(checksumFile);
     rejectUnexpectedFiles(data, all.keySet());
     PrivateDirectory.create(data);
     List<String> names = new ArrayList<>(all.keySet());
     names.remove(FORMAT);
-    names.add(FORMAT); // Last: without it no server starts on the folder.
+    names.add(FORMAT); // Copied last, so that no server starts on a partial restore.
     FileCopier copier = new FileCopier("restore", sizeBytes(files, names));
     for (String name : names) {
       String expected = all.getOrDefault(name, "");
       Path target = data.resolve(name).normalize();
       if (!target.startsWith(data)) {
-        throw new IOException("the backup names a file outside of it: " + name);
+        throw new IOException("the backup lists a file outside its directory: " + name);
       }
       if (!copier.copy(files.resolve(name), target).equals(expected)) {
         Files.delete(target);
-        throw new IOException("the backup is damaged: " + files.resolve(name));
+        throw new IOException("the backup is corrupt: " + files.resolve(name));
       }
     }
     return "%s has %d files, %d of them new".formatted(data, names.size(), copier.copied());
   }
 
-  /// A folder of the user's own that is called `files` must not lose what is in it. Other tools
-  /// write SHA256SUMS, too.
+  /// Protects an unrelated directory named `files` from being overwritten. A SHA256SUMS file alone
+  /// does not identify a backup, because other tools write one too.
   private void rejectForeignDirectory() throws IOException {
     boolean isBackup = read(checksumFile).containsKey(FORMAT) || Files.exists(incompleteMarker);
     if (!isBackup && Files.exists(files) && !list(files).isEmpty()) {
       throw new IOException(
-          files + " holds files, but " + directory + " is no backup; choose another folder");
+          files + " holds files, but " + directory + " is not a backup; choose another directory");
     }
   }
 
-  /// Files of an interrupted restore from another backup would become part of the data.
+  /// Rejects leftovers of a restore from another backup, which would otherwise become part of the
+  /// data.
   private static void rejectUnexpectedFiles(Path data, Set<String> expected) throws IOException {
     if (!Files.exists(data)) {
       return;
@@ -126,12 +133,15 @@ final class DataDirectoryBackup {
     for (String name : list(data)) {
       if (!expected.contains(name) && !expected.contains(FileCopier.stripPartSuffix(name))) {
         throw new IOException(
-            data + " holds a file that the backup doesn't: " + name + "; choose another folder");
+            data
+                + " contains a file that is not in the backup: "
+                + name
+                + "; choose another directory");
       }
     }
   }
 
-  /// Where `path`, which need not exist yet, lies once links are followed.
+  /// Resolves the symbolic links in `path`, which need not exist.
   private static Path realPath(Path path) throws IOException {
     Path absolute = path.toAbsolutePath().normalize();
     Path parent = absolute.getParent();
@@ -140,7 +150,8 @@ final class DataDirectoryBackup {
         : realPath(parent).resolve(parent.relativize(absolute));
   }
 
-  /// A link that leads nowhere counts as a file, so that it is missed rather than left out.
+  /// Lists dangling symbolic links too, so that the backup fails instead of silently omitting their
+  /// data.
   private static List<String> list(Path root) throws IOException {
     try (Stream<Path> all = Files.walk(root, FileVisitOption.FOLLOW_LINKS)) {
       return all.filter(file -> !Files.isDirectory(file))
@@ -159,7 +170,7 @@ final class DataDirectoryBackup {
     return bytes;
   }
 
-  // Lines like `<sum>  files/<name>`.
+  // Each line has the form `<checksum>  files/<name>`.
 
   private static Map<String, String> read(Path list) throws IOException {
     Map<String, String> found = new TreeMap<>();

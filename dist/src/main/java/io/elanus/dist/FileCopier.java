@@ -14,10 +14,10 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/// Copies files with their SHA-256, and tells how far it is. A copy is synced and renamed into
-/// place, so that a file that is there is whole.
+/// Copies files, computing their SHA-256 and reporting progress. Each copy is synced and atomically
+/// renamed, so a target file is never partial.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class FileCopier {
   private static final int BUFFER_BYTES = 1 << 20;
   private static final String PART = ".part";
@@ -27,23 +27,23 @@ final class FileCopier {
   private long doneBytes;
   private int copied;
 
-  /// `operation` is being done with `totalBytes`, for the user.
+  /// Creates a copier that reports the progress of `operation` as a fraction of `totalBytes`.
   FileCopier(String operation, long totalBytes) {
     this.operation = operation;
     this.totalBytes = totalBytes;
   }
 
-  /// Files that were copied; the others were there already.
+  /// Returns the number of files copied, excluding those that were up to date.
   int copied() {
     return copied;
   }
 
-  /// The name of the file that `name` was to become, when it is an unfinished copy.
+  /// Returns the final name of a temporary file. Other names are returned unchanged.
   static String stripPartSuffix(String name) {
     return name.endsWith(PART) ? name.substring(0, name.length() - PART.length()) : name;
   }
 
-  /// Copies `from` unless `to` has the same content; answers the checksum of `from`.
+  /// Copies `from` unless `to` has the same content, and returns its SHA-256 in hexadecimal.
   String copy(Path from, Path to) throws IOException {
     if (Files.exists(to) && Files.size(to) == Files.size(from)) {
       String checksum = read(from, OutputStream.nullOutputStream());
@@ -52,7 +52,7 @@ final class FileCopier {
         return checksum;
       }
     }
-    parentDirectory(to); // Its name is on the disk, too.
+    parentDirectory(to); // Creates the directory durably.
     Path part = to.resolveSibling(to.getFileName() + PART);
     String checksum;
     try (OutputStream out = Files.newOutputStream(part)) {
@@ -67,7 +67,7 @@ final class FileCopier {
     return checksum;
   }
 
-  /// Renames so that it outlives a loss of power.
+  /// Renames a file atomically and syncs its directory.
   static void moveDurably(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     parentDirectory(to).forceFolder();
@@ -93,11 +93,11 @@ final class FileCopier {
     try {
       return MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // Every Java platform has it.
+      throw new IllegalStateException(e); // Every JDK provides SHA-256.
     }
   }
 
-  /// A line at each tenth.
+  /// Prints a line every 10%.
   private void reportProgress(long bytes) {
     long before = 10 * doneBytes / Math.max(1, totalBytes);
     doneBytes += bytes;

@@ -21,23 +21,24 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
-/// Logs. Of a standalone server: warnings to stderr, and, once the data folder is this server's,
-/// everything from INFO on to `logs/elanus.log` there (four files of 16 MB). Of a process of a
-/// cluster: everything from INFO on to stderr. Set up in code, for a configuration file costs
-/// start-up time. `ELANUS_LOG_LEVEL` sets another level than INFO.
+/// Configures Logback programmatically, which is faster at startup than parsing a file.
+///
+/// A standalone server logs warnings to stderr and everything to `logs/elanus.log` in its data
+/// directory (four files of 16 MB). A cluster process logs everything to stderr. The level is INFO
+/// unless `ELANUS_LOG_LEVEL` is set.
 ///
 /// Confined to the main thread.
 final class Logging {
   private static final String PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSSXXX,UTC} %-5level %logger{24} %msg %kvp%n";
 
-  /// Libraries whose notices would drown ours.
+  /// Libraries that are limited to WARN.
   private static final List<String> VERBOSE_LIBRARIES =
       List.of("io.netty", "io.grpc", "io.vertx", "io.etcd", "org.apache.kafka", "software.amazon");
 
   private Logging() {}
 
-  /// Drops what is said of a server that only exists for a [io.elanus.server.node.StandbyWarmup].
+  /// Suppresses the INFO messages of the temporary server in a [StandbyWarmup].
   private static final class WarmupFilter extends TurboFilter {
     @Override
     public FilterReply decide(
@@ -54,12 +55,12 @@ final class Logging {
     }
   }
 
-  /// Warnings to the console; before anything logs.
+  /// Sends warnings and errors to stderr. Call this before anything logs.
   static void toConsole() {
     toConsole(Level.WARN);
   }
 
-  /// Everything to the console, where those who run many processes collect it.
+  /// Sends all enabled levels to stderr, for an external log collector.
   static void allToConsole() {
     toConsole(Level.TRACE);
   }
@@ -87,7 +88,7 @@ final class Logging {
     root.addAppender(console);
   }
 
-  /// Only for a folder whose lock this process holds.
+  /// Adds the log file. The caller must hold the data directory's lock.
   static void toFile(Path data) {
     LoggerContext context = context();
     root(context).addAppender(file(context, data.resolve("logs")));

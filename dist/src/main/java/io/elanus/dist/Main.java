@@ -4,23 +4,24 @@ import io.elanus.server.config.SettingsPage;
 import java.util.List;
 import java.util.Optional;
 
-/// `elanus`: picks the command. Wrong usage is one line on stderr and exit code 2.
+/// The entry point of the `elanus` command. Exits with 0 on success, 1 on failure, 2 on a usage
+/// error and 3 when a cluster process loses its session.
 ///
 /// Confined to the main thread.
 public final class Main {
   private static final String HELP =
       """
       Usage: elanus COMMAND [OPTIONS]
-      A vector database that speaks the Milvus wire contract.
+      A vector database compatible with Milvus 2.6 clients.
 
       Commands:
-        standalone     Runs a whole server in one process; needs nothing else.
+        standalone     Runs a complete server in one process, without external services.
         coordinator, proxy, streamingnode, querynode, datanode
                        Runs one process of a cluster over etcd, Kafka and S3.
         backup, restore
-                       Copies all data of a stopped standalone server, or one collection of a running one, and back.
+                       Backs up or restores a stopped standalone server, or one collection of a running server.
         settings       Prints every setting with its default, as Markdown.
-        version        Prints the version.
+        version        Prints the version and the commit.
 
       'elanus COMMAND --help' lists a server's options.\
       """;
@@ -31,7 +32,7 @@ public final class Main {
     System.exit(run(args));
   }
 
-  /// Runs a command line and answers its exit code.
+  /// Runs a command line and returns its exit code.
   static int run(String... args) {
     try {
       return dispatch(List.of(args));
@@ -61,8 +62,8 @@ public final class Main {
               rest,
               SettingsPage.render(UserSettings.records(ClusterEngines.RECORDS)).stripTrailing());
       case "version", "--version", "-V" -> print(rest, Version.text());
-      case "help", "--help", "-h" -> print(List.of(), HELP);
-      case "" -> throw new UsageException("no command given", "");
+      case "", "help", "--help", "-h" -> print(List.of(), HELP);
+
       default -> throw new UsageException("unknown command '" + command + "'", "");
     }
     return 0;
@@ -75,12 +76,12 @@ public final class Main {
     System.out.println(text);
   }
 
-  /// One line for the user, beside what is asked for.
+  /// Prints a diagnostic or progress message to stderr.
   static void printMessage(String line) {
     System.err.println("elanus: " + line);
   }
 
-  /// Part of a server's ready line.
+  /// Describes the management port for the message printed after startup.
   static String managementPort(String address, int port) {
     return port < 0
         ? "no management port"

@@ -7,17 +7,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// `elanus coordinator`, `proxy` …: one process of a cluster, until SIGTERM or until the others
-/// take it for gone.
+/// Runs one cluster role, such as `elanus proxy`, until SIGTERM or session loss.
 ///
 /// Confined to the main thread.
 final class RoleCommand {
-  /// The process lost its place in the cluster; started anew it gets another.
+  /// The process lost its session or leadership and must be restarted to rejoin the cluster.
   static final int EXIT_SESSION_LOST = 3;
 
   private RoleCommand() {}
 
-  /// Runs until the process is told to stop or has to; answers the exit code.
+  /// Blocks until the server stops and returns the exit code.
   static int run(ServerKind kind, List<String> args) throws UsageException {
     Optional<ServerOptions> options = ServerOptions.parse(kind, args);
     if (options.isEmpty()) {
@@ -37,7 +36,7 @@ final class RoleCommand {
     node.lost()
         .whenComplete((_, cause) -> {
           Main.printMessage(
-              "the others take this process for gone (" + cause.getMessage() + "): stopping");
+              "lost the cluster session or leadership (" + cause.getMessage() + "): stopping");
           ended.completeExceptionally(cause);
         });
     return ended.handle((_, lost) -> lost == null ? 0 : EXIT_SESSION_LOST).join();
@@ -67,7 +66,7 @@ final class RoleCommand {
         + " ready: "
         + clients
         + Main.managementPort(node.managementAddress(), node.managementPort())
-        + ", others reach it at "
+        + ", internal RPC at "
         + node.internalAddress()
         + ", "
         + node.startupMs()

@@ -9,19 +9,21 @@ import org.jspecify.annotations.Nullable;
 
 /// The commands that run a server.
 enum ServerKind {
-  STANDALONE("Runs a whole server in one process.", null),
+  STANDALONE("Runs a complete server in one process.", null),
   COORDINATOR(
-      "Runs a coordinator of a cluster; of several one is active, the others stand by.",
+      "Runs a coordinator. One per cluster is active; the others are on standby.",
       Role.COORDINATOR),
-  PROXY("Runs a proxy of a cluster, which clients connect to.", Role.PROXY),
+  PROXY("Runs a proxy, which serves gRPC and REST clients.", Role.PROXY),
   STREAMINGNODE(
-      "Runs a streaming node of a cluster: writes, and reads of fresh data.", Role.STREAMING_NODE),
-  QUERYNODE("Runs a query node of a cluster: searches in stored data.", Role.QUERY_NODE),
-  DATANODE("Runs a data node of a cluster: index builds, compactions and imports.", Role.DATA_NODE);
+      "Runs a streaming node, which writes the WAL and searches growing segments.",
+      Role.STREAMING_NODE),
+  QUERYNODE("Runs a query node, which searches sealed segments.", Role.QUERY_NODE),
+  DATANODE(
+      "Runs a data node, which executes index builds, compactions and imports.", Role.DATA_NODE);
 
   private final String description;
 
-  /// Null stands for every role.
+  /// Null for the standalone server, which runs all roles.
   private final @Nullable Role role;
 
   ServerKind(String description, @Nullable Role role) {
@@ -29,7 +31,7 @@ enum ServerKind {
     this.role = role;
   }
 
-  /// As the command line names it.
+  /// Returns the command's name.
   String command() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -38,7 +40,7 @@ enum ServerKind {
     return Arrays.stream(values()).filter(kind -> kind.command().equals(command)).findFirst();
   }
 
-  /// One sentence for the help.
+  /// Returns the summary shown by `--help`.
   String description() {
     return description;
   }

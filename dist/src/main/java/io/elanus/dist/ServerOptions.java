@@ -15,15 +15,15 @@ import org.apache.commons.cli.ParseException;
 import org.apache.commons.cli.help.HelpFormatter;
 import org.jspecify.annotations.Nullable;
 
-/// What a server command was asked for.
+/// The parsed options of a server command.
 ///
 /// Immutable.
 ///
-/// @param data folder of everything stored; only a standalone server has one
-/// @param config a YAML file of settings, or null
-/// @param set settings given one by one, the shorthand options among them
+/// @param data the data directory; used only by a standalone server
+/// @param config a YAML configuration file, or null
+/// @param set settings from `--set` and from shorthand options such as `--port`
 record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) {
-  /// Options that are short for a setting.
+  /// Maps each shorthand option to its setting.
   private static final Map<String, String> SHORTHANDS =
       Map.of(
           "port",
@@ -42,8 +42,7 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
   private static Options options(ServerKind kind) {
     Options options = new Options();
     if (kind == ServerKind.STANDALONE) {
-      options.addOption(
-          option("data", "FOLDER", "Where everything is stored (default: ./elanus-data)."));
+      options.addOption(option("data", "DIR", "Data directory (default: ./elanus-data)."));
     }
     if (kind.hasClients()) {
       options.addOption(
@@ -65,12 +64,8 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
             option(
                 "config",
                 "FILE",
-                "Settings in YAML, as in milvus.yaml; keys that are not known only warn."))
-        .addOption(
-            option(
-                "set",
-                "KEY=VALUE",
-                "One setting; wins over the file. May be given more than once."))
+                "YAML configuration file, like milvus.yaml. Unknown keys cause a warning."))
+        .addOption(option("set", "KEY=VALUE", "Overrides one setting. Can be repeated."))
         .addOption(Option.builder("h").longOpt("help").desc("Shows this help.").get());
   }
 
@@ -78,12 +73,11 @@ record ServerOptions(Path data, @Nullable Path config, Map<String, String> set) 
     return Option.builder().longOpt(name).hasArg().argName(value).desc(description).get();
   }
 
-  /// Reads the arguments; none when help was asked for.
+  /// Parses the arguments. Returns empty for `--help`.
   static Optional<ServerOptions> parse(ServerKind kind, List<String> args) throws UsageException {
     CommandLine line;
     try {
-      // Whole names only: an abbreviation that works today would be ambiguous with tomorrow's
-      // option.
+      // No partial matching: adding an option could make an abbreviation ambiguous.
       line = new DefaultParser(false).parse(options(kind), args.toArray(new String[0]));
     } catch (ParseException e) {
       throw new UsageException(String.valueOf(e.getMessage()), kind.command());

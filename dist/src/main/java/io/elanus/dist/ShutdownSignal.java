@@ -4,8 +4,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The JVM's wish to end, on SIGTERM or Ctrl-C. The JVM wants a thread of its own for it, which is
-/// why no injected one will do.
+/// Closes the server from a JVM shutdown hook, on SIGTERM or Ctrl-C. A hook must be an unstarted
+/// thread, so it cannot come from the injected thread factory.
 ///
 /// Thread-safe.
 final class ShutdownSignal {
@@ -14,7 +14,7 @@ final class ShutdownSignal {
 
   private ShutdownSignal() {}
 
-  /// Closes the server when the signal comes; the JVM ends after that.
+  /// Registers a shutdown hook that closes `node`.
   static ShutdownSignal closing(AutoCloseable node) {
     ShutdownSignal signal = new ShutdownSignal();
     Runtime.getRuntime()
@@ -32,7 +32,7 @@ final class ShutdownSignal {
     return signal;
   }
 
-  /// Completes once the server is closed.
+  /// Returns a future that completes once the server is closed.
   CompletableFuture<Void> closed() {
     return closed;
   }

@@ -6,13 +6,13 @@ import io.elanus.server.node.StandaloneNode;
 import java.util.List;
 import java.util.Optional;
 
-/// `elanus standalone`: one process with every role, until SIGTERM.
+/// Implements `elanus standalone`, which runs all roles in one process until SIGTERM.
 ///
 /// Confined to the main thread.
 final class StandaloneCommand {
   private StandaloneCommand() {}
 
-  /// Runs until the process is told to stop; answers the exit code.
+  /// Blocks until the server stops and returns the exit code.
   static int run(List<String> args) throws UsageException {
     Optional<ServerOptions> options = ServerOptions.parse(ServerKind.STANDALONE, args);
     if (options.isEmpty()) {
@@ -32,7 +32,7 @@ final class StandaloneCommand {
     return 0;
   }
 
-  /// Sets up logs and starts a server.
+  /// Configures logging and starts a server.
   static StandaloneNode start(ServerOptions options) throws StartupException {
     Logging.toConsole();
     UserSettings settings = UserSettings.read(options, List.of());

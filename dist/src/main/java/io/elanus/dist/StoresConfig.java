@@ -5,7 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.Set;
 
-/// Which services a cluster's processes store in.
+/// Selects the object store and the WAL backend of a cluster.
 ///
 /// Immutable.
 record StoresConfig(
@@ -13,20 +13,20 @@ record StoresConfig(
             value = "common.storageType",
             defaultValue = "remote",
             doc =
-                "Where a cluster's objects are: `remote` (S3, also spelled `minio`), or `local`, a"
-                    + " folder that all its processes share.")
+                "Object store of a cluster: `remote` or `minio` for S3, or `local` for a"
+                    + " directory shared by all processes.")
         String storageType,
     @Key(
             value = "localStorage.path",
             defaultValue = "./elanus-files",
             doc =
-                "Folder of a cluster's process: its objects when `common.storageType` is `local`, else"
-                    + " temporary files.")
+                "Local directory of a cluster process, for temporary files and for the"
+                    + " `local` object store.")
         String localPath,
     @Key(
             value = "mq.type",
             defaultValue = "default",
-            doc = "Log of a cluster: `kafka`, which is the default.")
+            doc = "WAL backend of a cluster. `default` means `kafka`, the only supported backend.")
         String logType) {
   private static final Set<String> REMOTE = Set.of("remote", "minio");
   private static final Set<String> LOGS = Set.of("default", "kafka");

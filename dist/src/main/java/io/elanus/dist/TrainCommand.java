@@ -9,8 +9,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// A short life of a server, over REST and gRPC: run once when the distribution is made, so that
-/// the JVM's class archive holds the classes and lambdas that a start and the first requests need.
+/// Starts, exercises and restarts a temporary server. The build runs this once to record the class
+/// data sharing (CDS) archive that speeds up startup.
 ///
 /// Confined to the main thread.
 final class TrainCommand {

@@ -1,13 +1,13 @@
 package io.elanus.dist;
 
-/// A command line that can't be understood; the message is the one line a user sees.
+/// Signals an invalid command line. The message is shown to the user as a single line.
 final class UsageException extends Exception {
   static final int EXIT_CODE = 2;
 
   private static final long serialVersionUID = 1;
 
-  /// Says what is wrong with a command's arguments and where help is; command "" is `elanus`
-  /// itself.
+  /// Creates an exception that points to the help of `command`, or to the general help if that is
+  /// empty.
   UsageException(String problem, String command) {
     super(problem + "; see 'elanus " + (command.isEmpty() ? "" : command + " ") + "--help'");
   }

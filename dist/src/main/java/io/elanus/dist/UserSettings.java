@@ -17,18 +17,18 @@ import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The settings of a command line and its file.
+/// The settings from the configuration file, overridden by the command line.
 ///
 /// Immutable.
 ///
-/// @param ignored the file's keys that nothing here reads
+/// @param ignored the unknown keys of the file
 record UserSettings(Settings settings, Set<String> ignored) {
   private static final Logger log = LoggerFactory.getLogger(UserSettings.class);
 
-  /// A whole milvus.yaml would fill the screen.
+  /// Limits the warning, because a complete milvus.yaml has hundreds of unknown keys.
   private static final int SHOWN_KEYS = 10;
 
-  /// The configuration records of a command: those of a node, of traces, and `additional`.
+  /// Returns the configuration records of every server, followed by `additional`.
   static List<Class<? extends Record>> records(List<Class<? extends Record>> additional) {
     List<Class<? extends Record>> records = new ArrayList<>(NodeSettings.records());
     records.add(TraceConfig.class);
@@ -36,10 +36,10 @@ record UserSettings(Settings settings, Set<String> ignored) {
     return records;
   }
 
-  /// Reads both. A key that is not known only warns when the file has it, for the file may be
-  /// another product's; on the command line it is a mistake.
+  /// Reads and merges the settings. An unknown key is an error on the command line, but only a
+  /// warning in the file, which may have been written for Milvus.
   ///
-  /// @param additional configuration records that the command reads besides those of every server
+  /// @param additional configuration records specific to the command
   static UserSettings read(ServerOptions options, List<Class<? extends Record>> additional)
       throws StartupException {
     Set<String> known = ConfigBinder.knownKeys(records(additional));
@@ -60,7 +60,7 @@ record UserSettings(Settings settings, Set<String> ignored) {
       Main.printMessage(
           "warning: "
               + options.config()
-              + " holds settings that are not known here and have no effect: "
+              + " contains unknown settings, which are ignored: "
               + String.join(", ", shown)
               + (others > 0 ? " and " + others + " more (all are in the log)" : ""));
     }
@@ -73,19 +73,20 @@ record UserSettings(Settings settings, Set<String> ignored) {
     return new UserSettings(settings, ignored);
   }
 
-  /// What records the process's part of traces.
+  /// Creates the tracer of the process. The caller closes it.
   Tracer tracer(ServerKind kind) {
     return ConfigBinder.bind(TraceConfig.class, settings).open("elanus-" + kind.command());
   }
 
-  /// Into the log, once it is open.
+  /// Logs all unknown keys. Call this after the log file has been opened.
   void logIgnored() {
     if (!ignored.isEmpty()) {
-      log.atInfo().addKeyValue("keys", ignored).log("settings without effect");
+      log.atInfo().addKeyValue("keys", ignored).log("ignoring unknown settings");
     }
   }
 
-  /// Says so when others than this machine can reach the port of `key` without a login.
+  /// Warns if the setting `key` binds a port to a non-loopback address while authentication is
+  /// disabled.
   void warnIfExposed(String key) {
     String address = settings.get(key);
     boolean authenticated =
@@ -98,13 +99,13 @@ record UserSettings(Settings settings, Set<String> ignored) {
         Main.printMessage(
             "warning: listening on "
                 + address
-                + ", where nobody has to log in: whoever reaches this port can "
+                + " without authentication: anyone who can reach this port can "
                 + (key.equals("proxy.bind")
                     ? "read and change everything"
                     : "list and probe all collections"));
       }
     } catch (UnknownHostException e) {
-      return; // The start refuses it and says why.
+      return; // Startup reports the invalid address.
     }
   }
 }

@@ -15,7 +15,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// What cannot start says so in one line and answers a code other than zero.
+/// Tests the command line. Every startup failure must produce one line on stderr and a non-zero
+/// exit code.
 class CommandLineTest {
   @TempDir Path directory = Path.of("unset");
 
@@ -214,7 +215,7 @@ class CommandLineTest {
   void collectionBackupNamesServerInErrors() throws Exception {
     String[] backup = {"backup", "--collection", "films", "--to", "b", "--uri", "127.0.0.1:1"};
 
-    assertOneLine(run(backup), "no server answers at 127.0.0.1:1");
+    assertOneLine(run(backup), "cannot connect to 127.0.0.1:1");
 
     Path data = directory.resolve("data");
     ServerOptions options =
@@ -233,6 +234,28 @@ class CommandLineTest {
     try (StandaloneNode running = StandaloneCommand.start(options)) {
       backup[6] = "127.0.0.1:" + running.port();
       assertOneLine(run(backup), backup[6], "auth");
+    }
+  }
+
+  @Test
+  void printsHelpWithoutArguments() {
+    assertThat(output()).startsWith("Usage: elanus COMMAND").isEqualTo(output("--help"));
+  }
+
+  @Test
+  void versionNamesTheCommit() {
+    assertThat(output("version")).containsPattern("commit ([0-9a-f]{12}(-dirty)?|unknown)");
+  }
+
+  private static String output(String... args) {
+    PrintStream before = System.out;
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    System.setOut(new PrintStream(out, true, StandardCharsets.UTF_8));
+    try {
+      assertThat(Main.run(args)).isZero();
+      return out.toString(StandardCharsets.UTF_8);
+    } finally {
+      System.setOut(before);
     }
   }
 }

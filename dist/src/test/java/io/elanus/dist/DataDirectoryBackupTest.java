@@ -49,7 +49,8 @@ class DataDirectoryBackupTest {
     assertThat(restored.resolve("wal/a/1.wal")).hasContent("one");
     assertThat(restored.resolve("logs")).doesNotExist();
     DataDirectory.open(restored).close();
-    assertThatThrownBy(() -> backup().restore(restored)).hasMessageContaining("holds data already");
+    assertThatThrownBy(() -> backup().restore(restored))
+        .hasMessageContaining("already contains data");
   }
 
   @Test
@@ -57,7 +58,7 @@ class DataDirectoryBackupTest {
     write(copy, "files/thesis.txt", "mine");
     write(copy, "SHA256SUMS", "0a  files/thesis.txt\n");
 
-    assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is no backup");
+    assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is not a backup");
 
     assertThat(copy.resolve("files/thesis.txt")).hasContent("mine");
   }
@@ -138,7 +139,7 @@ class DataDirectoryBackupTest {
     Path restored = temp.resolve("restored");
 
     assertThatThrownBy(() -> backup().restore(restored))
-        .hasMessageContaining("the backup is damaged")
+        .hasMessageContaining("the backup is corrupt")
         .hasMessageContaining("1.wal");
 
     assertThat(restored.resolve("FORMAT")).doesNotExist();
@@ -151,11 +152,11 @@ class DataDirectoryBackupTest {
       assertThatThrownBy(() -> backup().create(data)).hasMessageContaining("is in use");
     }
     assertThatThrownBy(() -> backup().create(temp.resolve("none")))
-        .hasMessageContaining("no data folder");
+        .hasMessageContaining("not a data directory");
     assertThatThrownBy(() -> new DataDirectoryBackup(data.resolve("b")).create(data))
         .hasMessageContaining("within");
     assertThatThrownBy(() -> backup().restore(temp.resolve("x")))
-        .hasMessageContaining("is no backup");
+        .hasMessageContaining("is not a backup");
   }
 
   @Test

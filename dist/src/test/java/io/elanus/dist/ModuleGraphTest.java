@@ -18,14 +18,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/// Who may use whom: the table below is the whole truth, and packages within a module have no
-/// cycles.
+/// Enforces the architecture: the allowed module dependencies, no package cycles, and the packages
+/// that may use each library.
 class ModuleGraphTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
   private static final Map<Path, JavaClasses> IMPORTED = new HashMap<>();
 
-  /// Module folder → package prefix.
+  /// Maps each module directory to its root package.
   private static final Map<String, String> MODULES =
       Map.ofEntries(
           Map.entry("base", "io.elanus.base"),
@@ -48,7 +48,7 @@ class ModuleGraphTest {
           Map.entry("server", "io.elanus.server"),
           Map.entry("dist", "io.elanus.dist"));
 
-  /// Module → what it may use besides itself.
+  /// Maps each module to the modules that it may depend on.
   private static final Map<String, Set<String>> ALLOWED =
       Map.ofEntries(
           Map.entry("base", Set.of()),
@@ -160,7 +160,7 @@ class ModuleGraphTest {
     }
   }
 
-  /// forbiddenapis does the rest, but knows only the methods of the JDK that Maven runs on.
+  /// Complements forbiddenapis, which knows only the methods of the JDK that Maven runs on.
   @Test
   void forbidsThreadApisOfNewerJdks() {
     Set<String> methods = Set.of("sleep", "startVirtualThread", "ofVirtual", "ofPlatform");
@@ -184,7 +184,8 @@ class ModuleGraphTest {
   void librariesAreConfinedToTheirPackages() {
     Map<String, List<String>> fences =
         Map.ofEntries(
-            Map.entry("io.netty", List.of("io.elanus.server.rpc")),
+            Map.entry("io.netty", List.of("io.elanus.server.transport", "io.elanus.server.rpc")),
+            Map.entry("org.bouncycastle", List.of("io.elanus.server.transport")),
             Map.entry(
                 "io.grpc",
                 List.of(

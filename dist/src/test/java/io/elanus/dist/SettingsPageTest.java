@@ -8,15 +8,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/// docs/reference/settings.md is what the code says: keys, defaults, units. A change of one needs
-/// the other.
+/// Checks that docs/reference/settings.md matches the configuration records.
 class SettingsPageTest {
   @Test
   void pageShowsEveryKeyWithItsDefault() throws IOException {
     Path page = Path.of("..").toAbsolutePath().normalize().resolve("docs/reference/settings.md");
 
     assertThat(Files.readString(page))
-        .as("write it anew: bin/elanus settings > docs/reference/settings.md")
+        .as("regenerate the page: bin/elanus settings > docs/reference/settings.md")
         .isEqualTo(SettingsPage.render(UserSettings.records(ClusterEngines.RECORDS)));
   }
 }

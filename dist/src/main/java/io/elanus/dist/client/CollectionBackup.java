@@ -32,15 +32,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/// One collection of a server that runs, to a folder of its object store and back, over the calls
-/// that clients have for snapshots.
+/// Backs up and restores one collection of a running server through the public snapshot API. The
+/// backup is a directory in the server's object store.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class CollectionBackup implements AutoCloseable {
   private static final String SERVICE = "milvus.proto.milvus.MilvusService";
   private static final long POLL_INTERVAL_MS = 500;
 
-  /// Without a deadline of the client's own, the server would end the copying of much data.
+  /// Overrides the server's default timeout, which is too short for a large export.
   private static final int TIMEOUT_DAYS = 7;
 
   private final String uri;
@@ -49,8 +49,11 @@ public final class CollectionBackup implements AutoCloseable {
   private final String database;
   private final String collection;
 
-  /// `uri` is `HOST:PORT`, perhaps after `http://` or `https://`; `credentials` is `USER:PASSWORD`
-  /// or empty; `name` is `COLLECTION` or `DATABASE.COLLECTION`.
+  /// Creates a client that connects lazily.
+  ///
+  /// @param uri `HOST:PORT`, optionally prefixed with `http://` or `https://`
+  /// @param credentials `USER:PASSWORD`, or empty
+  /// @param name `COLLECTION` or `DATABASE.COLLECTION`
   public CollectionBackup(String uri, String credentials, String name) {
     this.uri = uri;
     String address = uri.substring(uri.indexOf("://") < 0 ? 0 : uri.indexOf("://") + 3);
@@ -79,7 +82,8 @@ public final class CollectionBackup implements AutoCloseable {
     collection = name.substring(dot + 1);
   }
 
-  /// The calls stand in the contract's own service.
+  /// Redirects calls to `MilvusService`. The snapshot stubs are generated under a different service
+  /// name.
   private static final class ServiceNameInterceptor implements ClientInterceptor {
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
@@ -101,20 +105,22 @@ public final class CollectionBackup implements AutoCloseable {
     String run() throws IOException, InterruptedException;
   }
 
-  /// What the network or the server's door says becomes one line that names the server.
+  /// Converts gRPC failures to one-line errors that name the server.
   private String translateErrors(Work work) throws IOException, InterruptedException {
     try {
       return work.run();
     } catch (StatusRuntimeException e) {
       if (e.getStatus().getCode() == io.grpc.Status.Code.UNAVAILABLE) {
-        throw new IOException("no server answers at " + uri, e);
+        throw new IOException("cannot connect to " + uri, e);
       }
-      throw new IOException("the server at " + uri + " answers " + e.getMessage(), e);
+      throw new IOException("the server at " + uri + " returned " + e.getMessage(), e);
     }
   }
 
-  /// Answers what was done in one line. The same folder gets the same snapshot's name, so that what
-  /// an interrupted run left is found.
+  /// Exports the collection to `directory` and returns a one-line summary. The temporary snapshot
+  /// is named after the directory, so a rerun replaces one left by an interrupted backup.
+  ///
+  /// @throws IOException if the server is unreachable or rejects a request
   public String create(String directory) throws IOException, InterruptedException {
     return translateErrors(() -> exportSnapshot(directory));
   }
@@ -161,8 +167,11 @@ public final class CollectionBackup implements AutoCloseable {
     return summary;
   }
 
-  /// Makes the collection from what lies in `directory` and waits until it is complete; `progress`
-  /// hears how far it is.
+  /// Creates the collection from the backup in `directory`, waits for completion and returns a
+  /// one-line summary.
+  ///
+  /// @param progress receives a message whenever the percentage changes
+  /// @throws IOException if the server is unreachable or the restore fails
   public String restore(String directory, Consumer<String> progress)
       throws IOException, InterruptedException {
     return translateErrors(() -> restoreSnapshot(directory, progress));
@@ -186,7 +195,7 @@ public final class CollectionBackup implements AutoCloseable {
       check(state.getStatus());
       RestoreSnapshotInfo info = state.getInfo();
       if (info.getState() == RestoreSnapshotState.RestoreSnapshotFailed) {
-        throw new IOException(collection + " is not restored: " + info.getReason());
+        throw new IOException(collection + " could not be restored: " + info.getReason());
       }
       if (info.getState() == RestoreSnapshotState.RestoreSnapshotCompleted) {
         return collection + " is restored";

@@ -13,7 +13,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Makes what the settings ask for.
+/// Creates the span exporter that a [TraceConfig] selects.
 ///
 /// Thread-safe: stateless.
 final class Exporters {
@@ -47,10 +47,11 @@ final class Exporters {
       object.properties().forEach(each -> headers.put(each.getKey(), each.getValue().asString()));
       return headers;
     } catch (IllegalArgumentException | JacksonException e) {
-      // Not shown: they hold credentials.
+      // The message omits the value, which may contain credentials.
       throw DbException.described(
               ErrorCode.PARAMETER_INVALID,
-              "setting trace.otlp.headers: expected a JSON object of texts, plain or in base64")
+              "setting trace.otlp.headers: expected a JSON object of strings, optionally"
+                  + " base64-encoded")
           .causedBy(e);
     }
   }

@@ -18,15 +18,14 @@ import io.opentelemetry.sdk.trace.samplers.Sampler;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Traces through the OpenTelemetry SDK, which sends them from a thread of its own and drops what
-/// the collector can't take in time. Requests that are not sampled cost nothing beyond that
-/// decision.
+/// A [Tracer] backed by the OpenTelemetry SDK. Spans are exported in the background and dropped if
+/// the collector falls behind. Unsampled requests get the no-op span.
 ///
 /// Thread-safe.
 final class OtelTracer implements Tracer {
   private static final long FLUSH_TIMEOUT_SECONDS = 5;
 
-  /// The one header that a trace is named by, as its own carrier.
+  /// Uses the value of the `traceparent` header as the propagation carrier.
   private static final TextMapGetter<String> HEADER =
       new TextMapGetter<>() {
         @Override
@@ -94,7 +93,7 @@ final class OtelTracer implements Tracer {
     provider.shutdown().join(FLUSH_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
-  /// A recorded step, or one that was recorded elsewhere.
+  /// Wraps a local span or the context of a remote parent.
   private final class OtelSpan implements Span {
     private final io.opentelemetry.api.trace.Span span;
 

@@ -7,10 +7,10 @@ import java.io.PrintStream;
 import java.util.Collection;
 import java.util.TreeMap;
 
-/// One line a step: trace, step, the step that it is within, name, duration, facts. For a look
-/// without a collector.
+/// Prints one line per span, for debugging without a collector: trace id, span id, parent id, name,
+/// duration and attributes.
 ///
-/// Thread-safe: as the stream is.
+/// Thread-safe.
 final class StdoutExporter implements SpanExporter {
   private final PrintStream out;
 

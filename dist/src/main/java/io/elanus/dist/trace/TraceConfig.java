@@ -5,43 +5,43 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
 
-/// Where traces go, under Milvus's keys.
+/// Tracing settings, with the same keys as in Milvus.
 ///
 /// Immutable.
 public record TraceConfig(
     @Key(
             value = "trace.exporter",
             defaultValue = "noop",
-            doc =
-                "Where traces go: `noop` (nowhere, and nothing is recorded), `otlp` (a collector),"
-                    + " `stdout`.")
+            doc = "Span exporter: `noop` (tracing disabled), `otlp` or `stdout`.")
         String exporter,
     @Key(
             value = "trace.sampleFraction",
             defaultValue = "0",
             doc =
-                "Part of the requests that is traced, 1 for all. A request whose client sends a"
-                    + " sampled `traceparent` always is.")
+                "Fraction of requests to trace. A request with a sampled `traceparent` header"
+                    + " is always traced.")
         double sampleFraction,
     @Key(
             value = "trace.otlp.endpoint",
             defaultValue = "",
-            doc = "The collector, `host:port`: mostly port 4317 for `grpc`, 4318 for `http`.")
+            doc = "Collector `host:port`, usually port 4317 for `grpc` and 4318 for `http`.")
         String endpoint,
     @Key(
             value = "trace.otlp.method",
             defaultValue = "grpc",
-            doc = "How the collector is spoken to: `grpc` or `http`.")
+            doc = "OTLP transport: `grpc` or `http`.")
         String method,
     @Key(
             value = "trace.otlp.secure",
             defaultValue = "true",
-            doc = "Whether the collector is spoken to over TLS.")
+            doc = "Whether to connect to the collector over TLS.")
         boolean secure,
     @Key(
             value = "trace.otlp.headers",
             defaultValue = "",
-            doc = "Headers for the collector: a JSON object of texts, plain or in base64.")
+            doc =
+                "Headers sent to the collector, as a JSON object of strings, optionally"
+                    + " base64-encoded.")
         String headers) {
 
   public TraceConfig {
@@ -58,7 +58,7 @@ public record TraceConfig(
         }
       }
       case "jaeger" ->
-          throw invalidSetting("trace.exporter", "otlp, which Jaeger takes too", exporter);
+          throw invalidSetting("trace.exporter", "otlp, which Jaeger also accepts", exporter);
       default -> throw invalidSetting("trace.exporter", "noop, otlp or stdout", exporter);
     }
   }
@@ -69,9 +69,9 @@ public record TraceConfig(
         "setting " + key + ": expected " + expected + ", got '" + actual + "'");
   }
 
-  /// The tracer of a process; to be closed with it.
+  /// Creates the configured tracer. The caller closes it.
   ///
-  /// @param service what the process is called in traces
+  /// @param service the `service.name` resource attribute
   public Tracer open(String service) {
     return exporter.equals("noop") ? Tracer.NONE : OtelTracer.open(this, service);
   }

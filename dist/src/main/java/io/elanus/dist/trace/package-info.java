@@ -1,5 +1,7 @@
-/// Traces through OpenTelemetry: [TraceConfig], [OtelTracer]. Nothing of it is loaded unless the
-/// settings name an exporter.
+/// Distributed tracing with OpenTelemetry.
+///
+/// [TraceConfig#open] creates the tracer. No other package depends on OpenTelemetry, and its
+/// classes are not loaded unless an exporter is configured.
 @NullMarked
 package io.elanus.dist.trace;
 

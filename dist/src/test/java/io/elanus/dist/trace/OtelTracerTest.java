@@ -221,7 +221,7 @@ final class OtelTracerTest {
   @Test
   void rejectsInvalidSettings() {
     assertThat(config().open("elanus-test")).isSameAs(Tracer.NONE);
-    assertRejected("otlp, which Jaeger takes too", "exporter", "jaeger");
+    assertRejected("otlp, which Jaeger also accepts", "exporter", "jaeger");
     assertRejected("trace.otlp.endpoint", "exporter", "otlp");
     assertRejected(
         "trace.otlp.method", "exporter", "otlp", "otlp.endpoint", "a:1", "otlp.method", "udp");

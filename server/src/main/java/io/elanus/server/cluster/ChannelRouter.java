@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The WAL of all PChannels: each call goes to the node that the coordinator gave the channel.
-/// While it moves, calls fail with error 503 and the caller tries again.
+/// Routes each WAL call to the StreamingNode that owns its PChannel. While a channel is being
+/// reassigned, calls fail with the retriable `CHANNEL_NOT_AVAILABLE`.
 ///
 /// Thread-safe: readers see immutable snapshots.
 public final class ChannelRouter implements StreamingService, AutoCloseable {
@@ -35,7 +35,7 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
     this.watcher = new PrefixWatcher(meta, threads, loop, ChannelAssignment.PREFIX, this::onChange);
   }
 
-  /// Completes once the present owners are known.
+  /// Starts watching channel assignments. The future completes when the current ones are loaded.
   public CompletableFuture<Void> start() {
     return watcher.start();
   }
@@ -94,7 +94,7 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
         .thenApply(_ -> Done.INSTANCE);
   }
 
-  /// Only the coordinator opens channels, on a node that it chose.
+  /// Fails with `UNIMPLEMENTED`: the coordinator opens channels by calling a node directly.
   @Override
   public CompletableFuture<ChannelOpened> open(CallContext context, OpenChannel request) {
     return notRouted("open");
@@ -113,7 +113,7 @@ public final class ChannelRouter implements StreamingService, AutoCloseable {
 
   private static <T> CompletableFuture<T> notRouted(String call) {
     return CompletableFuture.failedFuture(
-        DbException.described(ErrorCode.UNIMPLEMENTED, call + " needs a node, not a route"));
+        DbException.described(ErrorCode.UNIMPLEMENTED, call + " must be sent to a specific node"));
   }
 
   @Override

@@ -2,17 +2,18 @@ package io.elanus.server.cluster;
 
 import io.elanus.server.cluster.Session.Member;
 
-/// The network between processes: gRPC, or the simulator's.
+/// Creates clients for the services of cluster members. Implemented over gRPC and by the
+/// simulator's network.
 ///
 /// Thread-safe.
 public interface Connector {
-  /// A client of a service of another process, or of this one. Connecting is lazy and never fails;
-  /// calls do, with error 905 when the process can't be reached, caused by a
-  /// [java.net.ConnectException] when nothing was sent.
+  /// Returns a client for a service of `member`, which may be this process. The connection is
+  /// established lazily. A call to an unreachable member fails with `NODE_NOT_AVAILABLE`, whose
+  /// cause is a [java.net.ConnectException] if the request was never sent.
   ///
-  /// @param service one of the interfaces of `wire.service`
+  /// @param service an interface of `wire.service`
   <S> S connect(Member member, Class<S> service);
 
-  /// The process is gone: what was connected to it may be closed.
+  /// Releases the connection to a member that has left the cluster.
   void disconnect(Member member);
 }

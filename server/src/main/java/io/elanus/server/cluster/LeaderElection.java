@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Which of several coordinators is active: the one whose lease holds `coord/leader`. The lease
-/// decides who starts, the term that the active one takes then fences whoever was active before
-/// (rules R-20, B-33); by [#isHeld] a paused predecessor stops by itself before a successor can
-/// start (rule T-02).
+/// Elects the active coordinator: the candidate whose lease holds the key `coord/leader`. The
+/// winner then increments the coordinator term, which fences its predecessor's writes (rules R-20,
+/// B-33). [#isHeld] turns false before the lease can expire, so a paused leader stops serving
+/// before a successor starts (rule T-02).
 ///
-/// Owned by: its loop; `isHeld` and the futures may be used from anywhere.
+/// Confined to its event loop, except for `isHeld`, `close` and the futures.
 public final class LeaderElection implements Leadership, AutoCloseable {
   static final String LEADER_KEY = "coord/leader";
   private static final Logger log = LoggerFactory.getLogger(LeaderElection.class);
@@ -63,7 +63,7 @@ public final class LeaderElection implements Leadership, AutoCloseable {
             });
   }
 
-  /// Stands for election; completes when this process leads, however long that takes.
+  /// Joins the election. The future completes when this process becomes leader; it has no timeout.
   public CompletableFuture<Void> campaign() {
     watcher.start();
     return elected;
@@ -96,8 +96,8 @@ public final class LeaderElection implements Leadership, AutoCloseable {
     threads.timers().after(pause, executor, this::tryAcquire);
   }
 
-  /// The lease when it holds the leader's key now; it is ended otherwise, also when the outcome is
-  /// unknown.
+  /// Tries to create the leader key under `candidate`. Returns the lease on success and null if the
+  /// key exists. The lease is revoked unless it won, including when the outcome is unknown.
   private CompletableFuture<@Nullable LeaseKeeper> acquireLeaderKey(LeaseKeeper candidate) {
     Txn txn =
         Txn.builder()
@@ -133,12 +133,12 @@ public final class LeaderElection implements Leadership, AutoCloseable {
     return held != null && held.isHeld();
   }
 
-  /// Fails once another process may lead; never completes otherwise.
+  /// Returns a future that fails when leadership is lost and never completes normally.
   public CompletableFuture<Void> lost() {
     return lost;
   }
 
-  /// Steps down.
+  /// Resigns the leadership or withdraws from the election.
   @Override
   public void close() {
     closed = true;

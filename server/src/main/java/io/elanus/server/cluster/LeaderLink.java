@@ -22,14 +22,14 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Clients of whichever coordinator is active. A call that finds none waits for one, within its
-/// deadline and [#MAX_LEADER_WAIT]: also when one was elected that doesn't serve yet, or doesn't
-/// any more (error 1), and when its process is gone and others don't know yet. Any other call that
-/// was sent is never sent again, for it may have been carried out.
+/// Routes calls to the active coordinator. A call is retried, within its deadline and
+/// [#MAX_LEADER_WAIT], while there is no leader, the leader returns `SERVICE_NOT_READY`, or no
+/// connection can be established. Other failures are not retried, because the call may have been
+/// executed.
 ///
-/// Thread-safe: the waiters' future is replaced on the loop, readers see one or the other.
+/// Thread-safe: the leader is published through a volatile future.
 public final class LeaderLink implements AutoCloseable {
-  /// Longer than it takes until a killed coordinator's session ends and the next one serves.
+  /// Must exceed the failover time: session expiry plus the successor's recovery.
   private static final Duration MAX_LEADER_WAIT = Duration.ofSeconds(60);
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(20);
@@ -48,7 +48,8 @@ public final class LeaderLink implements AutoCloseable {
         new PrefixWatcher(meta, threads, loop, LeaderElection.LEADER_KEY, this::onChange);
   }
 
-  /// Completes once it is known who leads, or that nobody does.
+  /// Starts watching the leader key. The future completes after the first read, even without a
+  /// leader.
   public CompletableFuture<Void> start() {
     return watcher.start();
   }
@@ -69,8 +70,10 @@ public final class LeaderLink implements AutoCloseable {
     }
   }
 
-  /// A client of one of the coordinator's services: an interface of `wire.service` whose methods
-  /// take a [io.elanus.wire.service.CallContext] and a request and answer a future.
+  /// Returns a client that follows leader changes.
+  ///
+  /// @param service an interface of `wire.service` whose methods take a [CallContext] and a request
+  ///   and return a future
   public <S> S client(Class<S> service) {
     NodeLinks<S> links = members.links(Role.COORDINATOR, service);
     Object client =
@@ -87,7 +90,7 @@ public final class LeaderLink implements AutoCloseable {
   private <S> CompletableFuture<Object> call(
       NodeLinks<S> links, Method method, Object @Nullable [] arguments) {
     if (arguments == null || !(arguments[0] instanceof CallContext context)) {
-      throw new IllegalArgumentException(method + " is not a call between roles");
+      throw new IllegalArgumentException(method + " is not an internal RPC method");
     }
     Deadline waitDeadline = Deadline.after(threads.clock(), MAX_LEADER_WAIT);
     return call(links, method, arguments, context, waitDeadline);
@@ -133,7 +136,7 @@ public final class LeaderLink implements AutoCloseable {
             || rejected.getCause() instanceof ConnectException);
   }
 
-  /// Error 1 when it has left: nothing was sent, so the call may wait for the next one.
+  /// Throws `SERVICE_NOT_READY` if the node has left: nothing was sent, so the call can be retried.
   private static <S> S coordinator(NodeLinks<S> links, NodeId node) {
     try {
       return links.node(node);

@@ -12,12 +12,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// A lease that is kept alive, and what this process may conclude from it by its own monotonic
-/// clock: the store ends the lease `ttl` after it received the last keepalive, which is later than
-/// that keepalive was sent. So until `sent + ttl`, less a margin for clocks that run at different
-/// speeds, the lease and its keys are certainly there (rule T-02).
+/// Renews a lease and tracks its validity on the local monotonic clock. The store expires a lease
+/// `ttl` after it receives the last keepalive, which is later than the time it was sent. The lease
+/// is therefore valid until `sent + ttl`, minus a margin for clock drift (rule T-02).
 ///
-/// Thread-safe: written by one step at a time, fields are volatile.
+/// Thread-safe: updates are serialized by the executor and published through volatile fields.
 final class LeaseKeeper implements AutoCloseable {
   private final MetaStore meta;
   private final Threads threads;
@@ -44,12 +43,12 @@ final class LeaseKeeper implements AutoCloseable {
     this.heldUntilNanos = sentAtNanos + safeTtlNanos(ttl);
   }
 
-  /// Nanoseconds after a keepalive for which the lease can be relied on.
+  /// Returns the TTL minus a 10% margin for clock drift.
   private static long safeTtlNanos(Duration ttl) {
     return ttl.toNanos() - ttl.toNanos() / 10;
   }
 
-  /// Grants a lease and keeps it alive; timers hand over to `executor`.
+  /// Grants a lease and renews it five times per TTL, on `executor`.
   static CompletableFuture<LeaseKeeper> grant(
       MetaStore meta, Threads threads, Executor executor, Duration ttl) {
     long sentAtNanos = threads.clock().nanoTime();
@@ -66,12 +65,12 @@ final class LeaseKeeper implements AutoCloseable {
     return id;
   }
 
-  /// Whether the lease is certainly still there.
+  /// Returns whether the lease is guaranteed to be valid now.
   boolean isHeld() {
     return !closed && !lost.isDone() && heldUntilNanos - threads.clock().nanoTime() > 0;
   }
 
-  /// Fails once the lease may have ended; never completes otherwise.
+  /// Returns a future that fails when the lease may have expired and never completes normally.
   CompletableFuture<Void> lost() {
     return lost;
   }
@@ -81,7 +80,7 @@ final class LeaseKeeper implements AutoCloseable {
       return;
     }
     if (!isHeld()) {
-      markLost(DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " ran out"));
+      markLost(DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "lease " + id + " expired"));
       return;
     }
     long sentAtNanos = threads.clock().nanoTime();
@@ -93,12 +92,12 @@ final class LeaseKeeper implements AutoCloseable {
               } else if (WireStatus.classify(failure).code() == ErrorCode.IO_KEY_NOT_FOUND) {
                 markLost(failure);
               }
-              // Any other failure: the next beat tries again until the time is up.
+              // Other failures are retried by the next keepalive, until the lease expires.
             },
             executor);
   }
 
-  /// Ends the lease because its holder was told to end.
+  /// Revokes the lease and reports it as lost.
   void revoke(Throwable cause) {
     close();
     lost.completeExceptionally(cause);
@@ -117,7 +116,7 @@ final class LeaseKeeper implements AutoCloseable {
     }
   }
 
-  /// Ends the lease now, as far as the store can be reached.
+  /// Stops renewing the lease and revokes it on a best-effort basis.
   @Override
   public void close() {
     if (!closed) {

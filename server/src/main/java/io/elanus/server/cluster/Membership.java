@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/// The processes that are alive, and links to their services.
+/// Tracks the live members of the cluster by watching their sessions, and caches clients for their
+/// services.
 ///
 /// Thread-safe: readers see immutable snapshots.
 public final class Membership implements AutoCloseable {
@@ -32,12 +33,12 @@ public final class Membership implements AutoCloseable {
     this.watcher = new PrefixWatcher(meta, threads, loop, Session.PREFIX, this::onChange);
   }
 
-  /// Completes once those alive are known.
+  /// Starts watching sessions. The future completes when the current members are loaded.
   public CompletableFuture<Void> start() {
     return watcher.start();
   }
 
-  /// This process's session, which ends when others dismiss it.
+  /// Sets this process's session, so that it is closed if another member requests its eviction.
   public void setLocalSession(Session session) {
     localSession = session;
   }
@@ -60,12 +61,12 @@ public final class Membership implements AutoCloseable {
     });
   }
 
-  /// Those that serve `role`, by id.
+  /// Returns the live members with `role`, ordered by node id.
   public List<Member> withRole(Role role) {
     return alive.values().stream().filter(member -> member.roles().contains(role)).toList();
   }
 
-  /// Links to `service` of every process that serves `role`.
+  /// Returns a live view of the members with `role`, with a `service` client for each.
   public <S> NodeLinks<S> links(Role role, Class<S> service) {
     return new Links<>(role, service);
   }

@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The entries below a prefix, as of the newest change heard of. A watch that was lost is begun
-/// anew; until then the entries stay as they were, for an old answer costs a retry and none costs
+/// Mirrors the metadata entries under a key prefix. A lost watch is re-established with backoff.
+/// Until then the last known entries are kept: stale routing costs a retry, whereas no routing is
 /// an outage.
 ///
-/// Owned by: its loop; the listener is called there.
+/// Confined to its event loop, on which the listener is called.
 final class PrefixWatcher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(PrefixWatcher.class);
   private static final ExponentialBackoff BACKOFF =
@@ -47,7 +47,8 @@ final class PrefixWatcher implements AutoCloseable {
   private int attempts;
   private volatile boolean closed;
 
-  /// `listener` gets all entries whenever some changed; it must not keep the map.
+  /// Creates a watcher that passes all entries to `listener` after each change. The listener must
+  /// not retain the map.
   PrefixWatcher(
       MetaStore meta,
       Threads threads,
@@ -61,13 +62,13 @@ final class PrefixWatcher implements AutoCloseable {
     this.listener = listener;
   }
 
-  /// Completes once the entries have been read for the first time.
+  /// Starts watching. The future completes after the initial read.
   CompletableFuture<Void> start() {
     loop.execute(this::subscribe);
     return ready;
   }
 
-  /// Watch first, then read: no change is missed between.
+  /// Registers the watch before reading the snapshot, so that no change is missed.
   private void subscribe() {
     if (closed) {
       return;
@@ -102,9 +103,8 @@ final class PrefixWatcher implements AutoCloseable {
     ready.complete(null);
   }
 
-  /// Reads the entries anew, for one who can't wait until the watch tells: completes once the
-  /// listener knows all that was there at the time of this call. Callers that come before the read
-  /// has begun share it.
+  /// Rereads the entries without waiting for the watch. The future completes when the listener has
+  /// seen every change committed before this call. Calls made before the read starts share it.
   CompletableFuture<Void> refresh() {
     CompletableFuture<Void> next = new CompletableFuture<>();
     CompletableFuture<Void> shared = nextRefresh.compareAndExchange(null, next);
@@ -123,7 +123,8 @@ final class PrefixWatcher implements AutoCloseable {
           if (failure == null) {
             next.complete(null);
           } else {
-            nextRefresh.compareAndSet(next, null); // A full mailbox refuses the read itself.
+            nextRefresh.compareAndSet(
+                next, null); // A full mailbox rejects the task that would reset this.
             next.completeExceptionally(failure);
           }
         });
@@ -137,7 +138,7 @@ final class PrefixWatcher implements AutoCloseable {
     }
   }
 
-  /// Answers may overtake each other: an older one changes nothing.
+  /// Ignores a stale snapshot, because responses can arrive out of order.
   private void replace(RangeResult snapshot) {
     if (snapshot.revision() >= seenRevision) {
       seenRevision = snapshot.revision();
@@ -152,7 +153,7 @@ final class PrefixWatcher implements AutoCloseable {
     }
     current.cancel();
     current = new Subscription();
-    log.atDebug().addKeyValue("prefix", prefix).setCause(cause).log("watch is begun anew");
+    log.atDebug().addKeyValue("prefix", prefix).setCause(cause).log("re-establishing the watch");
     Duration pause = BACKOFF.delay(attempts++);
     threads.timers().after(pause, Waits.unlessClosed(loop), this::subscribe);
   }
@@ -168,7 +169,7 @@ final class PrefixWatcher implements AutoCloseable {
     }
   }
 
-  /// One watch. Until the entries are read, its changes wait.
+  /// One watch registration. Buffers events until the initial snapshot has been read.
   private final class Subscription implements WatchListener {
     final List<WatchEvent> bufferedEvents = new ArrayList<>();
     volatile @Nullable Watch watch;

@@ -2,7 +2,7 @@ package io.elanus.server.cluster;
 
 import java.util.Locale;
 
-/// What a process may serve.
+/// A role that a server process can run. The constant names are stored in sessions.
 public enum Role {
   COORDINATOR,
   PROXY,
@@ -10,7 +10,7 @@ public enum Role {
   QUERY_NODE,
   DATA_NODE;
 
-  /// As commands and health checks name it: `coordinator`, `streamingnode` ...
+  /// Returns the name used by the command line and health checks, such as `streamingnode`.
   public String label() {
     return name().replace("_", "").toLowerCase(Locale.ROOT);
   }

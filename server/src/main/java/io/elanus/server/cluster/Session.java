@@ -18,22 +18,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// This process among those that are alive: an entry that ends with its lease. A process gets a new
-/// id each time it starts, so that nobody takes it for the one before. One whose session is lost
-/// must end: others act as if it were gone.
+/// The registration of this process in the cluster: a metadata entry bound to a lease. Every start
+/// allocates a new node id, so a restarted process is never mistaken for its predecessor. A process
+/// that loses its session must exit, because its work is reassigned.
 ///
 /// Thread-safe.
 public final class Session implements AutoCloseable {
   static final String PREFIX = "session/node/";
 
-  /// Below a process's entry: it has to end. Goes with its lease.
+  /// Suffix of the key that requests a member's eviction. The key shares the member's lease.
   private static final String EVICTION_SUFFIX = "/dismissed";
 
   private static final String LAST_ID_KEY = "session/last-id";
 
-  /// A process as others see it.
+  /// The stored description of a cluster member.
   ///
-  /// @param address where its services are reached, `host:port`
+  /// @param address `host:port` of its internal RPC port
   public record Member(NodeId node, List<Role> roles, String address) {
     public Member {
       roles = List.copyOf(roles);
@@ -48,7 +48,7 @@ public final class Session implements AutoCloseable {
     this.lease = lease;
   }
 
-  /// An id that no process of the cluster had before; also for one that is not announced yet.
+  /// Allocates a node id that is unique over the lifetime of the cluster.
   public static CompletableFuture<NodeId> newNodeId(MetaStore meta) {
     return meta.get(LAST_ID_KEY)
         .thenCompose(last -> {
@@ -70,7 +70,9 @@ public final class Session implements AutoCloseable {
     return Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8));
   }
 
-  /// Announces a process; `ttl` after it fell silent it counts as gone.
+  /// Registers `member` and keeps its lease alive on `loop`.
+  ///
+  /// @param ttl time after the last keepalive at which the session expires
   public static CompletableFuture<Session> open(
       MetaStore meta, Threads threads, Loop loop, Member member, Duration ttl) {
     Executor executor = Waits.unlessClosed(loop);
@@ -92,7 +94,7 @@ public final class Session implements AutoCloseable {
     return member;
   }
 
-  /// Tells a process to end, if it is still there.
+  /// Requests that a member close its session and exit. Does nothing if it has already left.
   static void requestEviction(MetaStore meta, NodeId node) {
     String key = PREFIX + node;
     meta.get(key)
@@ -102,26 +104,27 @@ public final class Session implements AutoCloseable {
                     Txn.builder().put(key + EVICTION_SUFFIX, new byte[0], entry.lease()).build())));
   }
 
-  /// Ends the session when `entries` say that this process was dismissed.
+  /// Revokes the session if `entries` contain an eviction request for this process.
   void checkEviction(Map<String, KeyValue> entries) {
     if (entries.containsKey(PREFIX + member.node() + EVICTION_SUFFIX)) {
       lease.revoke(
           DbException.described(
-              ErrorCode.SERVICE_UNAVAILABLE, "others can't reach this process and dismissed it"));
+              ErrorCode.SERVICE_UNAVAILABLE, "this process was evicted because it is unreachable"));
     }
   }
 
-  /// Whether others certainly still see this process.
+  /// Returns whether the session is guaranteed not to have expired.
   public boolean isAlive() {
     return lease.isHeld();
   }
 
-  /// Fails once others may act as if this process were gone; never completes otherwise.
+  /// Returns a future that fails when the session may have expired or was evicted, and never
+  /// completes normally.
   public CompletableFuture<Void> lost() {
     return lease.lost();
   }
 
-  /// Leaves at once.
+  /// Deregisters this process without waiting for the lease to expire.
   @Override
   public void close() {
     lease.close();

@@ -7,20 +7,21 @@ import java.lang.reflect.Proxy;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/// Keeps a process that was paused from answering after others took it for gone: segments on it may
-/// lack deletes by then, and its caches what was invalidated (rule R-11).
+/// Rejects calls once the session may have expired, for example after a long pause. By then the
+/// process may have missed deletes and cache invalidations (rule R-11).
 ///
 /// Thread-safe: stateless.
 public final class SessionGuard {
   private SessionGuard() {}
 
-  /// `target`, refusing calls with error 905 while `isAlive` says no. What answers no future leads
-  /// to no other process, and is always let through.
+  /// Wraps `target` so that its asynchronous methods fail with `NODE_NOT_AVAILABLE` while `isAlive`
+  /// is false. Synchronous methods are local accessors and are always delegated.
   public static <S> S guard(Class<S> service, S target, BooleanSupplier isAlive) {
     return guard(service, target, isAlive, ErrorCode.NODE_NOT_AVAILABLE);
   }
 
-  /// The same with another error.
+  /// Wraps `target` so that its asynchronous methods fail with `rejection` while `isAlive` is
+  /// false.
   public static <S> S guard(
       Class<S> service, S target, BooleanSupplier isAlive, ErrorCode rejection) {
     Object guarded =

@@ -1,5 +1,16 @@
-/// What joins the processes of a cluster: who is alive, who leads, who owns which channel. All of
-/// it stands in the metadata store and is followed by watches; nothing here knows the network.
+/// Cluster membership, leader election and request routing.
+///
+/// A process registers a [Session] and discovers its peers through [Membership]. Coordinators
+/// compete in a [LeaderElection]. [LeaderLink] routes calls to the active coordinator, and
+/// [ChannelRouter] to the owner of a PChannel.
+///
+/// Invariants:
+///
+/// - All shared state is in the metadata store. The network is reached only through [Connector], so
+///   this package runs unchanged in the simulator.
+/// - A process considers its lease lost before the store expires it, and [SessionGuard] then
+///   rejects calls.
+/// - Node ids are never reused.
 @NullMarked
 package io.elanus.server.cluster;
 

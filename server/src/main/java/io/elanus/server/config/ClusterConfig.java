@@ -3,20 +3,20 @@ package io.elanus.server.config;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// How a process of a cluster meets the others.
+/// Settings for internal RPC and cluster membership.
 ///
 /// Immutable.
 public record ClusterConfig(
     @Key(
             value = "elanus.cluster.bind",
             defaultValue = "127.0.0.1",
-            doc = "Address that the port for other processes of a cluster listens on.")
+            doc = "Address that the internal RPC port listens on.")
         String bind,
     @Key(
             value = "elanus.cluster.address",
             defaultValue = "",
             doc =
-                "Host name or address at which other processes reach this one; empty:"
+                "Host name or address advertised to other processes. Defaults to"
                     + " `elanus.cluster.bind`.")
         String address,
     @Key(
@@ -24,14 +24,14 @@ public record ClusterConfig(
             min = "0",
             max = "65535",
             defaultValue = "0",
-            doc = "Port for other processes of a cluster; 0 takes a free one, which they learn.")
+            doc = "Internal RPC port. 0 selects a free port.")
         int port,
     @Key(
             value = "elanus.cluster.maxMessageSize",
             min = "1048576",
             defaultValue = "268435456",
             unit = "bytes",
-            doc = "Largest message between processes of a cluster.")
+            doc = "Maximum size of an internal RPC message.")
         int maxMessageBytes,
     @Key(
             value = "common.session.ttl",
@@ -39,11 +39,11 @@ public record ClusterConfig(
             defaultValue = "10s",
             unit = "s",
             doc =
-                "Time after which a process that fell silent counts as gone; a standby coordinator"
-                    + " takes over then.")
+                "Time without a keepalive after which a process's session expires and its"
+                    + " work fails over.")
         Duration sessionTtl) {
 
-  /// What others are told.
+  /// Returns the host that this process publishes in its session.
   public String advertisedHost() {
     return address.isEmpty() ? bind : address;
   }

@@ -16,12 +16,16 @@ import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
 
-/// Reads a YAML file into flat settings: `a: {b: 1}` and `a.b: 1` both give `a.b`.
+/// Reads a YAML file into flat settings. Both `a: {b: 1}` and `a.b: 1` set the key `a.b`.
 ///
 /// Thread-safe: stateless.
 public final class ConfigFile {
   private ConfigFile() {}
 
+  /// Returns the settings in `file`. Lists become comma-separated strings, and null values are
+  /// omitted.
+  ///
+  /// @throws StartupException if the file is unreadable or is not a YAML mapping
   public static Settings read(Path file) throws StartupException {
     Map<String, String> flat = new TreeMap<>();
     try (InputStream in = Files.newInputStream(file)) {
@@ -30,7 +34,7 @@ public final class ConfigFile {
               .loadFromInputStream(in);
       if (root != null) {
         if (!(root instanceof Map<?, ?> map)) {
-          throw new StartupException(file + " should hold keys and values in YAML", null);
+          throw new StartupException(file + " must contain a YAML mapping", null);
         }
         flatten("", map, flat);
       }

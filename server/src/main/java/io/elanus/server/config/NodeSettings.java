@@ -34,6 +34,7 @@ import java.util.List;
 /// Immutable.
 public record NodeSettings(Frontend frontend, Coord coord, Workers workers, MemoryConfig memory) {
 
+  /// Settings of the ports and the proxy.
   public record Frontend(
       ServerConfig server,
       PortConfig port,
@@ -43,8 +44,10 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
       Security security,
       ProxyConfig proxy) {}
 
+  /// Settings that restrict browser access and internal RPC.
   public record Security(BrowserConfig browsers, InternalAuthConfig internal) {}
 
+  /// Settings of the coordinator.
   public record Coord(
       CoordConfig coord, DataCoordConfig segments, LoadConfig loads, ImportConfig imports) {
     public Coordinator.Options parts() {
@@ -52,16 +55,18 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     }
   }
 
+  /// Settings of the StreamingNode, QueryNode and DataNode.
   public record Workers(
       StreamingConfig streaming, QueryConfig query, LoadDefaults loads, DataConfig data) {
-    /// What brings segments into the memory of this process.
+    /// Creates the segment loader of this process's QueryNodes.
     public SegmentLoader segmentLoader(
         ObjectStore store, MemoryBudget memory, QueryMetrics metrics) {
       return new SegmentLoader(store, loads, new DataMemory(memory, metrics));
     }
   }
 
-  /// Every record that has keys, for unknown-key checks and the reference page.
+  /// Returns every configuration record type, for detecting unknown keys and generating the
+  /// settings reference.
   public static List<Class<? extends Record>> records() {
     List<Class<? extends Record>> records = new ArrayList<>();
     records.add(ServerConfig.class);
@@ -98,7 +103,8 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     return records;
   }
 
-  /// Binds and checks every record.
+  /// Binds and validates every record. Throws `PARAMETER_INVALID` for an invalid value or an
+  /// unsupported setting.
   public static NodeSettings bind(Settings settings) {
     UnsupportedSettings.reject(settings);
     return new NodeSettings(

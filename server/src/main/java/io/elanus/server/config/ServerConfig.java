@@ -2,7 +2,7 @@ package io.elanus.server.config;
 
 import io.elanus.base.config.Key;
 
-/// Settings of the process itself.
+/// Process-level settings.
 ///
 /// Immutable.
 public record ServerConfig(
@@ -11,7 +11,9 @@ public record ServerConfig(
             min = "-1",
             max = "65535",
             defaultValue = "9091",
-            doc = "Port of health, metrics and the status page; 0 takes a free one, -1 opens none.")
+            doc =
+                "Port for health checks, metrics and the status page. 0 selects a free port;"
+                    + " -1 disables it.")
         int managementPort,
     @Key(
             value = "elanus.management.bind",
@@ -23,7 +25,7 @@ public record ServerConfig(
             max = "1024",
             defaultValue = "64",
             unit = "MB",
-            doc = "Size at which a file of the log is full.")
+            doc = "Size at which the embedded WAL rolls over to a new segment file.")
         int walSegmentMb,
     @Key(
             value = "elanus.standalone.queryNodes",
@@ -31,6 +33,6 @@ public record ServerConfig(
             max = "64",
             defaultValue = "1",
             doc =
-                "QueryNodes inside a standalone server; more than one let replicas and resource"
-                    + " groups be tried without a cluster.")
+                "Number of QueryNodes in a standalone server. Use several to try replicas and"
+                    + " resource groups without a cluster.")
         int queryNodes) {}

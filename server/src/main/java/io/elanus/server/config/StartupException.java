@@ -2,8 +2,8 @@ package io.elanus.server.config;
 
 import org.jspecify.annotations.Nullable;
 
-/// The process can't start, and why: one line that says what is wrong and how to mend it. Nothing
-/// was changed or lost.
+/// Signals that the server cannot start. The message is a single line for the user that states the
+/// problem and its remedy.
 public final class StartupException extends Exception {
   private static final long serialVersionUID = 1;
 

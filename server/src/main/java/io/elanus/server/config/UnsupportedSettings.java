@@ -10,7 +10,7 @@ import java.util.List;
 ///
 /// Thread-safe: stateless.
 final class UnsupportedSettings {
-  /// A setting, the one value besides the empty string that promises nothing, and the feature.
+  /// A setting, its only accepted non-empty value, and the feature that any other value enables.
   private record Rule(String key, String allowedValue, String feature) {}
 
   private static final List<Rule> RULES =
@@ -35,7 +35,7 @@ final class UnsupportedSettings {
     return RULES.stream().map(Rule::key).toList();
   }
 
-  /// Throws error 1100 for the first such setting.
+  /// Throws `PARAMETER_INVALID` if `settings` enable an unsupported protection.
   static void reject(Settings settings) {
     for (Rule rule : RULES) {
       String value = settings.get(rule.key());

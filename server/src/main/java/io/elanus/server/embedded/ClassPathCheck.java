@@ -2,9 +2,8 @@ package io.elanus.server.embedded;
 
 import io.elanus.server.config.StartupException;
 
-/// Checks what a host program's class path decides for Elanus: a client library may bring an older
-/// protobuf or gRPC that wins over ours, which would otherwise show as a missing class in the first
-/// request.
+/// Detects an outdated protobuf or gRPC version on the application's class path at startup. It
+/// would otherwise cause a linkage error in the first request.
 ///
 /// Thread-safe: stateless.
 final class ClassPathCheck {
@@ -12,8 +11,7 @@ final class ClassPathCheck {
 
   static void check() throws StartupException {
     try {
-      // Generated code checks the protobuf runtime when it is initialized, generated stubs use
-      // gRPC.
+      // Initializing generated classes validates the protobuf runtime and links against gRPC.
       for (String name :
           new String[] {
             "io.elanus.wire.proto.common.MsgBase", "io.elanus.wire.proto.milvus.MilvusServiceGrpc"

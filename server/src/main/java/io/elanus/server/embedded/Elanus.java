@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/// A whole server inside this JVM, on a free loopback port:
+/// A standalone server embedded in this JVM, listening on a free loopback port.
 ///
 /// ```java
 /// try (var db = Elanus.start(Path.of("data"))) {
@@ -20,12 +20,12 @@ import java.util.TreeMap;
 /// }
 /// ```
 ///
-/// Beside a Milvus client, import `io.elanus:elanus-bom` in `dependencyManagement`: the client
-/// brings an older protobuf and gRPC, which a start refuses.
+/// An application that also uses the Milvus Java SDK must import `io.elanus:elanus-bom` in
+/// `dependencyManagement`. Otherwise the SDK's older protobuf and gRPC versions take precedence and
+/// startup fails.
 ///
-/// Several may run at once, each with a folder (or memory) of its own. No JVM flags are needed;
-/// with `--add-modules jdk.incubator.vector` searches are about twice as fast. Closing it ends its
-/// threads and frees its ports and its folder.
+/// Several servers can run in one JVM, each in memory or with its own directory. No JVM flags are
+/// required, but `--add-modules jdk.incubator.vector` enables the SIMD kernels.
 ///
 /// Thread-safe.
 public final class Elanus implements AutoCloseable {
@@ -35,16 +35,24 @@ public final class Elanus implements AutoCloseable {
     this.node = node;
   }
 
-  /// Starts a server whose data lives in `directory`, which is made when it is missing.
+  /// Starts a persistent server and blocks until it has recovered its data and accepts requests.
   ///
-  /// @throws IOException when it can't start; the message says why and how to mend it
+  /// @param directory the data directory, created if it does not exist
+  /// @throws IOException if startup fails, for example because another server has locked the
+  ///   directory
   public static Elanus start(Path directory) throws IOException {
     return start(directory, Map.of());
   }
 
-  /// The same with settings by their documented keys; they win over what the library chooses.
+  /// Starts a persistent server with custom settings and blocks until it accepts requests.
+  ///
+  /// @param directory the data directory, created if it does not exist
+  /// @param settings values by the keys of docs/reference/settings.md. They override the embedded
+  ///   defaults: a free client port, no management port and a reduced memory budget.
+  /// @throws IOException if startup fails
+  /// @throws io.elanus.base.error.DbException `PARAMETER_INVALID` if a setting has an invalid value
   public static Elanus start(Path directory, Map<String, String> settings) throws IOException {
-    Objects.requireNonNull(directory, "folder");
+    Objects.requireNonNull(directory, "directory");
     try {
       ClassPathCheck.check();
       return new Elanus(StandaloneNode.start(directory, withLibraryDefaults(settings)));
@@ -53,12 +61,17 @@ public final class Elanus implements AutoCloseable {
     }
   }
 
-  /// Starts a server that keeps everything in memory and loses it on close.
+  /// Starts a server that keeps all data in memory and discards it on close.
+  ///
+  /// @throws UncheckedIOException if startup fails
   public static Elanus inMemory() {
     return inMemory(Map.of());
   }
 
-  /// The same with settings by their documented keys.
+  /// Starts an in-memory server with custom settings.
+  ///
+  /// @param settings as for [#start(Path, Map)]
+  /// @throws UncheckedIOException if startup fails
   public static Elanus inMemory(Map<String, String> settings) {
     try {
       ClassPathCheck.check();
@@ -76,12 +89,12 @@ public final class Elanus implements AutoCloseable {
     return Settings.of(chosen).with(settings);
   }
 
-  /// What clients connect to, for example `http://127.0.0.1:40123`.
+  /// Returns the URI for gRPC and REST clients, such as `http://127.0.0.1:40123`.
   public String uri() {
     return node.uri();
   }
 
-  /// Stops the server: what was acknowledged is stored. Closing twice does nothing.
+  /// Stops the server and releases its threads, ports and directory lock. Idempotent.
   @Override
   public void close() {
     node.close();

@@ -7,15 +7,17 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.ParameterContext;
 import org.junit.jupiter.api.extension.ParameterResolver;
 
-/// Gives a JUnit test class a server in memory, started before its tests and closed after them:
+/// A JUnit extension that starts an in-memory server before the tests of a class and closes it
+/// afterwards.
 ///
 /// ```java
 /// @RegisterExtension static final ElanusExtension db = new ElanusExtension();
 /// ```
 ///
-/// or `@ExtendWith(ElanusExtension.class)` with a parameter of type [Elanus].
+/// Alternatively, use `@ExtendWith(ElanusExtension.class)` and declare a parameter of type
+/// [Elanus].
 ///
-/// Confined to the test class that it is registered with.
+/// Not thread-safe: use one instance per test class.
 public final class ElanusExtension
     implements BeforeAllCallback, AfterAllCallback, ParameterResolver {
   private @Nullable Elanus server;
@@ -35,7 +37,9 @@ public final class ElanusExtension
     }
   }
 
-  /// What clients connect to.
+  /// Returns the URI for gRPC and REST clients.
+  ///
+  /// @throws IllegalStateException if called outside the lifecycle of the test class
   public String uri() {
     return server().uri();
   }

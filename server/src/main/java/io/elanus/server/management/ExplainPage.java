@@ -20,11 +20,11 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// What a read does, step by step: a form, and below it the explanation of the read that was asked
-/// for. The read goes through the REST edge with the caller's headers, so whoever may not read
-/// there may not here; the rows that it finds are not shown.
+/// Renders a form for a search or query and the execution steps of the submitted request. The
+/// request goes through the REST handler with the caller's headers, so it is authorized as usual.
+/// Result rows are counted but not displayed.
 ///
-/// Thread-safe: stateless but for what it asks.
+/// Thread-safe.
 final class ExplainPage {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -35,15 +35,15 @@ final class ExplainPage {
           new Field("db", "database"),
           new Field("collection", "collection"),
           new Field("filter", "filter"),
-          new Field("vector", "search near: a vector [0.1, 0.2], or a text"),
-          new Field("key", "or near the vector of this key"),
-          new Field("field", "vector field, where there are several"),
+          new Field("vector", "query vector, such as [0.1, 0.2], or query text"),
+          new Field("key", "or the primary key of the query vector"),
+          new Field("field", "vector field, if the collection has several"),
           new Field("limit", "limit"),
           new Field("consistency", "consistency: Strong, Bounded, Eventually"));
 
   private final HttpHandler rest;
 
-  /// `rest` serves reads under `/v2/vectordb`.
+  /// Creates a page that sends its requests to `rest`, the handler of `/v2/vectordb`.
   ExplainPage(HttpHandler rest) {
     this.rest = rest;
   }
@@ -130,7 +130,7 @@ final class ExplainPage {
         call.context());
   }
 
-  /// A JSON array or object as it is, anything else as a text.
+  /// Parses a JSON array or object as a vector, and treats anything else as query text.
   private static JsonNode vector(String text) {
     try {
       JsonNode node = JSON.readTree(text);
@@ -138,7 +138,7 @@ final class ExplainPage {
         return node;
       }
     } catch (JacksonException e) {
-      return JSON.getNodeFactory().stringNode(text); // Searches for texts are no JSON.
+      return JSON.getNodeFactory().stringNode(text); // Query text is not JSON.
     }
     return JSON.getNodeFactory().stringNode(text);
   }
@@ -146,7 +146,7 @@ final class ExplainPage {
   private static void appendResult(StringBuilder html, JsonNode reply) {
     JsonNode steps = reply.get("explain");
     if (steps == null) {
-      html.append("<h2>Refused</h2>\n<p>").append(escape(text(reply, "message"))).append("</p>\n");
+      html.append("<h2>Rejected</h2>\n<p>").append(escape(text(reply, "message"))).append("</p>\n");
       return;
     }
     long totalUs = Math.max(1, number(steps, "us"));
@@ -155,7 +155,7 @@ final class ExplainPage {
         .append(" rows in ")
         .append(milliseconds(totalUs))
         .append("</h2>\n<div><table>\n")
-        .append("<tr><th>step</th><th>what it did</th><th>took</th><th>when</th></tr>\n");
+        .append("<tr><th>step</th><th>details</th><th>duration</th><th>timeline</th></tr>\n");
     appendStep(html, steps, 0, totalUs);
     html.append("</table></div>\n");
   }
@@ -183,9 +183,9 @@ final class ExplainPage {
   private static String title(JsonNode step) {
     String name = text(step, "step");
     return switch (name) {
-      case "Read" -> "the whole read";
+      case "Read" -> "total";
       case "Delegator-Search", "Delegator-Query" -> "shard " + text(step, "message.vchannel");
-      case "Delegator-waitTSafe" -> "wait for the channel";
+      case "Delegator-waitTSafe" -> "wait for ServiceTime";
       case "Delegator-Merge" -> "merge, fetch output fields";
       case "Segment-Search", "Segment-Query" ->
           text(step, "segment.state") + " segment " + text(step, "segment");
@@ -209,7 +209,7 @@ final class ExplainPage {
     String filter = text(step, "filter");
     String skipped = text(step, "segments.skipped");
     return (filter.isEmpty() ? "all rows" : "filter " + filter)
-        + (skipped.isEmpty() ? "" : "; no row can pass in " + skipped + " more segments");
+        + (skipped.isEmpty() ? "" : "; pruned " + skipped + " more segments");
   }
 
   private static String describeWait(JsonNode step) {
@@ -217,7 +217,7 @@ final class ExplainPage {
     HybridTs serviceTime = new HybridTs(number(step, "service.timetick"));
     return String.format(
         Locale.ROOT,
-        "until %s reached tick %s; it was at %s, %,d ms before",
+        "%s: guarantee timestamp %s, ServiceTime %s (%,d ms behind)",
         text(step, "message.vchannel"),
         Long.toUnsignedString(guaranteeTs.value()),
         Long.toUnsignedString(serviceTime.value()),
@@ -243,7 +243,7 @@ final class ExplainPage {
     return description.toString();
   }
 
-  /// What is known of a step of any kind.
+  /// Formats the attributes of a step that has no dedicated description.
   private static String attributes(JsonNode step) {
     StringBuilder attributes = new StringBuilder();
     step.properties()

@@ -1,7 +1,6 @@
 package io.elanus.server.management;
 
-/// What the pages of the management port have in common: plain HTML without scripts or anything
-/// from elsewhere.
+/// The shared layout of the management pages, which use no scripts or external resources.
 ///
 /// Thread-safe: stateless.
 final class Html {
@@ -31,7 +30,7 @@ final class Html {
 
   private Html() {}
 
-  /// The begin of a page; `refreshSeconds` is 0 for one that stays.
+  /// Starts a page that reloads every `refreshSeconds`, or never if that is 0.
   static StringBuilder begin(String title, int refreshSeconds) {
     String refresh =
         refreshSeconds == 0

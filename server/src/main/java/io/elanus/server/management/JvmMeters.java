@@ -11,8 +11,8 @@ import java.lang.management.GarbageCollectorMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/// Memory, threads, processor time, collections and open files of the JVM, registered with the
-/// first scrape: the management beans behind them are slow to start.
+/// JVM metrics: memory, threads, CPU, garbage collection and file descriptors. They are registered
+/// on the first scrape because the management beans are slow to initialize.
 ///
 /// Thread-safe.
 final class JvmMeters {
@@ -37,12 +37,12 @@ final class JvmMeters {
               "jvm.gc.collection", collector, bean -> bean.getCollectionTime() / 1e3)
           .baseUnit("seconds")
           .tag("gc", collector.getName())
-          .description("Time spent in collections")
+          .description("Time spent in garbage collection")
           .register(registry);
       FunctionCounter.builder(
               "jvm.gc.collections", collector, GarbageCollectorMXBean::getCollectionCount)
           .tag("gc", collector.getName())
-          .description("Collections")
+          .description("Number of garbage collections")
           .register(registry);
     }
   }

@@ -19,12 +19,21 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Answers of the management port (ops.md, section 1): `/healthz`, `/livez`, `/metrics`, the status
-/// page at `/` and `/webui/`, its data at `/api/v1/_cluster/info`, and reads explained at
-/// `/explain`. What a stuck schema change needs has paths of its own, which ask for nothing else:
-/// `_cluster/broadcasts`, `locks` and `channels` (rule B-42).
+/// Serves the management port.
 ///
-/// Thread-safe: stateless but for what it asks.
+/// | Path | Content |
+/// | --- | --- |
+/// | `/healthz`, `/livez` | readiness and liveness |
+/// | `/metrics` | Prometheus metrics |
+/// | `/`, `/webui/` | status page |
+/// | `/explain` | execution steps of a read |
+/// | `/api/v1/_cluster/info` | [NodeState] as JSON |
+/// | `/api/v1/_cluster/{broadcasts,locks,channels}` | DDL diagnostics (rule B-42) |
+///
+/// The diagnostic paths do not depend on collection state, so they respond even when a DDL
+/// operation is stuck.
+///
+/// Thread-safe.
 public final class ManagementHandler implements HttpHandler {
   /// A role's health: `code` is `Healthy`, `StandBy`, `Initializing`, `Abnormal` or `Stopping`.
   public record ComponentHealth(String name, String code) {
@@ -33,26 +42,31 @@ public final class ManagementHandler implements HttpHandler {
     }
   }
 
-  /// Where the answers come from.
+  /// Supplies the state that the port reports. Implementations are thread-safe.
   public interface Sources {
+    /// Returns the health of each role of this process without blocking.
     List<ComponentHealth> health();
 
+    /// Collects the full node state. May block, so it is called off the event loop.
     CompletableFuture<NodeState> status();
 
-    /// What only the active coordinator knows; null when that is not here.
+    /// Returns the cluster-wide state, or null unless this process is the active coordinator.
     @Nullable Cluster cluster();
   }
 
-  /// The cluster as its active coordinator sees it.
+  /// Cluster-wide state from the active coordinator. Implementations are thread-safe.
   public interface Cluster {
+    /// Returns the unfinished broadcasts and the requests that wait for locks.
     CompletableFuture<Broadcasts> broadcasts();
 
+    /// Returns the resource locks that are currently held.
     CompletableFuture<List<Lock>> locks();
 
+    /// Returns the owner and progress of every PChannel.
     CompletableFuture<List<Channel>> channels();
   }
 
-  /// Schema changes under way, and the requests that wait for their keys before they can begin.
+  /// Broadcasts in progress, and DDL requests that are still acquiring their resource locks.
   public record Broadcasts(List<Broadcast> broadcasts, List<Waiting> waiting) {}
 
   private final Sources sources;
@@ -61,8 +75,10 @@ public final class ManagementHandler implements HttpHandler {
   private final @Nullable ExplainPage explain;
   private final Executor blocking;
 
-  /// `rest` is the edge for clients, null when this process has none; `blocking` renders metrics,
-  /// which may be large.
+  /// Creates the handler.
+  ///
+  /// @param rest the REST handler for `/explain`, or null if this process has no proxy
+  /// @param blocking renders metrics and collects state off the event loop
   public ManagementHandler(
       Sources sources,
       @Nullable HttpHandler rest,
@@ -98,11 +114,12 @@ public final class ManagementHandler implements HttpHandler {
     };
   }
 
-  /// An empty answer of a process that doesn't know would say that all is well.
+  /// Returns 503 on other processes, where an empty list would wrongly suggest that nothing is
+  /// pending.
   private <T> CompletableFuture<HttpReply> cluster(Function<Cluster, CompletableFuture<T>> query) {
     Cluster cluster = sources.cluster();
     return cluster == null
-        ? completed(() -> HttpReply.text(503, "only the active coordinator knows this"))
+        ? completed(() -> HttpReply.text(503, "available only on the active coordinator"))
         : query.apply(cluster).thenApply(value -> HttpReply.json(200, WireJson.write(value)));
   }
 
@@ -133,7 +150,7 @@ public final class ManagementHandler implements HttpHandler {
         metrics.scrape().getBytes(StandardCharsets.UTF_8));
   }
 
-  /// Off the event loop: it asks for every collection.
+  /// Runs off the event loop because it visits every collection.
   private CompletableFuture<NodeState> status() {
     return CompletableFuture.supplyAsync(sources::status, blocking).thenCompose(state -> state);
   }

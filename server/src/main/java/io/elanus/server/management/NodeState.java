@@ -1,10 +1,12 @@
 package io.elanus.server.management;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a process shows of itself: the status page is made of it, and it is the JSON at
-/// `/api/v1/_cluster/info`, member by member.
+/// A snapshot of a process's state. It is rendered as the status page and serialized at
+/// `/api/v1/_cluster/info`, so the component names are part of that API. The lists are empty except
+/// on the active coordinator.
 ///
 /// Immutable.
 public record NodeState(
@@ -22,13 +24,13 @@ public record NodeState(
     locks = List.copyOf(locks);
   }
 
-  /// @param state `healthy`, or `abnormal: ` and why
-  /// @param roles names of the process's roles
-  /// @param contract release of Milvus's contract that is spoken
-  /// @param clients address of the client port, empty when there is none
-  /// @param data where everything is stored
-  /// @param coordinatorTerm rises with each start of a coordinator; 0 unless this process is the
-  ///   active one
+  /// The identity and health of the process.
+  ///
+  /// @param state `healthy`, or `abnormal: ` followed by the reason
+  /// @param contract the Milvus release whose wire contract is implemented
+  /// @param clients address of the client port, or empty without one
+  /// @param data a description of the storage location
+  /// @param coordinatorTerm the leader's term, or 0 unless this process is the active coordinator
   public record Server(
       String state,
       long nodeId,
@@ -45,12 +47,15 @@ public record NodeState(
     }
   }
 
-  /// Bytes; `resident` is of the whole process, null where the system doesn't tell.
+  /// Memory usage in bytes. `resident` is the process's RSS, or null if the platform does not
+  /// report it.
   public record Memory(long heapUsed, long heapMax, @Nullable Long resident) {}
 
+  /// A summary of one collection.
+  ///
   /// @param load `not loaded`, `loading` or `loaded`
   /// @param loadedPercent 0 to 100
-  /// @param rows as GetCollectionStatistics counts them: deleted rows count until a compaction
+  /// @param rows the count of GetCollectionStatistics, which includes deleted rows until compaction
   public record Collection(
       String database,
       String name,
@@ -66,6 +71,8 @@ public record NodeState(
     }
   }
 
+  /// The build progress of an index.
+  ///
   /// @param state `unissued`, `in progress`, `finished` or `failed`
   public record Index(
       String name,
@@ -75,14 +82,13 @@ public record NodeState(
       long totalRows,
       String failReason) {}
 
-  /// A physical channel of the log.
+  /// The state of a PChannel.
   ///
-  /// @param open whether a node serves it
-  /// @param node its owner, null while it has none
-  /// @param term rises with each owner
-  /// @param lastTick the largest tick decided there, as text for it has more digits than a JSON
-  ///   number is safe with; null when its node doesn't tell
-  /// @param lagMs how far the slowest of `shards` is behind the wall clock; null without shards
+  /// @param node id of the owning StreamingNode, or null while the channel is unassigned
+  /// @param term incremented with each assignment
+  /// @param lastTick the latest time tick, as a string because it exceeds 2^53; null if the owner
+  ///   did not respond
+  /// @param lagMs the largest lag among `shards`, or null without shards
   public record Channel(
       String name,
       boolean open,
@@ -96,15 +102,14 @@ public record NodeState(
     }
   }
 
-  /// A loaded shard of the channel: its ServiceTime, and how far that is behind the wall clock.
+  /// The ServiceTime of a loaded shard and its lag behind the wall clock.
   public record Shard(String name, String serviceTime, long lagMs) {}
 
-  /// A DDL that is under way (rule B-42).
+  /// A broadcast in progress (rule B-42).
   ///
-  /// @param state what it waits for: `appending`, `acknowledging`, `queued` behind an earlier
-  ///   callback, or `callback`
-  /// @param request under which it holds its keys
-  /// @param keys what it holds, `DOMAIN:name`
+  /// @param state `appending`, `acknowledging`, `queued` behind an earlier callback, or `callback`
+  /// @param request id of the request that holds the locks
+  /// @param keys the locked resource keys, as `DOMAIN:name`
   public record Broadcast(
       long id,
       String type,
@@ -112,13 +117,13 @@ public record NodeState(
       String request,
       long ageMs,
       List<String> keys,
-      Progress progress) {
+      @JsonProperty("way") Progress progress) {
     public Broadcast {
       keys = List.copyOf(keys);
     }
   }
 
-  /// How far a broadcast is; `lastError` is empty when nothing failed.
+  /// The delivery progress of a broadcast. `lastError` is empty if no attempt has failed.
   public record Progress(
       List<Copy> copies, int appendRetries, int callbackRetries, String lastError) {
     public Progress {
@@ -126,18 +131,17 @@ public record NodeState(
     }
   }
 
-  /// A target of a broadcast.
+  /// The delivery state of a broadcast on one target VChannel.
   public record Copy(String channel, boolean appended, boolean acked) {}
 
-  /// A request that has to wait for a key before it can begin.
+  /// A DDL request that is blocked on a resource lock.
   public record Waiting(String request, long ageMs, List<String> holds, String waitsFor) {
     public Waiting {
       holds = List.copyOf(holds);
     }
   }
 
-  /// A key that requests hold, with the ids of those that hold it and of those that wait, first
-  /// come first.
+  /// A resource lock with the request ids of its holders and, in FIFO order, its waiters.
   public record Lock(String key, boolean exclusive, List<String> heldBy, List<String> waitedForBy) {
     public Lock {
       heldBy = List.copyOf(heldBy);

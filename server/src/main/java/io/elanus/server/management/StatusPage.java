@@ -19,11 +19,11 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/// The status page: plain HTML, no scripts, readable in a terminal browser.
+/// Renders a [NodeState] as plain HTML that is also readable in a text browser.
 ///
 /// Thread-safe: stateless.
 final class StatusPage {
-  /// A page of more is slow to read and to send; the JSON has all.
+  /// Limits the page size. The JSON endpoint lists all collections.
   static final int MAX_COLLECTIONS = 500;
 
   private static final String LINKS =
@@ -91,7 +91,7 @@ final class StatusPage {
     if (collections.size() > MAX_COLLECTIONS) {
       html.append("<p>and ")
           .append(collections.size() - MAX_COLLECTIONS)
-          .append(" more, all in the JSON</p>\n");
+          .append(" more; see the JSON for the full list</p>\n");
     }
   }
 
@@ -114,7 +114,7 @@ final class StatusPage {
     if (broadcasts.isEmpty()) {
       return;
     }
-    begin(html, "Schema changes under way");
+    begin(html, "DDL in progress");
     html.append("<tr><th>type</th><th>request</th><th>state</th><th>for</th><th>holds</th>")
         .append("<th>not appended</th><th>not acknowledged</th><th>retries</th>")
         .append("<th>last error</th></tr>\n");
@@ -146,7 +146,7 @@ final class StatusPage {
     if (waiting.isEmpty()) {
       return;
     }
-    begin(html, "Schema changes that wait for a key");
+    begin(html, "DDL waiting for locks");
     html.append("<tr><th>request</th><th>for</th><th>waits for</th><th>holds</th></tr>\n");
     for (Waiting request : waiting) {
       html.append("<tr>");
@@ -159,13 +159,13 @@ final class StatusPage {
     end(html);
   }
 
-  /// Only those that somebody waits for; the JSON has all.
+  /// Lists only contended locks. The JSON endpoint lists all of them.
   private static void locks(StringBuilder html, List<Lock> locks) {
     List<Lock> contended = locks.stream().filter(lock -> !lock.waitedForBy().isEmpty()).toList();
     if (contended.isEmpty()) {
       return;
     }
-    begin(html, "Waited for");
+    begin(html, "Contended locks");
     for (Lock lock : contended) {
       String holders =
           "held by "

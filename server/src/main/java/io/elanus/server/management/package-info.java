@@ -1,4 +1,9 @@
-/// The management port: health, metrics, status page.
+/// The management port: health checks, Prometheus metrics, the status page and explain.
+///
+/// [ManagementHandler] dispatches requests, and [ManagementAuthentication] wraps it.
+///
+/// Every endpoint is read-only. With authorization enabled, all paths except health and metrics
+/// require credentials.
 @NullMarked
 package io.elanus.server.management;
 

@@ -6,7 +6,7 @@ package io.elanus.server.node;
 public final class BuildVersion {
   public static final String PRODUCT = "0.1.0";
 
-  /// The release of the contract that clients may count on.
+  /// The Milvus release whose wire contract is implemented.
   public static final String CONTRACT = "2.6";
 
   private BuildVersion() {}

@@ -34,17 +34,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// A server process of a cluster, with some of the roles: it meets the others through the metadata
-/// store and over gRPC, on a port of its own that clients have no business with.
+/// A cluster member on the real network. Adds the internal RPC, client and management ports to a
+/// [ClusterProcess].
 ///
-/// A process whose [#lost] fails must be closed and started anew: others act as if it were gone.
+/// When [#lost] fails, the node must be closed and restarted, because its work is reassigned.
 ///
 /// Thread-safe.
 public final class ClusterNode implements AutoCloseable {
   private static final long STARTUP_TIMEOUT_SECONDS = 60;
   private static final Duration WARMUP_DELAY = Duration.ofSeconds(3);
 
-  /// Opens the engines of a process.
+  /// Connects a process to its storage engines.
   @FunctionalInterface
   public interface EngineOpener {
     EngineSource open(Threads threads) throws StartupException;
@@ -64,12 +64,12 @@ public final class ClusterNode implements AutoCloseable {
     this.runtime = new ServerRuntime(settings, tracer);
   }
 
-  /// Starts a process and answers when the others can see it; a coordinator may be standing by
-  /// then.
+  /// Starts a node and blocks until its session is registered. A coordinator may still be on
+  /// standby.
   ///
-  /// @param tracer records the process's part of traces; closed with it
-  /// @param stores what the engines are, for people
-  /// @throws StartupException when it can't; nothing is left running then
+  /// @param tracer closed together with the node
+  /// @param stores a description of the storage engines, for logs and the status page
+  /// @throws StartupException if startup fails; all resources have been released
   public static ClusterNode start(
       List<Role> roles, Settings settings, Tracer tracer, String stores, EngineOpener engines)
       throws StartupException {
@@ -122,7 +122,7 @@ public final class ClusterNode implements AutoCloseable {
     process.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
     if (roles.contains(Role.STREAMING_NODE)) {
       WalBackend wal = engines.wal();
-      await(wal.reach(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the log");
+      await(wal.reach(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
       runtime.monitorWal(wal);
     }
     await(process.start(internalAddress), "the cluster");
@@ -145,7 +145,7 @@ public final class ClusterNode implements AutoCloseable {
         proxy == null ? runtime.register(process.newAuthenticator()) : proxy.access());
   }
 
-  /// Whoever leads by now has no time for it, nor a need.
+  /// Skips the warm-up on a leader, where it would only compete with real work.
   private void warmUpIfStandby() {
     if (!process().isLeader()) {
       StandbyWarmup.run();
@@ -160,8 +160,8 @@ public final class ClusterNode implements AutoCloseable {
       throw new StartupException(
           "elanus.cluster.bind is "
               + host
-              + ", which tells other processes nothing: set elanus.cluster.address to the name or"
-              + " address at which they reach this machine",
+              + ", which cannot be advertised: set elanus.cluster.address to the name or"
+              + " address at which other processes reach this machine",
           null);
     }
   }
@@ -192,7 +192,7 @@ public final class ClusterNode implements AutoCloseable {
         "--set elanus.cluster.bind=ADDRESS");
   }
 
-  /// The port for the other processes.
+  /// Opens the internal RPC port and returns its number.
   private int openInternal(
       ClusterConfig cluster, InternalAuth auth, SystemThreads threads, ClusterProcess process)
       throws StartupException {
@@ -204,7 +204,7 @@ public final class ClusterNode implements AutoCloseable {
             cluster.maxMessageBytes(),
             clients.httpTimeout(),
             clients.netThreads());
-    HttpReply notFound = HttpReply.text(404, "this port is for other processes of the cluster");
+    HttpReply notFound = HttpReply.text(404, "this port serves only internal RPC");
     try {
       PortServer server =
           runtime.register(
@@ -230,10 +230,10 @@ public final class ClusterNode implements AutoCloseable {
       return future.get(STARTUP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
       Throwable cause = WireStatus.classify(e);
-      throw new StartupException(service + " can't be joined: " + cause.getMessage(), cause);
+      throw new StartupException("cannot connect to " + service + ": " + cause.getMessage(), cause);
     } catch (TimeoutException e) {
       throw new StartupException(
-          service + " did not answer within " + STARTUP_TIMEOUT_SECONDS + " s; is it reachable?",
+          service + " did not respond within " + STARTUP_TIMEOUT_SECONDS + " s; is it reachable?",
           e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -241,52 +241,53 @@ public final class ClusterNode implements AutoCloseable {
     }
   }
 
-  /// Fails once this process has to end; never completes otherwise.
+  /// Returns a future that fails when the session or the leadership is lost, and never completes
+  /// normally.
   public CompletableFuture<Void> lost() {
     return lost;
   }
 
-  /// The roles themselves.
+  /// Returns the roles of this node, for tests.
   ClusterProcess process() {
     return Objects.requireNonNull(process, "not started");
   }
 
-  /// What clients connect to, for example `http://127.0.0.1:19530`.
+  /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
   public String uri() {
     return runtime.uri();
   }
 
-  /// The address that clients reach.
+  /// Returns the address that the client port listens on.
   public String address() {
     return runtime.address();
   }
 
-  /// The client port, -1 without the proxy's role.
+  /// Returns the client port, or -1 without the proxy role.
   public int port() {
     return runtime.port();
   }
 
-  /// The address that the management port listens on.
+  /// Returns the address that the management port listens on.
   public String managementAddress() {
     return settings.frontend().server().managementBind();
   }
 
-  /// The management port, -1 when there is none.
+  /// Returns the management port, or -1 if it is disabled.
   public int managementPort() {
     return runtime.managementPort();
   }
 
-  /// Where other processes reach this one.
+  /// Returns the advertised `host:port` for internal RPC.
   public String internalAddress() {
     return internalAddress;
   }
 
-  /// From the call to ready, milliseconds.
+  /// Returns the duration of startup in milliseconds.
   public long startupMs() {
     return startupMs;
   }
 
-  /// Takes no more requests, leaves the cluster, then stops everything. Idempotent.
+  /// Stops accepting requests, leaves the cluster and stops the roles. Idempotent.
   @Override
   public void close() {
     runtime.close();

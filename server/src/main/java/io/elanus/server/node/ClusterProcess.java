@@ -54,18 +54,19 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A process of a cluster: any roles, joined to those of other processes by the metadata store,
-/// which tells who is alive, who leads and who owns which channel, and by a network.
+/// Wires a set of roles to the rest of the cluster. Membership, leadership and channel ownership
+/// come from the metadata store, and remote services from a [Connector]. The class opens no ports,
+/// so the simulator runs it too.
 ///
-/// A coordinator stands by until it is elected. A process whose [#lost] fails must end: others act
-/// as if it were gone.
+/// A coordinator is on standby until it is elected. When [#lost] fails, the process must exit,
+/// because its work is reassigned.
 ///
-/// Thread-safe: fields are set once.
+/// Thread-safe.
 public final class ClusterProcess implements AutoCloseable {
   private static final int SEARCH_QUEUE_CAPACITY = 16_384;
   private static final int MAILBOX_CAPACITY = 65_536;
 
-  /// What the process runs on.
+  /// The process-wide services that are injected into the roles.
   public record Host(
       Threads threads,
       Rng rng,
@@ -73,7 +74,7 @@ public final class ClusterProcess implements AutoCloseable {
       MeterRegistry metrics,
       Tracer tracer,
       MemoryBudget memory) {
-    /// Without traces.
+    /// Creates a host without tracing or a memory limit.
     public Host(Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics) {
       this(threads, rng, faults, metrics, Tracer.NONE, MemoryBudget.unlimited());
     }
@@ -99,8 +100,10 @@ public final class ClusterProcess implements AutoCloseable {
   private final @Nullable Coordinator coordinator;
   private final @Nullable ProxyNode proxy;
 
-  /// @param id this process's own ([io.elanus.server.cluster.Session#newNodeId])
-  /// @param ttl after which a silent process counts as gone
+  /// Creates the roles without starting them.
+  ///
+  /// @param id a node id from [Session#newNodeId]
+  /// @param ttl the TTL of the session and leadership leases
   public ClusterProcess(
       Host host,
       EngineSource engines,
@@ -157,14 +160,15 @@ public final class ClusterProcess implements AutoCloseable {
     services.put(service, SessionGuard.guard(service, implementation, this::isAlive));
   }
 
-  /// For the coordinator's services: refused callers wait for the next one.
+  /// Rejects calls with `SERVICE_NOT_READY` after session loss, so that callers retry on the next
+  /// leader.
   private <S> void serveAsLeader(Class<S> service, S implementation) {
     services.put(
         service,
         SessionGuard.guard(service, implementation, this::isAlive, ErrorCode.SERVICE_NOT_READY));
   }
 
-  /// Whether others certainly take this process for alive.
+  /// Returns whether the session is registered and guaranteed not to have expired.
   public boolean isAlive() {
     Session registered = session;
     return registered != null && registered.isAlive();
@@ -200,7 +204,8 @@ public final class ClusterProcess implements AutoCloseable {
     return built;
   }
 
-  /// What searches: sealed segments on a QueryNode, shards on a StreamingNode.
+  /// Creates whichever of the two roles this process has. They share a search pool and a filter
+  /// cache.
   private void createQueryAndStreamingNodes() {
     Threads threads = host.threads();
     FairPool pool =
@@ -266,13 +271,13 @@ public final class ClusterProcess implements AutoCloseable {
     return node;
   }
 
-  /// What this process serves to others, by interface of `wire.service`. Calls are refused unless
-  /// the process is certainly alive to others.
+  /// Returns the local services, keyed by their `wire.service` interface. They reject calls unless
+  /// [#isAlive].
   public Map<Class<?>, Object> services() {
     return Map.copyOf(services);
   }
 
-  /// The client's side; null without the role.
+  /// Returns the proxy, or null without that role.
   public @Nullable ProxyNode proxyNode() {
     return proxy;
   }
@@ -286,7 +291,7 @@ public final class ClusterProcess implements AutoCloseable {
         settings.frontend().proxy().access());
   }
 
-  /// The coordinator, active or standing by; null without the role.
+  /// Returns the active or standby coordinator, or null without that role.
   public @Nullable Coordinator coordinatorOrNull() {
     return coordinator;
   }
@@ -295,16 +300,16 @@ public final class ClusterProcess implements AutoCloseable {
     return id;
   }
 
-  /// Whether this process's coordinator is the active one and serves.
+  /// Returns whether this process is the active coordinator and has finished recovery.
   public boolean isLeader() {
     LeaderElection leaderElection = election;
     return serving && leaderElection != null && leaderElection.isHeld();
   }
 
-  /// Announces the process; completes when others can see it. A coordinator goes on to stand for
+  /// Registers the session. The future completes once it is stored; a coordinator then joins the
   /// election.
   ///
-  /// @param address where its [#services] are reached, `host:port`
+  /// @param address the `host:port` at which [#services] are reachable
   public CompletableFuture<Void> start(String address) {
     Member member = new Member(id, roles, address);
     return CompletableFuture.allOf(members.start(), router.start(), leader.start())
@@ -339,12 +344,13 @@ public final class ClusterProcess implements AutoCloseable {
         });
   }
 
-  /// Fails once this process has to end; never completes otherwise.
+  /// Returns a future that fails when the session or the leadership is lost, and never completes
+  /// normally.
   public CompletableFuture<Void> lost() {
     return lost;
   }
 
-  /// Tells the others at once that this process goes, so that its work moves. Idempotent.
+  /// Revokes the session and the leadership, so that failover starts immediately. Idempotent.
   public void leave() {
     leaving = true;
     Session registered = session;
@@ -356,7 +362,7 @@ public final class ClusterProcess implements AutoCloseable {
     }
   }
 
-  /// Leaves the cluster, then stops the roles, consumers before what they consume.
+  /// Leaves the cluster and stops the roles in reverse order of creation.
   @Override
   public void close() {
     leave();

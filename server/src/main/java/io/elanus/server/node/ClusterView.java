@@ -31,11 +31,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/// Broadcasts, locks and channels of the active coordinator, in the words of the management port.
+/// Converts the active coordinator's broadcasts, locks and channels to the records of the
+/// management API.
 ///
-/// Thread-safe: asks thread-safe parts.
+/// Thread-safe.
 record ClusterView(Coordinator coordinator, Clock clock) implements ManagementHandler.Cluster {
-  /// A node that doesn't tell must not keep the others from being shown.
+  /// Short, so that an unresponsive node does not delay the status of the others.
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
   @Override

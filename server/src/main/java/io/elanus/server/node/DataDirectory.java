@@ -14,15 +14,16 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// The folder that holds everything a standalone server stores: `meta/`, `wal/`, `objects/`, a
-/// `LOCK` that one process holds at a time, and `FORMAT`, the version of its layout.
+/// The exclusively locked data directory of a standalone server. It contains `meta/`, `wal/`,
+/// `objects/`, the `LOCK` file and `FORMAT`, the layout version. See
+/// docs/internals/format/data-directory.md.
 ///
-/// Thread-safe: immutable but for the lock, which is closed once.
+/// Thread-safe.
 public final class DataDirectory implements AutoCloseable {
-  /// Version of the layout; raised when an older program could not read what this one writes.
+  /// The layout version. Increment it when older builds can no longer read the directory.
   public static final int FORMAT = 1;
 
-  /// What a start may leave before the format is written.
+  /// Files that an interrupted first start can leave before `FORMAT` is written.
   private static final List<String> OWN_FILES = List.of("LOCK", "FORMAT.tmp", "logs");
 
   private final Path root;
@@ -35,13 +36,16 @@ public final class DataDirectory implements AutoCloseable {
     this.lock = lock;
   }
 
-  /// Makes the folder when it is missing, takes its lock and checks its format.
+  /// Creates the directory if necessary, locks it and checks its format version.
+  ///
+  /// @throws StartupException if it is locked, unwritable, of a newer format, or contains unrelated
+  ///   files
   public static DataDirectory open(Path root) throws StartupException {
     try {
       PrivateDirectory.create(root);
     } catch (FileAlreadyExistsException e) {
       throw new StartupException(
-          root + " is a file, not a folder; choose another folder with --data", e);
+          root + " is a file, not a directory; choose another directory with --data", e);
     } catch (IOException e) {
       throw unwritable(root, e);
     }
@@ -74,9 +78,10 @@ public final class DataDirectory implements AutoCloseable {
     }
     if (lock == null) {
       throw new StartupException(
-          "data folder "
+          "data directory "
               + root
-              + " is in use by another server; stop that one or choose another folder with --data",
+              + " is in use by another server; stop that server or choose another directory"
+              + " with --data",
           null);
     }
     return lock;
@@ -88,11 +93,12 @@ public final class DataDirectory implements AutoCloseable {
       if (!Files.exists(file)) {
         if (containsForeignFiles(root)) {
           throw new StartupException(
-              root + " is not empty and was not made by Elanus; choose an empty folder with --data",
+              root
+                  + " is not empty and was not created by Elanus; choose an empty directory with --data",
               null);
         }
         Path temporary = root.resolve("FORMAT.tmp");
-        // Synced: with an empty file after a power cut the server wouldn't start any more.
+        // Without the sync, a power failure could leave an empty file that prevents startup.
         Files.writeString(
             temporary,
             FORMAT + "\n",
@@ -107,7 +113,7 @@ public final class DataDirectory implements AutoCloseable {
       int format = Integer.parseInt(text);
       if (format > FORMAT) {
         throw new StartupException(
-            "data folder "
+            "data directory "
                 + root
                 + " has format "
                 + format
@@ -118,7 +124,7 @@ public final class DataDirectory implements AutoCloseable {
       }
     } catch (NumberFormatException e) {
       throw new StartupException(
-          file + " is damaged: it should hold a number; restore it from a backup", e);
+          file + " is corrupt: expected a number; restore it from a backup", e);
     } catch (IOException e) {
       throw unwritable(root, e);
     }
@@ -134,11 +140,11 @@ public final class DataDirectory implements AutoCloseable {
 
   private static StartupException unwritable(Path root, IOException cause) {
     return new StartupException(
-        "data folder "
+        "data directory "
             + root
             + " can't be written ("
             + cause.getMessage()
-            + "); give the server write access or choose another folder with --data",
+            + "); grant the server write access or choose another directory with --data",
         cause);
   }
 
@@ -171,7 +177,7 @@ public final class DataDirectory implements AutoCloseable {
     return root;
   }
 
-  /// Frees the folder for another process.
+  /// Releases the lock.
   @Override
   public void close() throws IOException {
     if (lock.isValid()) {

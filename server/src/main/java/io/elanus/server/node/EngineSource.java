@@ -6,15 +6,19 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/// Where a process gets its storage engines from. Each is asked for only when a role of the process
-/// needs it: a proxy needs no log and no objects, and no right to reach them.
+/// Supplies the storage engines of a process. An engine is requested only if a role needs it, so a
+/// proxy needs no credentials for the WAL or the object store.
 ///
-/// Thread-safe: asked on one thread, the engines may be used from any.
+/// The methods are called on the startup thread. The returned engines are thread-safe and owned by
+/// this source.
 public interface EngineSource extends AutoCloseable {
+  /// Returns the metadata store, connecting on first use.
   MetaStore meta();
 
+  /// Returns the WAL backend, connecting on first use.
   WalBackend wal();
 
+  /// Returns the object store, connecting on first use.
   ObjectStore objects();
 
   /// Returns the local directory for buffers that exceed the memory budget, if there is one.

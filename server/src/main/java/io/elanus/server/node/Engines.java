@@ -15,12 +15,12 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.server.config.ServerConfig;
 import io.elanus.server.config.StartupException;
 
-/// The storage engines of one process.
+/// A fixed set of open storage engines.
 ///
-/// Thread-safe: as the engines are.
+/// Thread-safe.
 public record Engines(MetaStore meta, WalBackend wal, ObjectStore objects) implements EngineSource {
 
-  /// Embedded engines in a data folder.
+  /// Opens the embedded engines in a data directory.
   static Engines embedded(DataDirectory directory, Threads threads, ServerConfig config)
       throws StartupException {
     EmbeddedWalOptions walOptions =
@@ -43,7 +43,7 @@ public record Engines(MetaStore meta, WalBackend wal, ObjectStore objects) imple
     }
   }
 
-  /// Engines that forget everything on close.
+  /// Creates engines that keep their data in memory.
   static Engines inMemory(Threads threads) {
     return new Engines(
         new MemoryMetaStore(threads.clock(), threads.timers()),

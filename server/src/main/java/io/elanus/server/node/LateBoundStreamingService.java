@@ -8,9 +8,10 @@ import io.elanus.wire.service.StreamingService;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// The coordinator's way to the WAL, which is made after the coordinator.
+/// Breaks the construction cycle between the coordinator and the StreamingNode in a standalone
+/// server.
 ///
-/// Thread-safe: the target is set once, before anything is started.
+/// Thread-safe: the target is set once, before either is started.
 final class LateBoundStreamingService implements StreamingService {
   private volatile @Nullable StreamingService target;
 
@@ -21,7 +22,7 @@ final class LateBoundStreamingService implements StreamingService {
   private StreamingService target() {
     StreamingService service = target;
     if (service == null) {
-      throw DbException.described(ErrorCode.SERVICE_NOT_READY, "the WAL is not there yet");
+      throw DbException.described(ErrorCode.SERVICE_NOT_READY, "the WAL is not initialized yet");
     }
     return service;
   }

@@ -10,25 +10,25 @@ import java.net.UnknownHostException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// An address that the server is told to listen on, tried out before anything is stored or
-/// recovered: a start that has to be refused leaves no trace and costs no recovery.
+/// A configured listen address. It is probed before storage is opened, so that a port conflict
+/// fails fast and creates no files.
 ///
 /// Immutable.
 ///
-/// @param purpose `client` or `management`
-/// @param host a name or an address
-/// @param port 0 for a free one
-/// @param option the command line's option that changes the port
-/// @param hostOption the option that changes the host
+/// @param purpose the port's name in error messages, such as `client`
+/// @param host a host name or IP address
+/// @param port 0 selects a free port
+/// @param option the command-line option that sets the port
+/// @param hostOption the command-line option that sets the host
 record ListenAddress(String purpose, String host, int port, String option, String hostOption) {
 
-  /// Opens and closes the port. Another process may still take it before the server does.
+  /// Binds and releases the port. Another process can still bind it before the server does.
   ///
-  /// @throws StartupException saying what is wrong with the address
+  /// @throws StartupException if the address is invalid or unavailable
   void check() throws StartupException {
     InetAddress address = resolve();
     try (ServerSocket probe = new ServerSocket()) {
-      // As the server itself does: connections of an earlier server that linger are no obstacle.
+      // Matches the server's socket, which ignores connections in TIME_WAIT.
       probe.setReuseAddress(true);
       probe.bind(new InetSocketAddress(address, port));
     } catch (IOException e) {
@@ -55,13 +55,13 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
     return new StartupException(
         "can't listen on '"
             + host
-            + "': not an address or a known host name; give one of this machine with "
+            + "': not an address or a known host name; specify a local address with "
             + hostOption
             + ", for example 127.0.0.1",
         cause);
   }
 
-  /// Why the port could not be opened.
+  /// Converts a bind failure to an error that names the option to change.
   StartupException bindFailure(IOException cause) {
     String description = purpose + " port " + host + ":" + port;
     String message = String.valueOf(cause.getMessage()).toLowerCase(Locale.ROOT);
@@ -69,19 +69,21 @@ record ListenAddress(String purpose, String host, int port, String option, Strin
       return new StartupException(
           "can't listen on "
               + host
-              + ": not an address of this machine; give another with "
+              + ": not an address of this machine; choose another with "
               + hostOption,
           cause);
     }
     if (message.contains("permission denied")) {
       return new StartupException(
-          description + " needs rights that this user does not have; choose another with " + option,
+          description
+              + " requires privileges that this user does not have; choose another with "
+              + option,
           cause);
     }
     if (cause instanceof BindException || message.contains("in use")) {
       return new StartupException(
           description
-              + " is taken (is another server running?); stop it or choose another with "
+              + " is in use (is another server running?); stop it or choose another with "
               + option,
           cause);
     }

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// Links to nodes in this process: plain references.
+/// [NodeLinks] for services in this process, which are called directly.
 ///
-/// Thread-safe: the map is concurrent.
+/// Thread-safe.
 public final class LocalLinks<S> implements NodeLinks<S> {
   private final Map<NodeId, S> services = new ConcurrentSkipListMap<>();
 

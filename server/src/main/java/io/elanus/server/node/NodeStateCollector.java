@@ -35,10 +35,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/// What the management port shows of a process. Collections, channels and broadcasts are the active
-/// coordinator's to tell; other processes show themselves.
+/// Collects the state that the management port reports. Only the active coordinator includes
+/// collections, channels and broadcasts.
 ///
-/// Thread-safe: asks thread-safe parts.
+/// Thread-safe.
 final class NodeStateCollector implements ManagementHandler.Sources {
   private static final Path PROCESS_STATUS = Path.of("/proc/self/status");
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -49,16 +49,15 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private final BooleanSupplier isLeader;
   private final long startedNanos;
 
-  /// The process that is shown.
+  /// Identifies the process.
   ///
-  /// @param data where everything is stored, for people
+  /// @param data a description of the storage location
   record NodeDescriptor(ServerRuntime runtime, NodeId id, List<Role> roles, String data) {
     NodeDescriptor {
       roles = List.copyOf(roles);
     }
   }
 
-  /// @param isLeader whether the coordinator is the active one
   NodeStateCollector(
       NodeDescriptor node,
       Clock clock,
@@ -147,7 +146,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
         runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory(), resident());
   }
 
-  /// From the line `VmRSS: 123456 kB`.
+  /// Returns the resident set size in bytes, parsed from a line such as `VmRSS: 123456 kB`.
   private static @Nullable Long resident() {
     try {
       for (String line : Files.readAllLines(PROCESS_STATUS)) {
@@ -161,7 +160,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
     return null;
   }
 
-  /// Nothing when it was dropped meanwhile.
+  /// Returns empty if the collection was dropped concurrently.
   private static CompletableFuture<Optional<Collection>> collection(
       Coordinator coordinator, CallContext context, CollectionMeta meta) {
     CompletableFuture<Long> rows =

@@ -49,23 +49,23 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What every server process has, whatever its roles: threads, network, meters, ports for clients
-/// and for management, the first fault, and a list of what has to be closed.
+/// The infrastructure of a server process, independent of its roles: threads, memory budget,
+/// metrics, ports, health and shutdown order.
 ///
-/// Thread-safe once it is started; set up by one thread.
+/// Configured by the startup thread and thread-safe afterwards.
 final class ServerRuntime implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ServerRuntime.class);
 
-  /// What the contract's clients see as the server's version.
+  /// The Milvus version reported to clients.
   private static final String CONTRACT_VERSION = "v2.6.17";
 
-  /// How often, and how long the log may take to answer.
+  /// The interval between WAL health probes, and the timeout of each.
   private static final Duration WAL_PROBE_INTERVAL = Duration.ofSeconds(5);
 
-  /// Lines of the access log that may wait for the disk.
+  /// Capacity of the access log's queue, in lines.
   private static final int ACCESS_LINES = 10_000;
 
-  /// How soon renewed certificates are seen.
+  /// The interval between checks for renewed certificates.
   private static final Duration TLS_RELOAD_INTERVAL = Duration.ofSeconds(10);
 
   private final NodeSettings settings;
@@ -89,7 +89,7 @@ final class ServerRuntime implements AutoCloseable {
   private int managementPort = -1;
   private @Nullable String dataLocation;
 
-  /// `tracer` is closed with the process, after everything that records with it.
+  /// Takes ownership of `tracer` and closes it last, after every component that records spans.
   ServerRuntime(NodeSettings settings, Tracer tracer) {
     this.settings = settings;
     this.tracer = register(tracer);
@@ -106,8 +106,7 @@ final class ServerRuntime implements AutoCloseable {
             "--management-bind");
   }
 
-  /// Refuses addresses that can't be had and certificates that can't be shown, before anything is
-  /// stored or recovered.
+  /// Validates the listen addresses and certificates before any storage is opened.
   void checkAddresses(boolean withClients) throws StartupException {
     if (withClients) {
       clients.check();
@@ -137,13 +136,13 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  /// `resource` is closed with the process, before whatever was kept earlier.
+  /// Registers a resource to be closed on shutdown, in reverse order of registration.
   <T extends AutoCloseable> T register(T resource) {
     resources.add(resource);
     return resource;
   }
 
-  /// The process's threads, begun at the first call.
+  /// Returns the thread factory, creating it on first use.
   SystemThreads threads() {
     SystemThreads running = threads;
     if (running == null) {
@@ -153,7 +152,7 @@ final class ServerRuntime implements AutoCloseable {
     return running;
   }
 
-  /// The process's network threads, begun at the first call.
+  /// Returns the network event loops, starting them on first use.
   EventLoops loops() {
     EventLoops running = loops;
     if (running == null) {
@@ -206,9 +205,9 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  /// Opens the client port.
+  /// Opens the port for gRPC and REST clients.
   ///
-  /// @param deployMode as the contract names it: `STANDALONE` or `DISTRIBUTED`
+  /// @param deployMode `STANDALONE` or `DISTRIBUTED`, as reported to clients
   void openClientPort(ProxyApi proxy, String deployMode, long nodeId) throws StartupException {
     PortConfig config = settings.frontend().port();
     EventLoops network = loops();
@@ -269,7 +268,8 @@ final class ServerRuntime implements AutoCloseable {
     }
   }
 
-  /// Opens the management port unless the settings want none; after that for clients, if any.
+  /// Opens the management port unless it is disabled. Call this after [#openClientPort], whose REST
+  /// handler serves `/explain`.
   void openManagementPort(ManagementHandler.Sources sources, Authenticator authenticator)
       throws StartupException {
     if (management.port() < 0) {
@@ -304,7 +304,7 @@ final class ServerRuntime implements AutoCloseable {
     log.atError().setCause(thrown).addKeyValue("component", component).log("component failed");
   }
 
-  /// Lets [#health] tell, from now on, whether the log can be reached.
+  /// Probes the WAL periodically and reports the result through [#health].
   void monitorWal(WalBackend wal) {
     SystemThreads running = threads();
     wal.reach(WAL_PROBE_INTERVAL)
@@ -317,7 +317,8 @@ final class ServerRuntime implements AutoCloseable {
         });
   }
 
-  /// Abnormal from the first fault on, and while the log can't be reached.
+  /// Reports the process as unhealthy permanently after a component fails, and temporarily while
+  /// the WAL is unreachable.
   NodeFacts.Health health() {
     Throwable found = fault.get();
     found = found == null ? walFailure : found;
@@ -326,29 +327,29 @@ final class ServerRuntime implements AutoCloseable {
         : new NodeFacts.Health(false, List.of(String.valueOf(found.getMessage())));
   }
 
-  /// The address that clients reach.
+  /// Returns the address that the client port listens on.
   String address() {
     return settings.frontend().port().bind();
   }
 
-  /// What clients connect to, for example `http://127.0.0.1:19530`.
+  /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
   String uri() {
     return (tls == null ? "http://" : "https://") + address() + ":" + port;
   }
 
-  /// The client port, -1 when there is none.
+  /// Returns the client port, or -1 without one.
   int port() {
     return port;
   }
 
-  /// The management port, -1 when there is none.
+  /// Returns the management port, or -1 if it is disabled.
   int managementPort() {
     return managementPort;
   }
 
-  /// Notes in the log that the process serves now, and later that it stopped.
+  /// Logs the end of startup and enables the matching message on shutdown.
   ///
-  /// @param data where its data is
+  /// @param data a description of the storage location
   void logStarted(String data, long startupMs) {
     dataLocation = data;
     log.atInfo()
@@ -358,7 +359,7 @@ final class ServerRuntime implements AutoCloseable {
         .log("serving");
   }
 
-  /// Stops taking requests, then everything behind, last opened first. Idempotent.
+  /// Closes the registered resources in reverse order, starting with the ports. Idempotent.
   @Override
   public void close() {
     if (!closed.compareAndSet(false, true)) {
@@ -368,7 +369,7 @@ final class ServerRuntime implements AutoCloseable {
       try {
         resource.close();
       } catch (Exception e) {
-        // The next ones must be closed all the same: a folder's lock is the last.
+        // Continue, or the data directory would stay locked.
         log.atWarn().setCause(e).log("a component did not close cleanly");
       }
     }

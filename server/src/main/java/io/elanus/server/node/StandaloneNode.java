@@ -15,8 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/// A whole server in one process: engines, roles, ports. Started, it serves; closed, it leaves
-/// nothing behind but its data.
+/// A complete server in one process: the storage engines, all roles and the ports.
 ///
 /// Thread-safe.
 public final class StandaloneNode implements AutoCloseable {
@@ -33,16 +32,19 @@ public final class StandaloneNode implements AutoCloseable {
     this.runtime = new ServerRuntime(settings, tracer);
   }
 
-  /// Starts a server on a data folder and answers when it serves.
+  /// Starts a server on a data directory and blocks until it accepts requests.
   ///
-  /// @throws StartupException when it can't; nothing is left running then
+  /// @throws StartupException if startup fails; all resources have been released
   public static StandaloneNode start(Path directory, Settings settings) throws StartupException {
     return start(directory, settings, Tracer.NONE, () -> {});
   }
 
-  /// The same with traces, recorded by `tracer`, which is closed with the server; `onLocked` runs
-  /// as soon as the folder is this server's alone, before anything in it is read: a log file there
-  /// may be opened then and not earlier.
+  /// Starts a server with tracing and blocks until it accepts requests.
+  ///
+  /// @param tracer closed together with the server
+  /// @param onLocked runs after the directory is locked and before recovery, which is the earliest
+  ///   time to open a log file in it
+  /// @throws StartupException if startup fails; all resources have been released
   public static StandaloneNode start(
       Path directory, Settings settings, Tracer tracer, Runnable onLocked) throws StartupException {
     StandaloneNode node =
@@ -51,12 +53,12 @@ public final class StandaloneNode implements AutoCloseable {
     return node;
   }
 
-  /// The same with everything in memory.
+  /// Starts a server that keeps all data in memory.
   public static StandaloneNode startInMemory(Settings settings) throws StartupException {
     return startInMemory(settings, Tracer.NONE);
   }
 
-  /// The same with traces.
+  /// Starts an in-memory server that takes ownership of `tracer`.
   public static StandaloneNode startInMemory(Settings settings, Tracer tracer)
       throws StartupException {
     StandaloneNode node = new StandaloneNode("memory", NodeSettings.bind(settings), tracer);
@@ -131,41 +133,42 @@ public final class StandaloneNode implements AutoCloseable {
     }
   }
 
-  /// What clients connect to, for example `http://127.0.0.1:19530`.
+  /// Returns the URI for clients, such as `http://127.0.0.1:19530`.
   public String uri() {
     return runtime.uri();
   }
 
-  /// The address listened on.
+  /// Returns the address that the client port listens on.
   public String address() {
     return runtime.address();
   }
 
-  /// The client port.
+  /// Returns the client port.
   public int port() {
     return runtime.port();
   }
 
-  /// The address that the management port listens on.
+  /// Returns the address that the management port listens on.
   public String managementAddress() {
     return settings.frontend().server().managementBind();
   }
 
-  /// The management port, -1 when there is none.
+  /// Returns the management port, or -1 if it is disabled.
   public int managementPort() {
     return runtime.managementPort();
   }
 
+  /// Returns the path of the data directory, or `memory`.
   public String dataLocation() {
     return data;
   }
 
-  /// From the call to ready, milliseconds.
+  /// Returns the duration of startup in milliseconds.
   public long startupMs() {
     return startupMs;
   }
 
-  /// Stops taking requests, then everything behind, last opened first. Idempotent.
+  /// Closes the ports, stops the roles and unlocks the data directory. Idempotent.
   @Override
   public void close() {
     runtime.close();

@@ -34,16 +34,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Every role of a standalone process, joined by plain references: what the process is made of.
+/// Creates all roles of a standalone server and wires them together with direct method calls.
 ///
-/// Thread-safe: fields are set once.
+/// Thread-safe.
 public final class StandaloneRoles implements AutoCloseable {
-  /// All roles of one process share its id; only further QueryNodes have their own.
+  /// The node id that all roles share. Additional QueryNodes get the following ids.
   static final NodeId NODE = new NodeId(1);
 
   private static final int SEARCH_QUEUE_CAPACITY = 16_384;
 
-  /// What the process gives to its roles.
+  /// The process-wide services that are injected into the roles.
   public record Host(
       Threads threads,
       Rng rng,
@@ -86,7 +86,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 wal,
                 settings.coord().coord()),
             settings.coord().parts().withMemoryBudget(host.memory()));
-    // Nobody else has any business with a standalone process's metadata.
+    // A standalone server owns its metadata exclusively, so being fenced indicates a bug.
     coordinator.lost().whenComplete((_, cause) -> host.faults().onFault("coord", cause));
     streaming = streamingNode(host, engines, coordinator, settings);
     walFailures = new WalFailureDetector(streaming);
@@ -145,7 +145,7 @@ public final class StandaloneRoles implements AutoCloseable {
             settings.workers().streaming()));
   }
 
-  /// `models` are asked for the vectors that files to import lack.
+  /// Creates a DataNode that uses `models` to compute the embeddings of imported rows.
   static DataNode dataNode(
       Threads threads,
       ObjectStore objects,
@@ -166,8 +166,8 @@ public final class StandaloneRoles implements AutoCloseable {
     queryNodes.add(node);
   }
 
-  /// Recovers what is stored; completes when DDL would be served: services are up, all channels
-  /// open. Fails when that can't be, as for a damaged log.
+  /// Recovers the stored state. The future completes when all channels are open and DDL is
+  /// accepted, and fails on a permanent error such as a corrupt WAL.
   public CompletableFuture<Void> start() {
     CompletableFuture<Void> ready =
         coordinator.start().thenCompose(_ -> coordinator.whenChannelsReady());
@@ -178,12 +178,12 @@ public final class StandaloneRoles implements AutoCloseable {
     return coordinator;
   }
 
-  /// The client's side.
+  /// Returns the proxy, the entry point for client requests.
   public ProxyNode proxy() {
     return proxy;
   }
 
-  /// Stops the roles, consumers before what they consume.
+  /// Stops the roles, callers before the services that they call.
   @Override
   public void close() {
     proxy.close();

@@ -20,14 +20,13 @@ import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What a coordinator does when it takes over, done once in memory while it stands by. The JVM has
-/// loaded and compiled the code then, which is a large part of a cold takeover: every DDL of the
-/// cluster waits for that one.
+/// Warms up a standby coordinator's JVM by running recovery and DDL against in-memory stores. Class
+/// loading and JIT compilation are otherwise a large part of the failover time.
 ///
 /// Thread-safe: stateless.
 public final class StandbyWarmup {
-  /// Names of its threads begin so. What they log is about nothing that exists.
-  public static final String THREAD_PREFIX = "rehearsal";
+  /// The prefix of the warm-up's thread names, by which its log messages are suppressed.
+  public static final String THREAD_PREFIX = "standby-warmup";
 
   private static final Logger log = LoggerFactory.getLogger(StandbyWarmup.class);
   private static final int TAKEOVERS = 3;
@@ -35,7 +34,8 @@ public final class StandbyWarmup {
 
   private StandbyWarmup() {}
 
-  /// Blocks for about a second; answers whether it came to its end. A failure harms nobody.
+  /// Runs the warm-up, which blocks for about a second, and returns whether it succeeded. A failure
+  /// is only logged.
   static boolean run() {
     NodeSettings settings = NodeSettings.bind(Settings.of(Map.of("rootCoord.dmlChannelNum", "1")));
     try (SystemThreads threads =
@@ -57,7 +57,7 @@ public final class StandbyWarmup {
       }
       return true;
     } catch (RuntimeException e) {
-      log.atWarn().setCause(e).log("rehearsal failed; a takeover may take a little longer");
+      log.atWarn().setCause(e).log("standby warm-up failed; failover may be slower");
       return false;
     }
   }

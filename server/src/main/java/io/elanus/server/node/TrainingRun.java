@@ -11,8 +11,8 @@ import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Map;
 
-/// The first calls of every client, over REST and gRPC: shows the JVM what a server's start and
-/// first requests need, when a class archive is recorded.
+/// Sends typical first requests over REST and gRPC, so that their classes are included in the class
+/// data sharing (CDS) archive.
 public final class TrainingRun {
   private static final List<Map.Entry<String, String>> CALLS =
       List.of(
@@ -34,7 +34,7 @@ public final class TrainingRun {
 
   private TrainingRun() {}
 
-  /// Runs the calls against a running server that nobody else uses.
+  /// Runs the requests against a scratch server, creating and dropping collections on it.
   public static void exercise(StandaloneNode node) throws IOException, InterruptedException {
     String base = "http://" + node.address() + ":" + node.port() + "/v2/vectordb/";
     try (HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build()) {

@@ -8,11 +8,11 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService;
 import java.util.concurrent.CompletableFuture;
 
-/// Watches the opening of channels for a log that is damaged or of a newer version. The coordinator
-/// keeps trying, as it must in a cluster; a process that is the only owner can only refuse to
-/// start.
+/// Detects a channel that cannot be opened because its WAL is corrupt or has a newer format. The
+/// coordinator retries indefinitely, as it must in a cluster; a standalone server uses this class
+/// to fail startup instead.
 ///
-/// Thread-safe: the future is completed once.
+/// Thread-safe.
 final class WalFailureDetector implements StreamingService {
   private final StreamingService node;
   private final CompletableFuture<Void> failure = new CompletableFuture<>();
@@ -21,7 +21,7 @@ final class WalFailureDetector implements StreamingService {
     this.node = node;
   }
 
-  /// Fails with the reason once a channel can't be opened for good; never completes otherwise.
+  /// Returns a future that fails with the first permanent error and never completes normally.
   CompletableFuture<Void> failure() {
     return failure;
   }

@@ -1,5 +1,13 @@
-/// From settings to a running process: what it is made of is read here. Reading order:
-/// [StandaloneNode], [DataDirectory], [LocalLinks].
+/// Assembles a server process from its roles, storage engines and ports.
+///
+/// [StandaloneNode] runs all roles on a [DataDirectory], wired by [StandaloneRoles]. [ClusterNode]
+/// runs some of them as a cluster member, wired by [ClusterProcess].
+///
+/// Invariants:
+///
+/// - Roles are connected only here, through the interfaces of `wire.service`.
+/// - Settings and listen addresses are validated before storage is opened.
+/// - A failed startup releases everything that it acquired.
 @NullMarked
 package io.elanus.server.node;
 

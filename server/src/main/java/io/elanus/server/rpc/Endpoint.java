@@ -12,7 +12,7 @@ import java.io.UncheckedIOException;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/// One internal call of service `S`: its wire name and how it is carried.
+/// One internal RPC of service `S`, with request type `Q` and response type `R`.
 ///
 /// Immutable.
 record Endpoint<S, Q, R>(
@@ -30,7 +30,7 @@ record Endpoint<S, Q, R>(
           QueryNodeService.SegmentTerms.class,
           QueryNodeService.FetchedRows.class);
 
-  /// The method itself.
+  /// Invokes the service method.
   @FunctionalInterface
   interface Call<S, Q, R> {
     CompletableFuture<R> invoke(S service, CallContext context, Q request);
@@ -53,7 +53,9 @@ record Endpoint<S, Q, R>(
         }
       };
 
-  /// @param name the interface's and the method's, `TsoService/allocTimestamp`
+  /// Creates a unary endpoint.
+  ///
+  /// @param name the interface and method name, such as `TsoService/allocTimestamp`
   Endpoint(String name, Class<Q> request, Class<R> reply, Call<S, Q, R> call) {
     this(
         MethodDescriptor.<byte[], byte[]>newBuilder()

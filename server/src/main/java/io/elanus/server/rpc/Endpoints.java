@@ -21,8 +21,7 @@ import io.elanus.wire.service.TsoService;
 import java.util.List;
 import java.util.Map;
 
-/// The table of internal calls: wire name, request, reply, method. Servers and clients are made
-/// from it.
+/// The table of internal RPCs, from which both servers and clients are built.
 ///
 /// Immutable.
 final class Endpoints {
@@ -358,7 +357,7 @@ final class Endpoints {
               QueryNodeService.FetchedRows.class,
               QueryNodeService::fetch));
 
-  /// Every call of every interface of `wire.service`.
+  /// The endpoints of each `wire.service` interface.
   static final Map<Class<?>, List<? extends Endpoint<?, ?, ?>>> ALL =
       Map.of(
           TsoService.class, TSO,
@@ -374,8 +373,8 @@ final class Endpoints {
 
   private Endpoints() {}
 
-  /// Every call of one.
-  @SuppressWarnings("unchecked") // The table has each service's own.
+  /// Returns the endpoints of `service`.
+  @SuppressWarnings("unchecked") // Each list matches the type of its key.
   static <S> List<Endpoint<S, ?, ?>> of(Class<S> service) {
     List<? extends Endpoint<?, ?, ?>> calls = ALL.get(service);
     if (calls == null) {

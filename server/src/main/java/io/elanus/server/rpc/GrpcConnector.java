@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Joins processes over gRPC: one connection to each, whatever services are called over it. Calls
-/// of a process to itself are plain calls.
+/// Connects to cluster members over gRPC, with one connection per member. Services of this process
+/// are called directly.
 ///
 /// Thread-safe.
 public final class GrpcConnector implements Connector, AutoCloseable {
@@ -22,7 +22,7 @@ public final class GrpcConnector implements Connector, AutoCloseable {
   private final ConcurrentHashMap<NodeId, RemoteLink> links = new ConcurrentHashMap<>();
   private volatile Map<Class<?>, Object> localServices = Map.of();
 
-  /// @param maxReceiveBytes largest reply that is accepted
+  /// Creates a connector for node `self` that accepts responses of up to `maxReceiveBytes`.
   public GrpcConnector(
       NodeId self, EventLoops loops, Clock clock, int maxReceiveBytes, InternalAuth auth) {
     this.auth = auth;
@@ -32,7 +32,7 @@ public final class GrpcConnector implements Connector, AutoCloseable {
     this.maxReceiveBytes = maxReceiveBytes;
   }
 
-  /// What this process serves, by interface of `wire.service`.
+  /// Sets the services of this process, keyed by their `wire.service` interface.
   public void setLocalServices(Map<Class<?>, Object> services) {
     localServices = Map.copyOf(services);
   }

@@ -3,7 +3,7 @@ package io.elanus.server.rpc;
 import io.elanus.base.config.Key;
 import io.elanus.base.error.DbException;
 
-/// How the processes of a cluster authenticate each other.
+/// Settings for authenticating internal RPC.
 ///
 /// Immutable.
 public record InternalAuthConfig(
@@ -49,7 +49,7 @@ public record InternalAuthConfig(
     }
   }
 
-  /// Whether peers are authenticated in either way.
+  /// Returns whether a shared secret or mutual TLS is configured.
   public boolean isEnabled() {
     return tlsEnabled || !secret.isEmpty();
   }

@@ -18,12 +18,23 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/// Bytes of internal calls. Request: version u8 = 4, request id text, idempotency key text, W3C
-/// trace context text (empty when not traced), nanoseconds left i64 (-1 = no deadline), JSON blob.
-/// A DDL is followed by its caller: user text, binding count varint, then for each the database
-/// text, u8 1 and the collection text (or u8 0), and the id i64. Reply: 0 u8 and the JSON blob, or
-/// 1 u8, error number varint, flags u8 (1 = the caller's mistake, 2 = worth trying again), message
-/// text.
+/// Encodes the requests and responses of internal RPC. Strings and blobs are length-prefixed, as
+/// written by [ByteWriter].
+///
+/// ```text
+/// request: u8      version (4)
+///          string  request id
+///          string  idempotency key
+///          string  W3C traceparent, empty if not traced
+///          i64     nanoseconds until the deadline, -1 for none
+///          blob    JSON body
+///          caller  only for DDL requests
+/// caller:  string  user
+///          varint  number of name bindings, each:
+///            string database, u8 has collection, [string collection], i64 id
+/// success: u8 0, blob JSON body
+/// failure: u8 1, varint error code, u8 flags (1 input error, 2 retriable), string message
+/// ```
 ///
 /// Thread-safe: stateless.
 final class InternalFrames {
@@ -78,7 +89,7 @@ final class InternalFrames {
     int version = in.u8();
     if (version != VERSION) {
       throw DbException.described(
-          ErrorCode.DATA_INTEGRITY, "internal call of version " + version + " is not known");
+          ErrorCode.DATA_INTEGRITY, "internal call of version " + version + " is not supported");
     }
     String requestId = in.text();
     String idempotencyKey = in.text();

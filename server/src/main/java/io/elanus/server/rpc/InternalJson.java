@@ -21,10 +21,10 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
 
-/// JSON of internal calls: catalog values as in [io.elanus.wire.codec.WireJson], WAL messages as
-/// base64 of their own bytes, sealed families with their member's name as `kind`.
+/// Serializes the bodies of internal RPC. Extends [WireJson] with WAL messages, written as base64
+/// of their binary encoding, and sealed types, tagged with the subtype's simple name in `kind`.
 ///
-/// Thread-safe: the mapper is immutable once built.
+/// Thread-safe.
 final class InternalJson {
   private static final JsonMapper MAPPER = build();
 
@@ -60,7 +60,7 @@ final class InternalJson {
     return builder.build();
   }
 
-  /// The records of a sealed family, those of families within it too.
+  /// Registers the subtypes of a sealed type recursively.
   private static void register(JsonMapper.Builder builder, Class<?> family) {
     for (Class<?> member : family.getPermittedSubclasses()) {
       if (member.isSealed()) {
@@ -75,7 +75,7 @@ final class InternalJson {
     return MAPPER.writerFor(declared).writeValueAsBytes(value);
   }
 
-  /// Error 1009 when the bytes are not JSON of that type.
+  /// Throws `DATA_INTEGRITY` if `json` is not a valid `type`.
   static <T> T read(byte[] json, Class<T> type) {
     try {
       return MAPPER.readValue(json, type);

@@ -48,14 +48,15 @@ public final class InternalServer {
     this.tracer = tracer;
   }
 
-  /// Each service by its interface of `wire.service`.
+  /// Returns the gRPC definitions of `services`, which are keyed by their `wire.service` interface.
   public List<ServerServiceDefinition> serveAll(Map<Class<?>, Object> services) {
     return services.entrySet().stream()
         .map(entry -> serve(entry.getKey(), entry.getValue()))
         .toList();
   }
 
-  /// `service` is a `contract`, an interface of `wire.service`.
+  /// Returns the gRPC definition of `service`, which implements the `wire.service` interface
+  /// `contract`.
   public <S> ServerServiceDefinition serve(Class<S> contract, Object service) {
     ServerServiceDefinition.Builder out =
         ServerServiceDefinition.builder(Endpoint.PREFIX + contract.getSimpleName());
@@ -171,7 +172,7 @@ public final class InternalServer {
     }
   }
 
-  /// Never throws: a caller without a deadline would wait for ever.
+  /// Never throws, because a caller without a deadline would wait forever.
   private static <R> byte[] encodeResponse(
       Endpoint<?, ?, R> endpoint, @Nullable R reply, @Nullable Throwable fault) {
     if (fault != null) {
@@ -179,16 +180,16 @@ public final class InternalServer {
     }
     try {
       return InternalFrames.reply(
-          Objects.requireNonNull(reply, () -> endpoint.name() + " answered nothing"),
+          Objects.requireNonNull(reply, () -> endpoint.name() + " returned null"),
           endpoint.reply());
     } catch (RuntimeException e) {
       return InternalFrames.failure(
-          DbException.unexpected(endpoint.name() + "'s answer can't be written: " + e, e));
+          DbException.unexpected(endpoint.name() + ": cannot serialize the response: " + e, e));
     }
   }
 
   private static void send(ServerCall<byte[], byte[]> call, byte[] frame) {
-    // gRPC wants one caller at a time; replies come from any thread, but once a call.
+    // ServerCall is not thread-safe, and the response can complete on any thread.
     synchronized (call) {
       call.sendHeaders(new Metadata());
       call.sendMessage(frame);

@@ -27,10 +27,16 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// A connection to another process's internal services. A call that the network lost fails with
-/// error 905 (node not available), caused by a [ConnectException] when it was never sent; one that
-/// ran out of time with 10001, one whose request or reply is larger than the receiver takes with
-/// 1102, one that the other end doesn't know with 10.
+/// A gRPC connection to the internal services of another process.
+///
+/// | Transport failure | Error code |
+/// | --- | --- |
+/// | connection failed or lost | `NODE_NOT_AVAILABLE` |
+/// | timeout | `DEADLINE_EXCEEDED` |
+/// | oversized request or response | `PARAMETER_TOO_LARGE` |
+/// | unknown method | `UNIMPLEMENTED` |
+///
+/// `NODE_NOT_AVAILABLE` has a [ConnectException] as its cause if the request was never sent.
 ///
 /// Thread-safe.
 public final class RemoteLink implements AutoCloseable {
@@ -56,13 +62,13 @@ public final class RemoteLink implements AutoCloseable {
             .eventLoopGroup(loops.group())
             .channelType(NioSocketChannel.class)
             .maxInboundMessageSize(maxReceiveBytes)
-            // A machine that vanished answers nothing; calls without a deadline must end too.
+            // Keepalives detect a dead peer even for calls without a deadline.
             .keepAliveTime(10, TimeUnit.SECONDS)
             .keepAliveTimeout(5, TimeUnit.SECONDS)
             .build();
   }
 
-  /// `service`, an interface of `wire.service`, of the process at the other end.
+  /// Returns a client for the remote implementation of a `wire.service` interface.
   public <S> S client(Class<S> service) {
     Map<String, Endpoint<S, ?, ?>> calls = new HashMap<>();
     Endpoints.of(service).forEach(each -> calls.put(each.descriptor().getBareMethodName(), each));
@@ -87,7 +93,7 @@ public final class RemoteLink implements AutoCloseable {
       frame = InternalFrames.request(context, request, endpoint.request(), clock);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(
-          DbException.unexpected(endpoint.name() + "'s request can't be written: " + e, e));
+          DbException.unexpected(endpoint.name() + ": cannot serialize the request: " + e, e));
     }
     SendTracker tracker = new SendTracker();
     CallOptions options = CallOptions.DEFAULT.withStreamTracerFactory(tracker);
@@ -156,8 +162,8 @@ public final class RemoteLink implements AutoCloseable {
         granted.isDone() ? Runnable::run : executor);
   }
 
-  /// A call outside of the gRPC context that this runs in: that one is cancelled when the client
-  /// request that it belongs to ends, and others may wait for the answer too.
+  /// Creates the call in the root gRPC context. The current context is cancelled when its client
+  /// request ends, but other requests may share this call.
   private ClientCall<byte[], byte[]> newCall(Endpoint<?, ?, ?> endpoint, CallOptions options) {
     Context caller = Context.ROOT.attach();
     try {
@@ -167,7 +173,7 @@ public final class RemoteLink implements AutoCloseable {
     }
   }
 
-  /// Whether a call has left this process.
+  /// Records whether a request may have been sent.
   private static final class SendTracker extends ClientStreamTracer.Factory {
     private volatile boolean streamCreated;
 
@@ -212,7 +218,7 @@ public final class RemoteLink implements AutoCloseable {
     }
 
     private DbException toException(Status status) {
-      // Only these say what happened; after any other the call may have been carried out or not.
+      // Only three statuses have a specific error code. The others leave the outcome unknown.
       ErrorCode code =
           switch (status.getCode()) {
             case DEADLINE_EXCEEDED -> ErrorCode.DEADLINE_EXCEEDED;
@@ -247,7 +253,7 @@ public final class RemoteLink implements AutoCloseable {
     }
   }
 
-  /// Fails the calls under way and refuses more, without waiting.
+  /// Cancels in-flight calls and rejects new ones, without blocking.
   void shutdownNow() {
     channel.shutdownNow();
   }

@@ -1,7 +1,13 @@
-/// Ports and links: gRPC and REST on one port, plain HTTP for management, and the internal services
-/// over gRPC. Reading order: [io.elanus.server.transport.PortServer],
-/// [io.elanus.server.transport.SniffingNegotiator], [io.elanus.server.transport.HttpConnection],
-/// [io.elanus.server.transport.HttpPort].
+/// Internal RPC: the interfaces of `wire.service` over gRPC.
+///
+/// [InternalServer] serves them, [GrpcConnector] creates clients, and [InternalAuth] authenticates
+/// peers. [Endpoints] lists the methods and [InternalFrames] defines the encoding.
+///
+/// Invariants:
+///
+/// - Deadlines, trace context and error codes are preserved, so a role cannot distinguish a remote
+///   service from a local one except by transport failures.
+/// - Processes with different frame versions reject each other's calls.
 @NullMarked
 package io.elanus.server.rpc;
 

@@ -3,7 +3,7 @@ package io.elanus.server.transport;
 import io.elanus.base.config.Key;
 import io.elanus.wire.http.OriginList;
 
-/// Which web pages and host names may use the HTTP ports.
+/// The origins and host names that the HTTP ports accept.
 ///
 /// Immutable.
 public record BrowserConfig(

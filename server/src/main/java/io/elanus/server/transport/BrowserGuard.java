@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Keeps web pages from using a port through their visitor's browser. It rejects cross-site
-/// requests by `Origin` and `Sec-Fetch-Site`, rejects DNS rebinding by `Host`, and adds the CORS
-/// headers for allowed origins. Other clients send neither of the first two headers.
+/// Protects a port against cross-site request forgery and DNS rebinding. It checks `Origin`,
+/// `Sec-Fetch-Site` and `Host`, and adds the CORS headers for allowed origins. Clients other than
+/// browsers send neither of the first two headers.
 ///
 /// Thread-safe.
 public final class BrowserGuard implements HttpHandler {

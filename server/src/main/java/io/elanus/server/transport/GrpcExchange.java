@@ -38,7 +38,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
   /// The estimated size of a call's context and futures.
   private static final int CALL_BYTES = 4096;
 
-  /// The objects around the name or the value of a header.
+  /// The object overhead of a header name or value.
   private static final int HEADER_PART_BYTES = 32;
 
   /// Larger messages are parsed and started off the event loop.
@@ -120,7 +120,7 @@ final class GrpcExchange<Q, R> extends SimpleForwardingServerCall<Q, R>
     return bytes;
   }
 
-  /// Listeners expect their events one after another.
+  /// Defers an event until dispatch has finished, because listeners expect serialized calls.
   private void afterDispatch(Runnable event) {
     if (dispatched == null) {
       event.run();

@@ -19,7 +19,10 @@ public final class HttpPort implements AutoCloseable {
 
   private final Channel channel;
 
-  /// Listens at once. Throws [java.io.IOException] when the port can't be had.
+  /// Binds the port and starts serving `handler` on the event loops.
+  ///
+  /// @param port 0 selects a free port
+  /// @throws IOException if the port cannot be bound
   public HttpPort(String bind, int port, EventLoops loops, HttpHandler handler, Admission admission)
       throws IOException {
     HttpConnection.Shared shared =
@@ -45,7 +48,7 @@ public final class HttpPort implements AutoCloseable {
     channel = bound.channel();
   }
 
-  /// The port listened on.
+  /// Returns the bound port.
   public int port() {
     return ((InetSocketAddress) channel.localAddress()).getPort();
   }

@@ -3,7 +3,7 @@ package io.elanus.server.transport;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// The client port.
+/// Settings of the client port.
 ///
 /// Immutable.
 public record PortConfig(
@@ -17,25 +17,25 @@ public record PortConfig(
             min = "0",
             max = "65535",
             defaultValue = "19530",
-            doc = "Client port, gRPC and REST; 0 takes a free one.")
+            doc = "Port for gRPC and REST clients. 0 selects a free port.")
         int port,
     @Key(
             value = "proxy.grpc.serverMaxRecvSize",
             min = "1024",
             defaultValue = "67108864",
             unit = "bytes",
-            doc = "Largest request that is accepted.")
+            doc = "Maximum size of a request.")
         int maxReceiveBytes,
     @Key(
             value = "proxy.http.requestTimeoutMs",
             defaultValue = "30000",
             unit = "ms",
-            doc = "Time limit of a REST request that names none.")
+            doc = "Timeout of a REST request without a `Request-Timeout` header.")
         Duration httpTimeout,
     @Key(
             value = "proxy.netThreads",
             min = "0",
             max = "1024",
             defaultValue = "0",
-            doc = "Network threads; 0 takes half the cores, at least one.")
+            doc = "Number of network threads. 0 selects half the cores, but at least one.")
         int netThreads) {}

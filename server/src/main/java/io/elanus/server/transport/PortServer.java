@@ -12,21 +12,21 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// gRPC and REST on one port. Handlers run on the event loop: they must not block it.
+/// Serves gRPC and REST on one port. Handlers run on the event loop and must not block.
 ///
 /// Thread-safe.
 public final class PortServer implements AutoCloseable {
-  /// gRPC closes a connection on which its own handshake is late; a REST connection never makes
-  /// one.
+  /// Effectively disables gRPC's handshake timeout, which would close REST connections.
   private static final long NO_HANDSHAKE_LIMIT_DAYS = 3_650;
 
   private final Server server;
 
-  /// Listens at once. Throws [java.io.IOException] when the port can't be had.
+  /// Binds the port and starts serving.
   ///
-  /// @param tls null for plain text
+  /// @param tls null for plaintext
   /// @param callTimeout bounds gRPC calls without a deadline; null for an internal port, whose
-  ///   calls were admitted by the process that sends them
+  ///   calls were admitted by the sending process
+  /// @throws IOException if the port cannot be bound
   public PortServer(
       PortConfig config,
       @Nullable TlsIdentity tls,
@@ -47,7 +47,7 @@ public final class PortServer implements AutoCloseable {
             .directExecutor()
             .maxInboundMessageSize(config.maxReceiveBytes())
             .flowControlWindow(4 << 20)
-            // The official clients ping every 10 s, with and without calls under way.
+            // The official clients ping every 10 s, even when idle.
             .permitKeepAliveTime(5, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
             .keepAliveTime(60, TimeUnit.SECONDS)
@@ -69,12 +69,12 @@ public final class PortServer implements AutoCloseable {
     server = builder.build().start();
   }
 
-  /// The port listened on.
+  /// Returns the bound port.
   public int port() {
     return server.getPort();
   }
 
-  /// Takes no new calls, gives those under way a moment, then closes.
+  /// Stops accepting calls and cancels those that are still in flight after one second.
   @Override
   public void close() {
     server.shutdown();

@@ -96,7 +96,8 @@ final class RequestScope {
     idleChecks = 0;
   }
 
-  /// Cancels the work of a request whose client has gone. Its memory stays reserved until [#close].
+  /// Cancels the request after its client has disconnected. Its memory stays reserved until
+  /// [#close].
   void disconnected() {
     watch(null);
     cancellation.cancel(DbException.of(ErrorCode.CANCELED));

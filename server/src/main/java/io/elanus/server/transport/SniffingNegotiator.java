@@ -16,11 +16,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Lets gRPC and HTTP/1.1 share a port: a connection whose first bytes are the HTTP/2 preface goes
-/// to gRPC, any other gets the HTTP pipeline. With TLS these are the first bytes inside of it.
+/// Multiplexes gRPC and HTTP/1.1 on one port. A connection that starts with the HTTP/2 preface,
+/// after the TLS handshake if any, is passed to gRPC. Any other gets the HTTP pipeline.
 ///
-/// gRPC's negotiation classes are internal to its library: its version is pinned and a test guards
-/// this class. Thread-safe: one handler a connection.
+/// This class uses internal APIs of grpc-java, so that library's version is pinned.
+///
+/// Thread-safe: each connection has its own handler.
 final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
   private static final long FIRST_BYTES_TIMEOUT_S = 30;
 
@@ -31,7 +32,10 @@ final class SniffingNegotiator implements InternalProtocolNegotiator.ProtocolNeg
   private final Consumer<ChannelPipeline> http;
   private final @Nullable TlsIdentity tls;
 
-  /// `http` adds the HTTP handlers to a pipeline; without `tls` everything is in plain text.
+  /// Creates the negotiator.
+  ///
+  /// @param http adds the HTTP handlers to a pipeline
+  /// @param tls null for plaintext
   SniffingNegotiator(
       ConnectionLimiter connections,
       Consumer<GrpcHttp2ConnectionHandler> prepareGrpc,

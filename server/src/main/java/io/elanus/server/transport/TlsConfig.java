@@ -2,7 +2,7 @@ package io.elanus.server.transport;
 
 import io.elanus.base.config.Key;
 
-/// TLS on the client port.
+/// TLS settings of the client port.
 ///
 /// Immutable.
 public record TlsConfig(
@@ -11,24 +11,22 @@ public record TlsConfig(
             min = "0",
             max = "2",
             defaultValue = "0",
-            doc =
-                "TLS on the client port: 0 none, 1 the server shows a certificate, 2 clients must"
-                    + " show one too.")
+            doc = "TLS mode of the client port: 0 for plaintext, 1 for TLS, 2 for mutual TLS.")
         int mode,
     @Key(
             value = "tls.serverPemPath",
             defaultValue = "configs/cert/server.pem",
-            doc = "The server's certificate and those between it and the authority, as PEM.")
+            doc = "PEM file with the server certificate followed by any intermediate certificates.")
         String certificate,
     @Key(
             value = "tls.serverKeyPath",
             defaultValue = "configs/cert/server.key",
-            doc = "The private key of the server's certificate, as PEM without a password.")
+            doc = "PEM file with the server's unencrypted private key.")
         String key,
     @Key(
             value = "tls.caPemPath",
             defaultValue = "configs/cert/ca.pem",
-            doc = "Authorities whose certificates clients may show, as PEM; for mode 2.")
+            doc = "PEM file with the CA certificates that verify clients under mutual TLS.")
         String authorities) {
 
   public static final int MUTUAL = 2;

@@ -22,15 +22,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// What the client port shows to clients, and whom it asks for the same: made from the files of
-/// [TlsConfig], and made anew when [#refresh] finds others there. Connections keep what they began
-/// with.
+/// The reloadable TLS context of a port, built from the PEM files of a [TlsConfig]. A reload
+/// affects only new connections.
 ///
 /// Thread-safe.
 public final class TlsIdentity {
   private static final Logger log = LoggerFactory.getLogger(TlsIdentity.class);
 
-  /// A client that takes both speaks REST: those of gRPC offer nothing but HTTP/2.
+  /// Prefers HTTP/1.1: gRPC clients offer only HTTP/2, so a client that offers both is a REST
+  /// client.
   private static final ApplicationProtocolConfig PROTOCOLS =
       new ApplicationProtocolConfig(
           Protocol.ALPN,
@@ -48,7 +48,9 @@ public final class TlsIdentity {
   private volatile Loaded current;
   private volatile String lastProblem = "";
 
-  /// Reads the files; the message of an [IOException] names the setting and what is wrong.
+  /// Loads the certificates and the private key.
+  ///
+  /// @throws IOException if a file is invalid; the message names its setting
   public TlsIdentity(TlsConfig config) throws IOException {
     this("tls", config);
   }
@@ -73,8 +75,8 @@ public final class TlsIdentity {
         .build();
   }
 
-  /// Takes other files into use if they are whole and belong together; else the earlier ones stay,
-  /// and the log says why. Blocks on files.
+  /// Reloads the files if they have changed. If they are invalid or the key does not match the
+  /// certificate, logs a warning and keeps the current context. Blocks on file I/O.
   public void refresh() {
     try {
       Files files = read();
@@ -87,7 +89,9 @@ public final class TlsIdentity {
       String problem = String.valueOf(e.getMessage());
       if (!problem.equals(lastProblem)) {
         lastProblem = problem;
-        log.atWarn().addKeyValue("problem", problem).log("the earlier certificates stay in use");
+        log.atWarn()
+            .addKeyValue("problem", problem)
+            .log("cannot reload certificates; keeping the current ones");
       }
     }
   }
@@ -134,7 +138,7 @@ public final class TlsIdentity {
       signature.initVerify(publicKey);
       return signature.verify(signed);
     } catch (GeneralSecurityException e) {
-      return false; // A key of another kind.
+      return false; // The keys use different algorithms.
     }
   }
 }

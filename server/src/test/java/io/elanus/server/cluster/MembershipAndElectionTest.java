@@ -26,7 +26,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Who is alive and who leads, by the metadata store.
+/// Tests sessions, membership and leader election against an in-memory metadata store.
 final class MembershipAndElectionTest {
   private static final Duration TTL = Duration.ofSeconds(2);
 
@@ -101,7 +101,7 @@ final class MembershipAndElectionTest {
   void losesLeadershipWhenLeaseCannotBeRenewed() {
     LeaderElection first = candidate(1);
     threads.await(first.campaign());
-    // No keepalive gets through, as for a process that is cut off.
+    // Simulates a network partition: no keepalive succeeds from now on.
     threads.await(meta.revokeLease(leaseOfLeader()));
     LeaderElection second = candidate(2);
     CompletableFuture<Void> elected = second.campaign();
@@ -118,7 +118,7 @@ final class MembershipAndElectionTest {
 
   @Test
   void retriesElectionAfterUnknownOutcome() {
-    meta.failNextAfterApply(1, DbException.described(ErrorCode.IO_FAILED, "answer lost"));
+    meta.failNextAfterApply(1, DbException.described(ErrorCode.IO_FAILED, "response lost"));
     LeaderElection candidate = candidate(1);
     CompletableFuture<Void> elected = candidate.campaign();
     threads.advance(TTL.multipliedBy(2));
@@ -133,7 +133,7 @@ final class MembershipAndElectionTest {
     LeaderLink leader = new LeaderLink(meta, threads, loop, members);
     threads.await(members.start());
     threads.await(leader.start());
-    LeaderElection departed = candidate(7); // It leads, and is no member any more.
+    LeaderElection departed = candidate(7); // Holds the leader key but has no session.
     threads.await(departed.campaign());
     ProxyCacheService client = leader.client(ProxyCacheService.class);
 

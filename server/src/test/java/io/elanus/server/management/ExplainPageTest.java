@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests the requests that [ExplainPage] sends and the HTML that it renders.
 class ExplainPageTest {
   private final List<HttpCall> reads = new ArrayList<>();
 
@@ -53,7 +54,7 @@ class ExplainPageTest {
     assertThat(page(response, Map.of("collection", "c", "vector", "[0.5, 1]", "filter", "a < 5")))
         .contains("2 rows in 2.00 ms")
         .contains("sealed segment 7")
-        .contains("filter a &lt; 5; no row can pass in 4 more segments")
+        .contains("filter a &lt; 5; pruned 4 more segments")
         .contains("3 of 30 rows passed; filter by a &lt; 5; vector index HNSW")
         .contains("margin-left:25%;width:50%")
         .contains("other &lt;b&gt;")

@@ -6,9 +6,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// What one database's catalog should be: collections by name, each with an identity that survives
-/// renames, and aliases that point at identities. Plain rules, written from the contract, not from
-/// the code under test.
+/// A reference model of one database's catalog, independent of the code under test. Names and
+/// aliases map to collection identities, which survive renames.
 ///
 /// Immutable.
 record CatalogModel(
@@ -24,7 +23,7 @@ record CatalogModel(
     properties = Map.copyOf(properties);
   }
 
-  /// What a request comes to: another catalog (or the same one), or a refusal.
+  /// The result of a request: either the next state or an error code.
   record Outcome(@Nullable CatalogModel after, @Nullable ErrorCode error) {}
 
   private static Outcome rejected(ErrorCode code) {
@@ -35,7 +34,9 @@ record CatalogModel(
     return new Outcome(this, null);
   }
 
-  /// @param identity what a new collection is to be known by
+  /// Applies a request to this state.
+  ///
+  /// @param identity the identity of the collection if the request creates one
   Outcome apply(DdlRequest request, int identity) {
     return switch (request) {
       case DdlRequest.CreateCollection r -> create(r.schema().name(), identity);
@@ -70,7 +71,7 @@ record CatalogModel(
     }
     Integer existing = names.get(name);
     if (existing != null) {
-      // The same request again changes nothing; a collection that was altered since is another.
+      // Creation is idempotent unless the collection has been altered since.
       return properties.containsKey(existing) ? rejected(ErrorCode.PARAMETER_INVALID) : unchanged();
     }
     return new Outcome(new CatalogModel(with(names, name, identity), aliases, properties), null);

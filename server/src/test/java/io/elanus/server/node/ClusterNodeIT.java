@@ -49,16 +49,15 @@ import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Processes of a cluster in one JVM, one for each role and a second coordinator, which meet only
-/// through the metadata store and over gRPC: what a client sees is the same as from a standalone
-/// server.
+/// Runs a cluster in one JVM, with one node per role and a standby coordinator. The nodes
+/// communicate only through the stores and gRPC.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class ClusterNodeIT {
   private static final JsonMapper JSON = new JsonMapper();
   private static final int ROWS = 1500;
 
-  /// Small segments get an index too.
+  /// The low row threshold makes the test's small segments eligible for indexing.
   private static final Map<String, String> SETTINGS =
       Map.of(
           "indexCoord.segment.minSegmentNumRowsToEnableIndex",
@@ -77,7 +76,7 @@ class ClusterNodeIT {
   private final RecordedTraces traces = new RecordedTraces();
   private String base = "";
 
-  /// What etcd, Kafka and S3 are to a cluster.
+  /// Runs the in-memory replacements for etcd, Kafka and S3.
   private final SystemThreads storeThreads =
       register(new SystemThreads("stores", (_, fault) -> assertThat(fault).isNull()));
 
@@ -91,7 +90,7 @@ class ClusterNodeIT {
     return resource;
   }
 
-  /// The stores as one process sees them: they outlive it.
+  /// Exposes the shared stores to a node without closing them with it.
   private final class SharedEngines implements EngineSource {
     private final WalBackend wal;
 
@@ -127,7 +126,6 @@ class ClusterNodeIT {
   private @Nullable ClusterNode active;
   private @Nullable ClusterNode queryNode;
 
-  /// The coordinator that leads.
   private ClusterNode activeCoordinator() {
     return Objects.requireNonNull(active);
   }
@@ -178,7 +176,7 @@ class ClusterNodeIT {
     return rows.get(0).get("count(*)").asLong();
   }
 
-  /// The two rows nearest to (x, 0); an `x` beside a whole number has no ties.
+  /// Returns the ids of the two rows nearest to (x, 0). Callers use a fractional `x` to avoid ties.
   private List<Long> nearest(double x, String filter) throws Exception {
     JsonNode hits =
         ok(
@@ -254,7 +252,8 @@ class ClusterNodeIT {
     void run() throws Exception;
   }
 
-  /// What a client does and must see; `whenIndexed` runs once the index is built.
+  /// Runs a collection through its lifecycle and checks the results. `whenIndexed` runs once the
+  /// index is built.
   private void runClientScenario(Step whenIndexed) throws Exception {
     create();
     ok("entities/insert", rows(0, ROWS, 0));
@@ -284,7 +283,7 @@ class ClusterNodeIT {
             + "\"data\":[{\"id\":9000,\"tag\":2,\"v\":[9000,0]}]}");
     assertThat(nearest(9000, "tag == 2")).containsExactly(9000L);
 
-    // Keys of sealed segments, found by a read first.
+    // A delete by filter must first query the primary keys from sealed segments.
     ok("entities/delete", "{\"collectionName\":\"c\",\"filter\":\"tag == 0\"}");
     assertThat(count("")).isEqualTo(11);
     assertThat(nearest(700.2, "")).doesNotContain(700L, 701L);
@@ -390,7 +389,7 @@ class ClusterNodeIT {
     assertThat(count("")).isEqualTo(20);
   }
 
-  /// A log whose service answers its first caller only.
+  /// A WAL backend that becomes unreachable after the first probe.
   private static final class UnreachableWal implements WalBackend {
     private final AtomicInteger probes = new AtomicInteger();
     private final WalBackend wal = new MemoryWal();
@@ -404,7 +403,8 @@ class ClusterNodeIT {
     public CompletableFuture<Void> reach(Duration limit) {
       return probes.getAndIncrement() == 0
           ? CompletableFuture.completedFuture(null)
-          : CompletableFuture.failedFuture(DbException.of(ErrorCode.IO_FAILED, "the log is away"));
+          : CompletableFuture.failedFuture(
+              DbException.of(ErrorCode.IO_FAILED, "broker unreachable"));
     }
 
     @Override
@@ -430,8 +430,8 @@ class ClusterNodeIT {
     assertThatThrownBy(
             () -> ClusterNode.start(roles, Settings.of(settings), traces, "memory", _ -> engines))
         .isInstanceOf(StartupException.class)
-        .hasMessageContaining("the log can't be joined")
-        .hasMessageContaining("the log is away");
+        .hasMessageContaining("cannot connect to the WAL")
+        .hasMessageContaining("broker unreachable");
   }
 
   @Test

@@ -30,8 +30,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests how a [ClusterProcess] stops after fencing and during registration.
 final class ClusterProcessTest {
-  /// Longer than the test: the lease alone would tell nothing.
+  /// Long enough that no lease expires during a test.
   private static final Duration TTL = Duration.ofDays(1);
 
   private final TestThreads threads = new TestThreads();
@@ -41,7 +42,7 @@ final class ClusterProcessTest {
   private static final class NoNetwork implements Connector {
     @Override
     public <S> S connect(Member member, Class<S> service) {
-      throw new IllegalStateException("nobody is there to call");
+      throw new IllegalStateException("unexpected remote call");
     }
 
     @Override
@@ -60,7 +61,7 @@ final class ClusterProcessTest {
         TTL);
   }
 
-  /// Its lease may look alive to it for a while, as after a pause; the store knows better.
+  /// After a pause, the lease can still appear valid although a newer term has been stored.
   @Test
   void fencedCoordinatorStopsWithoutReportingFault() {
     ClusterProcess process = process(meta, Role.COORDINATOR);
@@ -91,7 +92,7 @@ final class ClusterProcessTest {
     }
   }
 
-  /// `store`; `onClose` runs whenever a watch has been closed.
+  /// Wraps `store` to run a callback whenever a watch is closed.
   private static MetaStore afterWatches(MetaStore store, Runnable onClose) {
     return (MetaStore)
         Proxy.newProxyInstance(

@@ -38,23 +38,23 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Twenty clients create, drop, rename, alias and alter the same few names at once. Every answer
-/// must be right at one moment between question and answer, in one order for all: a change takes
-/// effect at the tick that it answers, and a refusal must have been due at some tick meanwhile.
-/// What is left, and what a restart reads, is what that order leads to.
+/// Checks that DDL is linearizable. Twenty clients concurrently create, drop, rename, alias and
+/// alter a few collections. Replayed in timestamp order, every successful request must be valid in
+/// [CatalogModel], and every error must be correct for some state between the request and its
+/// response. The final catalog must match the model, also after a restart.
 ///
-/// `-Delanus.race.seconds=60` races for longer.
+/// Use `-Delanus.race.seconds=60` for a longer run.
 class DdlRaceIT {
   private static final int CLIENTS = 20;
   private static final String DB = "default";
   private static final List<String> NAMES = List.of("ash", "beech", "cedar", "elm", "fir");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /// A request with the span of ticks in which it was decided. A success names its own tick.
+  /// A request and the interval in which it executed. On success, `endTs` is its commit timestamp.
   private record Invocation(
       DdlRequest request, HybridTs startTs, HybridTs endTs, @Nullable ErrorCode error) {}
 
-  /// One server life over a folder.
+  /// The roles of a standalone server on a data directory, without ports.
   private static final class TestServer implements AutoCloseable {
     private final SystemThreads threads =
         new SystemThreads("race", (where, fault) -> assertThat(fault).as(where).isNull());
@@ -119,7 +119,7 @@ class DdlRaceIT {
       compare(finalState, next);
     }
     System.out.printf(
-        "%d requests of %d clients, %d refused%n",
+        "%d requests of %d clients, %d rejected%n",
         history.size(),
         CLIENTS,
         history.stream().filter(invocation -> invocation.error() != null).count());
@@ -182,8 +182,8 @@ class DdlRaceIT {
         new DdlRequest.CreateCollection.Options(ConsistencyLevel.BOUNDED, Map.of()));
   }
 
-  /// Plays the successes in the order of their ticks, then looks for a moment at which each refusal
-  /// was due. Answers the catalog at the end.
+  /// Replays the successful requests in timestamp order, checks each error against the intermediate
+  /// states, and returns the final state.
   private static CatalogModel check(List<Invocation> history) {
     NavigableMap<HybridTs, CatalogModel> states = new TreeMap<>();
     CatalogModel now = CatalogModel.EMPTY;
@@ -204,7 +204,7 @@ class DdlRaceIT {
       if (invocation.error() != null) {
         HybridTs from = states.floorKey(invocation.startTs());
         assertThat(states.subMap(from, true, invocation.endTs(), true).values())
-            .as("%s was due at some moment", invocation)
+            .as("%s has a linearization point", invocation)
             .anyMatch(then -> then.apply(invocation.request(), 0).error() == invocation.error());
       }
     }

@@ -37,13 +37,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Every internal call, over a real connection, with requests and replies whose every component is
-/// filled.
+/// Round-trips random requests and responses of every internal RPC over a real connection.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class EndpointsTest {
   private static final int SEEDS = 25;
 
-  /// Notes the one call that is made at a time and answers what it is told to.
+  /// Records the latest call and returns a preset response.
   private static final class RecordingService {
     private volatile String method = "";
     private volatile String request = "";
@@ -163,7 +162,7 @@ class EndpointsTest {
         .allocId(new CallContext(deadline, "timed"), new TsoService.AllocId(1))
         .join();
 
-    // Both processes of this test read one clock: what the way took is added, never cut off.
+    // Both sides share a clock, so the deadline can only be extended, by the transit time.
     long transitNanos = SystemClock.INSTANCE.nanoTime() - startNanos;
     assertThat(SERVICE.context.deadline().atNanos())
         .isBetween(deadline.atNanos(), deadline.atNanos() + transitNanos);

@@ -18,10 +18,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// The network side of one process in a test: internal services on a free loopback port, and links
-/// to the ports of others, with one network thread.
+/// The network stack of one process in a test: servers on free loopback ports and links to other
+/// ports, sharing one event loop. Closing it closes all of them.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class Loopback implements AutoCloseable {
   private static final String HOST = "127.0.0.1";
   private static final int MAX_RECEIVE_BYTES = 64 << 20;
@@ -41,17 +41,17 @@ public final class Loopback implements AutoCloseable {
     loops = new EventLoops(node, 1);
   }
 
-  /// Makes the services of this process.
+  /// Returns a factory for this process's service definitions.
   public InternalServer services() {
     return new InternalServer(SystemClock.INSTANCE, Tracer.NONE, memory, loops);
   }
 
-  /// Serves on a free port; the server is closed with this.
+  /// Serves `services` on a free port.
   public PortServer listen(ServerServiceDefinition... services) {
     return listen(MAX_RECEIVE_BYTES, services);
   }
 
-  /// The same with REST beside the services.
+  /// Serves `rest` and `services` on a free port.
   public PortServer listenWith(HttpHandler rest, ServerServiceDefinition... services) {
     return listen(MAX_RECEIVE_BYTES, rest, services);
   }
@@ -84,7 +84,7 @@ public final class Loopback implements AutoCloseable {
     }
   }
 
-  /// A link to a port of another process; closed with this.
+  /// Connects to a port of another process.
   public RemoteLink link(int port) {
     return link(port, MAX_RECEIVE_BYTES);
   }

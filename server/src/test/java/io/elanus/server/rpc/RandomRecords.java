@@ -24,10 +24,10 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Values of the records of internal calls with every component filled at random, and their text by
-/// which two of them are compared: most hold arrays, which have no equality of their own.
+/// Generates records with random component values. [#describe] converts them to strings for
+/// comparison, because many contain arrays, which `equals` compares by identity.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RandomRecords {
   private static final List<String> STRINGS =
       List.of("", "plain", "quote \" slash \\ line\n", "žluťoučký 千 🐎", "a_7v0", "100%");
@@ -49,7 +49,7 @@ final class RandomRecords {
     rng = new Rng(seed);
   }
 
-  /// One sample of a record, one of each member of a sealed family.
+  /// Returns one sample of a record type, or one of each subtype of a sealed type.
   List<Object> ofEachKind(Class<?> type) {
     if (!type.isSealed()) {
       return List.of(fill(type));
@@ -61,7 +61,7 @@ final class RandomRecords {
     return samples;
   }
 
-  /// A filled value of `type`.
+  /// Returns a random value of `type`.
   Object fill(Type type) {
     if (type instanceof ParameterizedType generic) {
       Type[] arguments = generic.getActualTypeArguments();
@@ -120,7 +120,7 @@ final class RandomRecords {
     } else if (type.isEnum()) {
       return type.getEnumConstants()[rng.nextInt(type.getEnumConstants().length)];
     }
-    throw new IllegalArgumentException("no sample of " + type + " is known: teach it here");
+    throw new IllegalArgumentException("no generator for " + type + "; add one to this class");
   }
 
   private Object record(Class<?> type) {
@@ -145,7 +145,7 @@ final class RandomRecords {
     }
   }
 
-  /// The records of a sealed family, those of families within it too.
+  /// Returns the concrete subtypes of a sealed type, recursively.
   private static List<Class<?>> kinds(Class<?> family) {
     List<Class<?>> out = new ArrayList<>();
     for (Class<?> member : family.getPermittedSubclasses()) {
@@ -204,7 +204,7 @@ final class RandomRecords {
             new FieldId(102), vectors.build()));
   }
 
-  /// Everything in a value, as text: equal values have equal texts, others don't.
+  /// Returns a deep string representation that is equal exactly for equal values.
   static String describe(@Nullable Object value) {
     StringBuilder out = new StringBuilder();
     describe(value, out);

@@ -38,12 +38,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// How calls between processes fail.
+/// Tests error propagation, timeouts and cancellation of internal RPC.
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class RemoteLinkTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
-  /// Answers as told.
+  /// A TSO whose responses the test supplies.
   private static final class ScriptedTso implements TsoService {
     private volatile Function<AllocId, CompletableFuture<IdRange>> ids =
         request -> CompletableFuture.completedFuture(new IdRange(1, request.count()));
@@ -51,7 +51,7 @@ class RemoteLinkTest {
     @Override
     public CompletableFuture<TimestampRange> allocTimestamp(
         CallContext context, AllocTimestamp request) {
-      throw new UnsupportedOperationException("not asked in this test");
+      throw new UnsupportedOperationException("not used by this test");
     }
 
     @Override
@@ -161,7 +161,7 @@ class RemoteLinkTest {
 
     DbException lost = failure(response);
     assertThat(lost.code()).isEqualTo(ErrorCode.NODE_NOT_AVAILABLE);
-    assertThat(lost).as("it may have been carried out").hasNoCause();
+    assertThat(lost).as("the call may have been executed").hasNoCause();
   }
 
   @Test
@@ -217,7 +217,7 @@ class RemoteLinkTest {
   }
 
   @Test
-  @SuppressWarnings("unchecked") // A service that breaks its contract is what is tested.
+  @SuppressWarnings("unchecked") // The wrong response type is deliberate.
   void failsCallWithUnserializableResponse() {
     CompletableFuture<?> wrong = CompletableFuture.completedFuture("not a range of ids");
     tso.ids = _ -> (CompletableFuture<TsoService.IdRange>) wrong;
@@ -228,7 +228,7 @@ class RemoteLinkTest {
   }
 
   @Test
-  @SuppressWarnings({"unchecked", "rawtypes"}) // A caller that breaks its contract.
+  @SuppressWarnings({"unchecked", "rawtypes"}) // The wrong request type is deliberate.
   void failsCallWithUnserializableRequest() {
     Endpoint raw = Endpoints.of(TsoService.class).getLast();
 

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(value = 60, unit = TimeUnit.SECONDS)
 class HttpConnectionTest {
-  /// All that comes until the server ends the connection, which it has to do.
+  /// Sends a raw request and reads until the server closes the connection.
   private static String responseTo(String request) throws IOException {
     try (Loopback process = new Loopback("http");
         Socket socket =
@@ -55,7 +55,7 @@ class HttpConnectionTest {
     assertThat(responseTo("GET / HTTP/1.1\r\nConnection: close\r\n\r\n")).contains("fine");
   }
 
-  /// Connections of a port that has room for one large body, and whose handler answers when told.
+  /// A fake port with memory for one large body. The test completes its responses.
   private static final class Port {
     private static final int BODY_BYTES = 1 << 20;
 
@@ -103,7 +103,7 @@ class HttpConnectionTest {
     connection.writeInbound(Unpooled.wrappedBuffer(new byte[bytes]));
   }
 
-  /// What was written since the last call.
+  /// Returns the output written since the previous call.
   private static String readOutput(EmbeddedChannel connection) {
     connection.runPendingTasks();
     StringBuilder text = new StringBuilder();

@@ -42,7 +42,7 @@ class TlsIdentityTest {
     assertThat(identity(2, pair.certificate(), pair.key()).context().isServer()).isTrue();
   }
 
-  /// The form that `openssl genrsa` wrote before version 3.
+  /// PKCS #1 is the format of `openssl genrsa` before OpenSSL 3.
   @Test
   void acceptsPkcs1RsaKey() throws IOException {
     String text = Files.readString(rsa.key()).replaceAll("-----.*-----", "");
