@@ -36,7 +36,7 @@ class GoldenRecordsTest {
   /// Storage location and class of every JSON record. Named, because many classes are not public.
   private static final String STORED =
       """
-      balance/channel role.coord.balance.Assignment
+      balance/channel role.coord.balance.ChannelAssignment
       catalog/alias wire.meta.AliasMeta
       catalog/collection wire.meta.CollectionMeta
       catalog/database wire.meta.DatabaseMeta
@@ -49,9 +49,9 @@ class GoldenRecordsTest {
       catalog/resource-group wire.meta.ResourceGroupMeta
       catalog/role wire.meta.RoleMeta
       catalog/snapshot wire.meta.SnapshotMeta
-      catalog/start role.coord.schema.Catalog$Starts
+      catalog/start role.coord.catalog.Catalog$StartPositions
       catalog/user wire.meta.UserMeta
-      coord/group-nodes role.coord.schema.ResourceGroups$GroupNodes
+      coord/group-nodes role.coord.resourcegroup.ResourceGroupManager$GroupNodes
       import/begun role.coord.imports.BegunFile
       import/end wire.message.Message$EndImport
       import/file role.coord.imports.ImportedFile
@@ -61,7 +61,7 @@ class GoldenRecordsTest {
       segments/delta wire.meta.DeltaLogMeta
       segments/seg role.coord.segments.SegmentRecord
       session server.cluster.Session$Member
-      snapshot.json role.coord.schema.SnapshotFolder$Manifest
+      snapshot.json role.coord.ddl.SnapshotDirectory$Manifest
       streaming/flush role.streaming.recovery.FlushPoint
       streaming/state role.streaming.shard.ChannelState$Snapshot
       """;
