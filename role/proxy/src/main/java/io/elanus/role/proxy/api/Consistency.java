@@ -10,7 +10,6 @@ import io.elanus.base.schema.ConsistencyLevel;
 /// Immutable.
 public record Consistency(
     boolean useDefault, ConsistencyLevel level, long guaranteeTimestamp, long lowerBound) {
-  public static final Consistency DEFAULT = new Consistency(true, ConsistencyLevel.STRONG, 0);
 
   /// Creates one without a lower bound.
   public Consistency(boolean useDefault, ConsistencyLevel level, long guaranteeTimestamp) {

@@ -23,7 +23,7 @@ public final class CachedCollection {
   private final CatalogService.CollectionView view;
   private final FieldSchema primaryKey;
   private final @Nullable FieldSchema partitionKey;
-  private final @Nullable FieldSchema dynamicField;
+
   private final List<FieldSchema> vectorFields;
   private final List<PartitionMeta> hashedPartitions;
   private final RowGroups groups;
@@ -35,7 +35,7 @@ public final class CachedCollection {
     this.view = view;
     CollectionSchema schema = view.meta().schema();
     this.primaryKey = schema.primaryKey();
-    this.dynamicField = schema.dynamicField();
+
     this.vectorFields = schema.vectorFields();
     this.partitionKey = RowGroups.partitionKey(schema);
     this.hashedPartitions = partitionKey == null ? List.of() : meta().hashedPartitions();
@@ -67,10 +67,6 @@ public final class CachedCollection {
 
   public @Nullable FieldSchema partitionKey() {
     return partitionKey;
-  }
-
-  public @Nullable FieldSchema dynamicField() {
-    return dynamicField;
   }
 
   public List<FieldSchema> vectorFields() {

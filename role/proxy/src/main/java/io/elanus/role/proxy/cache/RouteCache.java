@@ -10,6 +10,7 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.QueryCoordService;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -76,7 +77,7 @@ public final class RouteCache {
     for (DataCoordService.IndexStatus status : indexes.indexes()) {
       byField.putIfAbsent(status.index().fieldId(), status.index());
     }
-    return new Route(shards.shards(), java.util.Set.copyOf(shards.loadedPartitions()), byField);
+    return new Route(shards.shards(), Set.copyOf(shards.loadedPartitions()), byField);
   }
 
   /// Forgets `stale`, but not a newer one that took its place.

@@ -2,6 +2,9 @@ package io.elanus.role.proxy.check;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -28,12 +31,12 @@ public final class Names {
     };
     for (String word : bothCases) {
       words.add(word);
-      words.add(word.toUpperCase(java.util.Locale.ROOT));
+      words.add(word.toUpperCase(Locale.ROOT));
     }
     String[] exact = {
       "$meta", "like", "and", "or", "not", "in", "true", "True", "TRUE", "false", "False", "FALSE"
     };
-    words.addAll(java.util.List.of(exact));
+    words.addAll(List.of(exact));
     return words;
   }
 
@@ -72,7 +75,7 @@ public final class Names {
     if (name.isEmpty()) {
       throw DbException.invalid("username must be not empty");
     }
-    int length = name.getBytes(java.nio.charset.StandardCharsets.UTF_8).length;
+    int length = name.getBytes(StandardCharsets.UTF_8).length;
     if (length > maxLength) {
       throw DbException.invalid(
           "invalid username %s with length %d, the length of username must be less than %d"
@@ -263,8 +266,7 @@ public final class Names {
   }
 
   private static boolean isTooLong(String name) {
-    return name.length() > MAX_LENGTH
-        || name.getBytes(java.nio.charset.StandardCharsets.UTF_8).length > MAX_LENGTH;
+    return name.length() > MAX_LENGTH || name.getBytes(StandardCharsets.UTF_8).length > MAX_LENGTH;
   }
 
   private static boolean isDigit(char c) {

@@ -12,10 +12,10 @@ import java.util.List;
 ///
 /// Immutable.
 public final class StructRules {
-  private final SchemaRules rules;
+  private final FieldValidator rules;
   private final CollectionSchema schema;
 
-  StructRules(SchemaRules rules, CollectionSchema schema) {
+  StructRules(FieldValidator rules, CollectionSchema schema) {
     this.rules = rules;
     this.schema = schema;
   }
@@ -110,7 +110,7 @@ public final class StructRules {
                 + " in struct array field "
                 + struct.name());
       }
-      SchemaRules.checkCapacity(member, text);
+      FieldValidator.checkCapacity(member, text);
     }
     int expected = members.getFirst().maxCapacity();
     for (FieldSchema member : members) {

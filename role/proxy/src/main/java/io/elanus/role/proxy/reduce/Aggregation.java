@@ -5,11 +5,13 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.eval.GroupKey;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -187,5 +189,27 @@ public final class Aggregation {
       }
     }
     return rows;
+  }
+
+  public static void checkFunction(Function function, FieldSchema field) {
+    if (!takes(function, field)) {
+      throw DbException.invalid(
+          "aggregation operator "
+              + function.name().toLowerCase(Locale.ROOT)
+              + " does not support data type "
+              + field.type().wireName());
+    }
+  }
+
+  private static boolean takes(Function function, FieldSchema field) {
+    return switch (function) {
+      case COUNT -> true;
+      case SUM, AVG ->
+          switch (field.type()) {
+            case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> true;
+            default -> false;
+          };
+      case MIN, MAX -> RowOrder.isOrdered(field.type()) && field.type() != DataType.BOOL;
+    };
   }
 }

@@ -2,8 +2,8 @@ package io.elanus.role.proxy.task;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.reduce.Aggregation;
 import io.elanus.role.proxy.reduce.RowOrder;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// among the output fields, `order_by_fields` (expression contract, section 10).
 ///
 /// Immutable.
-record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<Order> order) {
+record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
   // Blanks around the field are taken off later: with them the pattern would have many ways to
   // fail.
   private static final Pattern AGGREGATE =
@@ -27,14 +27,11 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
   /// A function of a group; `field` is null for `count(*)`. `name` is the client's text.
   record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {}
 
-  /// An output or field by name.
-  record Order(String name, boolean descending, boolean nullsFirst) {}
-
   /// Null when the query answers its rows as they are.
   static @Nullable AggregationPlan read(
       Map<String, String> params, List<String> outputs, CollectionSchema schema) {
     List<FieldSchema> groupBy = new ArrayList<>();
-    for (String name : names(params, "group_by_fields")) {
+    for (String name : RequestParams.list(params, "group_by_fields")) {
       groupBy.add(groupField(name, schema));
     }
     List<Aggregate> aggregates = new ArrayList<>();
@@ -51,7 +48,7 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       throw DbException.invalid(
           "an output field beside aggregates is not allowed without group_by_fields");
     }
-    List<Order> order = orders(params, "must be");
+    List<OrderBy> order = OrderBy.orders(params, "must be");
     AggregationPlan plan = new AggregationPlan(groupBy, aggregates, order);
     if (!plan.isGrouped() && order.isEmpty()) {
       return null;
@@ -66,16 +63,6 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
 
   private static boolean isNamed(FieldSchema field, String name) {
     return field.name().equals(name.strip());
-  }
-
-  private static List<String> names(Map<String, String> params, String key) {
-    List<String> names = new ArrayList<>();
-    for (String name : Params.text(params, key).split(",", -1)) {
-      if (!name.isBlank()) {
-        names.add(name.strip());
-      }
-    }
-    return names;
   }
 
   private static FieldSchema groupField(String name, CollectionSchema schema) {
@@ -110,92 +97,33 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       throw DbException.invalid(
           "target field " + target + " for aggregation:" + name + " does not exist");
     }
-    checkFunction(function, field);
+    Aggregation.checkFunction(function, field);
     return new Aggregate(output, function, field);
   }
 
-  static void checkFunction(Aggregation.Function function, FieldSchema field) {
-    if (!takes(function, field)) {
-      throw DbException.invalid(
-          "aggregation operator "
-              + function.name().toLowerCase(Locale.ROOT)
-              + " does not support data type "
-              + field.type().wireName());
-    }
-  }
-
-  private static boolean takes(Aggregation.Function function, FieldSchema field) {
-    return switch (function) {
-      case COUNT -> true;
-      case SUM, AVG ->
-          switch (field.type()) {
-            case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> true;
-            default -> false;
-          };
-      case MIN, MAX -> RowOrder.isOrdered(field.type()) && field.type() != DataType.BOOL;
-    };
-  }
-
-  /// `order_by_fields`, as `field[:direction[:nulls]]` with commas; empty without any. `wanted`
-  /// stands before the legal directions in the error about another one.
-  static List<Order> orders(Map<String, String> params, String wanted) {
-    return names(params, "order_by_fields").stream().map(text -> order(text, wanted)).toList();
-  }
-
-  private static Order order(String text, String wanted) {
-    int place = text.lastIndexOf(']') + 1; // Keys of a JSON place may hold a colon.
-    String[] parts = text.substring(place).split(":", -1);
-    parts[0] = text.substring(0, place) + parts[0];
-    String name = parts[0].strip();
-    String direction = parts.length < 2 ? "" : parts[1].strip().toLowerCase(Locale.ROOT);
-    boolean descending =
-        switch (direction) {
-          case "", "asc", "ascending" -> false;
-          case "desc", "descending" -> true;
-          default ->
-              throw DbException.invalid(
-                  "invalid order direction '"
-                      + direction
-                      + "' for field '"
-                      + name
-                      + "', "
-                      + wanted
-                      + " 'asc' or 'desc'");
-        };
-    String nulls = parts.length < 3 ? "" : parts[2].strip().toLowerCase(Locale.ROOT);
-    return switch (nulls) {
-      case "" -> new Order(name, descending, descending);
-      case "nulls_first" -> new Order(name, descending, true);
-      case "nulls_last" -> new Order(name, descending, false);
-      default ->
-          throw DbException.invalid(
-              "invalid null ordering '" + nulls + "', must be 'nulls_first' or 'nulls_last'");
-    };
-  }
-
-  private void check(Order next, CollectionSchema schema) {
+  private void check(OrderBy next, CollectionSchema schema) {
     if (isGrouped()) {
       boolean known =
-          groupBy.stream().anyMatch(field -> isNamed(field, next.name))
-              || aggregates.stream().anyMatch(aggregate -> aggregate.name.equals(next.name));
+          groupBy.stream().anyMatch(field -> isNamed(field, next.name()))
+              || aggregates.stream().anyMatch(aggregate -> aggregate.name.equals(next.name()));
       if (!known) {
         throw DbException.invalid(
             "ORDER BY field '"
-                + next.name
+                + next.name()
                 + "' is not valid: with groups it can only be a group by field or an aggregate of"
                 + " the output");
       }
       return;
     }
-    FieldSchema field = schema.field(next.name);
+    FieldSchema field = schema.field(next.name());
     if (field == null) {
       throw DbException.invalid(
-          "order_by field '" + next.name + "' does not exist in collection schema");
+          "order_by field '" + next.name() + "' does not exist in collection schema");
     }
     if (!RowOrder.isOrdered(field.type())) {
       throw DbException.invalid(
           "order_by field '"
-              + next.name
+              + next.name()
               + "' has type "
               + field.type().wireName()
               + " which is not sortable");

@@ -7,6 +7,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.wire.rows.JsonText;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ final class Boosts {
       Map<String, String> params,
       CachedCollection collection,
       Map<String, TemplateArgument> templates) {
-    String filter = Params.text(params, "filter");
+    String filter = RequestParams.text(params, "filter");
     String weight = params.get("weight");
     if (weight == null) {
       throw DbException.of(ErrorCode.QUERY_PLAN, "must set weight params for weight scorer");
@@ -76,7 +77,7 @@ final class Boosts {
   }
 
   private static float weight(String text) {
-    Double weight = Params.tryReal(text);
+    Double weight = RequestParams.tryReal(text);
     if (weight == null || Float.isInfinite(weight.floatValue())) {
       throw DbException.of(
           ErrorCode.QUERY_PLAN, "parse function scorer weight params failed: " + text);
@@ -91,7 +92,7 @@ final class Boosts {
       throw DbException.invalid("random_score should be a JSON object, but got " + json);
     }
     String seed = members.getOrDefault("seed", "0");
-    Long number = Params.tryNumber(seed);
+    Long number = RequestParams.tryNumber(seed);
     if (number == null) {
       throw DbException.invalid("random seed must be number");
     }

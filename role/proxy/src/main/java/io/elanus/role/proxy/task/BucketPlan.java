@@ -8,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.BucketRequest;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.Aggregation;
 import io.elanus.role.proxy.reduce.BucketTree;
@@ -63,7 +64,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
 
   private static void checkAlone(SearchRequest request) {
     for (String other : List.of("group_by_field", "group_by_fields", "order_by_fields")) {
-      if (!Params.text(request.params(), other).isBlank()) {
+      if (!RequestParams.text(request.params(), other).isBlank()) {
         throw DbException.invalid(other + " and search_aggregation cannot be used simultaneously");
       }
     }
@@ -76,10 +77,10 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
     if (!request.functionScore().functions().isEmpty()) {
       throw DbException.invalid("rerank functions are not supported with search_aggregation");
     }
-    if (Params.flag(request.params(), "iterator")) {
+    if (RequestParams.flag(request.params(), "iterator")) {
       throw DbException.invalid("search iterator is not supported with search_aggregation");
     }
-    Long offset = Params.number(request.params(), "offset");
+    Long offset = RequestParams.number(request.params(), "offset");
     if (offset != null && offset > 0) {
       throw DbException.invalid("offset is not supported with search_aggregation");
     }
@@ -194,7 +195,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
       return new BucketTree.Metric(function, BucketTree.SCORE);
     }
     FieldSchema field = field(source, schema, "metric field");
-    AggregationPlan.checkFunction(function, field);
+    Aggregation.checkFunction(function, field);
     return new BucketTree.Metric(function, field);
   }
 

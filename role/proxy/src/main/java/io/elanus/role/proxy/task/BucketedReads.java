@@ -20,10 +20,12 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 final class BucketedReads {
-  private final SearchTask search;
+  private final SearchExecutor executor;
+  private final ReadSteps steps;
 
-  BucketedReads(SearchTask search) {
-    this.search = search;
+  BucketedReads(SearchExecutor executor, ReadSteps steps) {
+    this.executor = executor;
+    this.steps = steps;
   }
 
   /// `plan` is that of the search without its buckets.
@@ -34,17 +36,15 @@ final class BucketedReads {
       SearchPlan plan,
       BucketPlan buckets,
       ReadRequest.Guarantee guarantee) {
-    OutputPlan outputs = SearchPlan.outputs(collection, request.target());
-    return search
+    OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
+    return executor
         .search(context, collection, grouped(plan, buckets), buckets.fetched(outputs), guarantee)
         .thenCompose(merged ->
-            search
-                .steps()
-                .rank(
-                    context,
-                    collection,
-                    List.of(merged.hits()),
-                    () -> reply(collection, request, plan, buckets, outputs, merged)));
+            steps.rank(
+                context,
+                collection,
+                List.of(merged.hits()),
+                () -> reply(collection, request, plan, buckets, outputs, merged)));
   }
 
   private static SearchReply reply(
@@ -53,9 +53,9 @@ final class BucketedReads {
       SearchPlan plan,
       BucketPlan buckets,
       OutputPlan outputs,
-      SearchTask.Merged merged) {
+      MergedHits merged) {
     TimeView times = TimeView.of(collection, request.params());
-    List<NamedColumn> columns = SearchTask.columns(collection, outputs, times, merged.hits());
+    List<NamedColumn> columns = OutputColumns.columns(collection, outputs, times, merged.hits());
     BucketTree tree =
         new BucketTree(
             buckets.levels(),

@@ -295,37 +295,10 @@ final class DdlTask {
   private CompletableFuture<DdlRequest> checkAlterField(
       CallContext context, DdlRequest.AlterField alter) {
     Names.collection(alter.collection());
-    String length = alter.set().get("max_length");
-    String capacity = alter.set().get("max_capacity");
     return parts
         .collection(context, alter.database(), alter.collection())
         .thenApply(collection -> {
-          if (length == null && capacity == null) {
-            return alter;
-          }
-          FieldSchema field = collection.schema().field(alter.field());
-          if (field == null) {
-            throw DbException.invalid(
-                "field " + alter.field() + " does not exist in collection " + alter.collection());
-          }
-          if (length != null) {
-            if (field.type() != DataType.VARCHAR && field.elementType() != DataType.VARCHAR) {
-              throw DbException.invalid(
-                  field.name() + " can not modify the maxlength for non-string types");
-            }
-            Long value = Params.tryNumber(length);
-            if (value == null) {
-              throw DbException.invalid("max_length should be an integer, but got " + length);
-            }
-            schemas.checkMaxLength(alter.field(), value);
-          }
-          if (capacity != null) {
-            if (field.type() != DataType.ARRAY) {
-              throw DbException.invalid(
-                  field.name() + " can not modify the maxcapacity for non-array types");
-            }
-            SchemaRules.checkCapacity(field, capacity);
-          }
+          schemas.checkAlteredField(alter, collection.schema());
           return alter;
         });
   }

@@ -27,11 +27,13 @@ final class DeleteTask {
   private static final int MAX_PASSES = 8;
 
   private final ProxyDeps parts;
+  private final WriteSteps steps;
   private final ShardReads reads;
   private final WalWriter writer;
 
   DeleteTask(ProxyDeps parts, ShardReads reads, WalWriter writer) {
     this.parts = parts;
+    this.steps = new WriteSteps(parts);
     this.reads = reads;
     this.writer = writer;
   }
@@ -39,8 +41,8 @@ final class DeleteTask {
   CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Delete request) {
     Names.collection(request.collection());
     WalWriter.Write write = writer.begin(context);
-    return InsertTask.withFreshSchema(
-        parts, write, request, 0, collection -> delete(write, collection, request));
+    return steps.withFreshSchema(
+        write, request, 0, collection -> delete(write, collection, request));
   }
 
   private CompletableFuture<WriteReply> delete(
@@ -62,7 +64,7 @@ final class DeleteTask {
       FilterPlan filter) {
     PartitionId partition = Message.Delete.ALL_PARTITIONS;
     if (!request.partition().isEmpty()) {
-      partition = InsertTask.partition(collection, request.partition());
+      partition = WriteSteps.partition(collection, request.partition());
     }
     PrimaryKeyLookup lookup = Analysis.primaryKeyLookup(filter.expr());
     if (lookup != null && lookup.isWhole()) {

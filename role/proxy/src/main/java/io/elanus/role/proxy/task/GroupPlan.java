@@ -8,9 +8,9 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -34,9 +34,10 @@ record GroupPlan(GroupKey key, int size) {
   /// Null when the parameters ask for no groups.
   static @Nullable GroupPlan read(
       Map<String, String> params, CollectionSchema schema, long maxSize) {
-    String name = Params.text(params, "group_by_field").strip();
+    String name = RequestParams.text(params, "group_by_field").strip();
     int size = size(params, maxSize);
-    List<String> names = name.isEmpty() ? names(params) : List.of(name);
+    List<String> names =
+        name.isEmpty() ? RequestParams.list(params, "group_by_fields") : List.of(name);
     if (names.size() > 1) {
       return ofFields(names, size, schema);
     }
@@ -48,22 +49,14 @@ record GroupPlan(GroupKey key, int size) {
     if (field != null && field.type() != DataType.JSON) {
       return new GroupPlan(new GroupKey(field, List.of(), null, false), size);
     }
-    FieldRef place = place(name, Params.text(params, "json_path").strip(), schema);
+    FieldRef place = place(name, RequestParams.text(params, "json_path").strip(), schema);
     return new GroupPlan(
         new GroupKey(
             place.field(),
             place.path(),
-            jsonType(Params.text(params, "json_type")),
-            Params.flag(params, "strict_cast")),
+            jsonType(RequestParams.text(params, "json_type")),
+            RequestParams.flag(params, "strict_cast")),
         size);
-  }
-
-  /// The fields of `group_by_fields`, which counts where `group_by_field` is missing.
-  private static List<String> names(Map<String, String> params) {
-    return Arrays.stream(Params.text(params, "group_by_fields").split(",", -1))
-        .map(String::strip)
-        .filter(name -> !name.isEmpty())
-        .toList();
   }
 
   private static GroupPlan ofFields(List<String> names, int size, CollectionSchema schema) {
@@ -100,7 +93,7 @@ record GroupPlan(GroupKey key, int size) {
     if (text == null) {
       return 1;
     }
-    Long size = Params.tryNumber(text);
+    Long size = RequestParams.tryNumber(text);
     if (size == null) {
       throw DbException.invalid("failed to parse input group size:" + text);
     }

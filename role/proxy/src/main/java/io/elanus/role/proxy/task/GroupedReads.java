@@ -24,13 +24,15 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe.
 final class GroupedReads {
-  private final SearchTask search;
+  private final ShardSearcher shards;
+  private final ReadSteps steps;
 
-  GroupedReads(SearchTask search) {
-    this.search = search;
+  GroupedReads(ShardSearcher shards, ReadSteps steps) {
+    this.shards = shards;
+    this.steps = steps;
   }
 
-  CompletableFuture<SearchTask.Merged> run(
+  CompletableFuture<MergedHits> run(
       CallContext context,
       CachedCollection collection,
       SearchPlan plan,
@@ -41,7 +43,7 @@ final class GroupedReads {
     List<FieldId> all = new ArrayList<>(outputs);
     ofKey.stream().filter(field -> !all.contains(field)).forEach(all::add);
     boolean single = grouping.size() == 1;
-    return search
+    return shards
         .ask(
             context, collection, plan, single ? all : ofKey, shard -> guarantee, grouping.leaders())
         .thenCompose(
@@ -51,7 +53,7 @@ final class GroupedReads {
           if (winners == null) {
             return CompletableFuture.completedFuture(leaders.best());
           }
-          return search
+          return shards
               .ask(
                   context,
                   collection,
@@ -72,12 +74,11 @@ final class GroupedReads {
 
   /// The result of the first round; `winners` is null if no second one is needed.
   private record Leaders(
-      SearchTask.Merged best,
-      ReadRequest.@Nullable Groups winners,
-      Map<VChannel, HybridTs> moments) {}
+      MergedHits best, ReadRequest.@Nullable Groups winners, Map<VChannel, HybridTs> moments) {}
 
-  private static Leaders leaders(SearchPlan plan, GroupPlan grouping, SearchTask.Answers answers) {
-    SearchTask.Merged best = merged(plan, grouping, answers, 1, plan.window().offset());
+  private static Leaders leaders(
+      SearchPlan plan, GroupPlan grouping, ShardSearcher.Answers answers) {
+    MergedHits best = merged(plan, grouping, answers, 1, plan.window().offset());
     boolean isComplete = grouping.size() == 1 || best.hits().scores().length == 0;
     return new Leaders(
         best,
@@ -88,9 +89,9 @@ final class GroupedReads {
   private <T> CompletableFuture<T> reduce(
       CallContext context,
       CachedCollection collection,
-      SearchTask.Answers answers,
+      ShardSearcher.Answers answers,
       Supplier<T> step) {
-    return search.steps().merge(context, collection, SearchReduce.count(answers.hits()), step);
+    return steps.merge(context, collection, SearchReduce.count(answers.hits()), step);
   }
 
   private static ReadRequest.Groups groupsOf(Ranked hits, GroupPlan grouping) {
@@ -99,8 +100,8 @@ final class GroupedReads {
         hits.counts(), new ColumnBatch(values.rows(), Map.of(grouping.key().field().id(), values)));
   }
 
-  private static SearchTask.Merged merged(
-      SearchPlan plan, GroupPlan grouping, SearchTask.Answers answers, int size, int offset) {
+  private static MergedHits merged(
+      SearchPlan plan, GroupPlan grouping, ShardSearcher.Answers answers, int size, int offset) {
     Ranked hits =
         GroupReduce.merge(
             answers.hits(),

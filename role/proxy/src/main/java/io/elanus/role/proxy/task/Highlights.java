@@ -14,6 +14,7 @@ import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.wire.rows.JsonText;
 import java.util.ArrayList;
@@ -75,7 +76,7 @@ final class Highlights {
                 number(params, "fragment_offset", 0, 0),
                 number(params, "num_of_fragments", 5, 0)));
     Map<String, Marked> fields = new LinkedHashMap<>();
-    if (Params.strictFlag(params, "highlight_search_text")) {
+    if (RequestParams.strictFlag(params, "highlight_search_text")) {
       Marked marked = ofSearch(collection, request);
       fields.put(marked.field.name(), marked);
     }
@@ -97,19 +98,19 @@ final class Highlights {
   }
 
   private static Marked ofSearch(CachedCollection collection, SearchRequest request) {
-    if (!Params.text(request.params(), "metric_type").equals("BM25")) {
+    if (!RequestParams.text(request.params(), "metric_type").equals("BM25")) {
       // The contract's text names no metric.
       throw DbException.invalid(
           "Search highlight only support with metric type \"BM25\" but was: ");
     }
-    FieldSchema searched = SearchPlan.annsField(collection, request.params());
+    FieldSchema searched = SearchPlanner.annsField(collection, request.params());
     if (!(collection.functions().of(searched) instanceof Bm25Function function)) {
       throw DbException.described(
           ErrorCode.SERVICE_INTERNAL,
           "Search with highlight failed, input field of BM25 annsField not found");
     }
     Analyzer analyzer =
-        function.queryAnalyzer(Params.text(request.params(), SearchPlan.ANALYZER_NAME));
+        function.queryAnalyzer(RequestParams.text(request.params(), SearchPlan.ANALYZER_NAME));
     List<Set<String>> ofQueries = new ArrayList<>();
     for (String text : QueryVectors.texts(request.queries(), function.type())) {
       ofQueries.add(terms(analyzer, text));
@@ -181,7 +182,7 @@ final class Highlights {
     if (text == null) {
       return otherwise;
     }
-    Long number = Params.tryNumber(text);
+    Long number = RequestParams.tryNumber(text);
     if (number == null || number < least) {
       throw DbException.invalid("invalid " + key + ": " + text);
     }

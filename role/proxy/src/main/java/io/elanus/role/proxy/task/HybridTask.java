@@ -11,6 +11,7 @@ import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.role.proxy.reduce.Ranked;
@@ -32,13 +33,15 @@ final class HybridTask {
 
   private final ProxyDeps parts;
   private final ShardReads reads;
-  private final SearchTask search;
-  private final SearchPlan.Maker plans;
+  private final SearchExecutor executor;
+  private final ModelScores modelReranker;
+  private final SearchPlanner plans;
 
-  HybridTask(ProxyDeps parts, ShardReads reads, SearchTask search, SearchPlan.Maker plans) {
+  HybridTask(ProxyDeps parts, ShardReads reads, SearchPlanner plans) {
     this.parts = parts;
     this.reads = reads;
-    this.search = search;
+    this.executor = new SearchExecutor(reads);
+    this.modelReranker = new ModelScores(parts.models().ranking(), reads.steps());
     this.plans = plans;
   }
 
@@ -74,7 +77,7 @@ final class HybridTask {
 
   private CompletableFuture<SearchReply> run(
       CallContext context, CachedCollection collection, HybridSearchRequest request) {
-    OutputPlan outputs = SearchPlan.outputs(collection, request.target());
+    OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
     Rank rank = rank(collection, request);
     List<String> filters = Boosts.filters(request.functionScore());
     request.searches().forEach(one -> filters.add(one.target().filter()));
@@ -175,20 +178,20 @@ final class HybridTask {
         sub.consistency());
   }
 
-  private CompletableFuture<List<SearchTask.Merged>> searchAll(
+  private CompletableFuture<List<MergedHits>> searchAll(
       CallContext context,
       CachedCollection collection,
       List<SearchPlan> searches,
       List<FieldId> fields,
       ReadRequest.Guarantee guarantee) {
-    List<CompletableFuture<SearchTask.Merged>> running = new ArrayList<>();
+    List<CompletableFuture<MergedHits>> running = new ArrayList<>();
     for (SearchPlan plan : searches) {
-      running.add(search.search(context, collection, plan, fields, guarantee));
+      running.add(executor.search(context, collection, plan, fields, guarantee));
     }
     return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
         .thenApply(done -> {
-          List<SearchTask.Merged> merged = new ArrayList<>();
-          for (CompletableFuture<SearchTask.Merged> each : running) {
+          List<MergedHits> merged = new ArrayList<>();
+          for (CompletableFuture<MergedHits> each : running) {
             merged.add(each.join());
           }
           return merged;
@@ -207,10 +210,10 @@ final class HybridTask {
       CachedCollection collection,
       List<SearchPlan> searches,
       Rank rank,
-      List<SearchTask.Merged> all) {
-    List<Ranked> inputs = all.stream().map(SearchTask.Merged::hits).toList();
-    return search
-        .scored(context, collection, rank.scorer(), all)
+      List<MergedHits> all) {
+    List<Ranked> inputs = all.stream().map(MergedHits::hits).toList();
+    return modelReranker
+        .rescore(context, collection, rank.scorer(), all)
         .thenCompose(scored ->
             reads
                 .steps()
@@ -219,16 +222,13 @@ final class HybridTask {
   }
 
   private static Fused fused(
-      CachedCollection collection,
-      List<SearchPlan> searches,
-      Rank rank,
-      List<SearchTask.Merged> merged) {
+      CachedCollection collection, List<SearchPlan> searches, Rank rank, List<MergedHits> merged) {
     List<Fusion.Searched> searched = new ArrayList<>();
     List<ReadReply.Wait> waits = new ArrayList<>();
     long rows = 0;
     boolean isOfElements = isOfElements(collection, searches);
     for (int i = 0; i < merged.size(); i++) {
-      SearchTask.Merged each = merged.get(i);
+      MergedHits each = merged.get(i);
       boolean areElements = searches.get(i).isOfElements();
       Ranked hits = areElements && !isOfElements ? each.hits().firstOfKeys() : each.hits();
       searched.add(Fusion.Searched.of(hits, each.metric(), isOfElements));
@@ -256,7 +256,7 @@ final class HybridTask {
         fused.keys(),
         fused.scores(),
         new SearchReply.Fields(
-            SearchTask.columns(collection, outputs, times, fused),
+            OutputColumns.columns(collection, outputs, times, fused),
             outputs.names(),
             collection.primaryKey().name(),
             SearchTask.maxOf(fused.counts()),
@@ -290,17 +290,17 @@ final class HybridTask {
     if (limitText == null) {
       throw DbException.of(ErrorCode.PARAMETER_MISSING, "limit not found in rank_params");
     }
-    Long limit = Params.number(params, "limit");
-    Long offset = Params.number(params, "offset");
+    Long limit = RequestParams.number(params, "limit");
+    Long offset = RequestParams.number(params, "offset");
     long from = offset == null ? 0 : offset;
     long size = limit == null ? 0 : limit;
-    SearchPlan.limits(parts.config(), collection).checkWindow(from, size);
+    parts.config().limits(collection).checkWindow(from, size);
     Fusion.Scorer scorer =
         Rerankers.ofFunctions(request.functionScore(), collection.schema(), count);
     return new Rank(
         (int) size,
         (int) from,
-        SearchPlan.roundDigits(params),
+        SearchPlanner.roundDigits(params),
         scorer == null ? Rerankers.ofStrategy(params, count) : scorer,
         GroupPlan.read(params, collection.schema(), parts.config().requests().maxGroupSize()),
         groupScore(params),

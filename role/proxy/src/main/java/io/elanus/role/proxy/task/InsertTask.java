@@ -1,7 +1,5 @@
 package io.elanus.role.proxy.task;
 
-import io.elanus.base.column.Column;
-import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -11,15 +9,10 @@ import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
-import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.rows.RowAssembly;
-import io.elanus.wire.rows.RowGroups;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 
 /// Inserts rows: checks, automatic keys, defaults, hashing, append.
 ///
@@ -28,19 +21,20 @@ final class InsertTask {
   static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
 
   private final ProxyDeps parts;
+  private final WriteSteps steps;
   private final WalWriter writer;
 
   InsertTask(ProxyDeps parts, WalWriter writer) {
     this.parts = parts;
+    this.steps = new WriteSteps(parts);
     this.writer = writer;
   }
 
   CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Insert request) {
     Names.collection(request.collection());
-    checkSize(parts.config(), request.columns());
+    steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
-    return withFreshSchema(
-        parts,
+    return steps.withFreshSchema(
         write,
         request,
         request.schemaTimestamp(),
@@ -53,78 +47,8 @@ final class InsertTask {
                     parts.onFittingThread(
                         context,
                         collection,
-                        sizeBytes(request.columns()),
+                        WriteSteps.sizeBytes(request.columns()),
                         () -> insert(write, collection, request))));
-  }
-
-  static void checkSize(ProxyConfig config, List<NamedColumn> columns) {
-    long max = config.requests().maxInsertBytes();
-    if (max >= 0 && sizeBytes(columns) > max) {
-      throw DbException.of(
-          ErrorCode.PARAMETER_TOO_LARGE, "insert request size exceeds maxInsertSize");
-    }
-  }
-
-  static long sizeBytes(List<NamedColumn> columns) {
-    long bytes = 0;
-    for (NamedColumn column : columns) {
-      bytes += column.column().sizeBytes();
-    }
-    return bytes;
-  }
-
-  /// Runs `work`, which makes `write`, with the collection's schema. While the log says that the
-  /// schema is another one by now (109), which the catalog may learn a little later, the cache is
-  /// refreshed and the work done again. A client that named the schema it means has to decide
-  /// itself, unless a part of its write was taken.
-  static CompletableFuture<WriteReply> withFreshSchema(
-      ProxyDeps parts,
-      WalWriter.Write write,
-      WriteRequest request,
-      long schemaTimestamp,
-      Function<CachedCollection, CompletableFuture<WriteReply>> work) {
-    return write.make(
-        error -> isStale(error) && (schemaTimestamp == 0 || write.isTaken()),
-        () ->
-            parts
-                .collection(write.context(), request.database(), request.collection())
-                .thenCompose(collection -> {
-                  if (!write.isTaken()) {
-                    checkSchemaTimestamp(collection, schemaTimestamp);
-                  }
-                  return work.apply(collection)
-                      .whenComplete((_, failure) -> {
-                        if (failure != null && isStale(WireStatus.classify(failure))) {
-                          forget(parts, request, collection);
-                        }
-                      });
-                }));
-  }
-
-  private static boolean isStale(DbException error) {
-    return error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH;
-  }
-
-  private static void forget(ProxyDeps parts, WriteRequest request, CachedCollection collection) {
-    parts
-        .caches()
-        .collections()
-        .invalidate(request.database(), List.of(request.collection()), collection.id());
-  }
-
-  private static void checkSchemaTimestamp(CachedCollection collection, long claimed) {
-    long current = collection.meta().updateTs().value();
-    if (claimed != 0 && claimed != current) {
-      throw DbException.verbatim(
-          ErrorCode.COLLECTION_SCHEMA_MISMATCH,
-          ErrorCode.COLLECTION_SCHEMA_MISMATCH.text()
-              + "[collection="
-              + collection.meta().name()
-              + "]: schema timestamp "
-              + Long.toUnsignedString(claimed)
-              + ", current "
-              + Long.toUnsignedString(current));
-    }
   }
 
   private CompletableFuture<WriteReply> insert(
@@ -139,12 +63,12 @@ final class InsertTask {
       }
       generate = false;
     }
-    PartitionId partition = partition(collection, request.partition());
+    PartitionId partition = WriteSteps.partition(collection, request.partition());
     if (!generate) {
       return append(write, collection, partition, rows);
     }
     rows.checkRows();
-    return keys(write, request.rowCount(), key)
+    return WriteSteps.keys(write, request.rowCount(), key)
         .thenCompose(keys -> {
           rows.put(key, keys);
           return append(write, collection, partition, rows);
@@ -153,9 +77,10 @@ final class InsertTask {
 
   private CompletableFuture<WriteReply> append(
       WalWriter.Write write, CachedCollection collection, PartitionId partition, RowAssembly rows) {
-    return computed(parts, write.context(), collection, rows)
+    return steps
+        .computed(write.context(), collection, rows)
         .thenCompose(batch -> {
-          PrimaryKeys keys = keysOf(collection, batch);
+          PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
           return write
               .append(RowRouter.inserts(collection, partition, batch))
               .exceptionally(failure -> {
@@ -174,69 +99,5 @@ final class InsertTask {
                     + error.getMessage())
             .causedBy(error)
         : error;
-  }
-
-  /// Reserves the memory for completing and routing the rows, then fills in defaults and the
-  /// outputs of functions.
-  static CompletableFuture<ColumnBatch> computed(
-      ProxyDeps parts, CallContext context, CachedCollection collection, RowAssembly rows) {
-    rows.checkComplete();
-    rows.checkRows();
-    WriteFootprint footprint = WriteFootprint.of(collection, rows);
-    return parts
-        .withMemory(
-            context,
-            collection,
-            footprint.totalBytes(),
-            () ->
-                parts
-                    .models()
-                    .embeddings()
-                    .complete(collection.schema(), rows.build(), context.deadline()))
-        .thenCompose(complete ->
-            parts.onFittingThread(
-                context,
-                collection,
-                0,
-                () ->
-                    CompletableFuture.completedFuture(
-                        parts.cancellable(
-                            context,
-                            collection,
-                            () ->
-                                collection
-                                    .functions()
-                                    .complete(complete, footprint.functionMeter(context))))));
-  }
-
-  static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {
-    return PrimaryKeys.ofColumn(RowGroups.column(rows, collection.primaryKey()));
-  }
-
-  /// A column of generated keys.
-  static CompletableFuture<Column> keys(WalWriter.Write write, int count, FieldSchema key) {
-    write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
-    return write.ids(count).thenApply(range -> RowGroups.automaticKeys(key, range.first(), count));
-  }
-
-  /// Refuses the name of a partition where rows find theirs by a key.
-  static void checkNamed(CachedCollection collection, String name) {
-    if (collection.partitionKey() != null && !name.isEmpty()) {
-      throw DbException.invalid(
-          "not support manually specifying the partition names if partition key mode is used");
-    }
-  }
-
-  /// The partition that a write names, `_default` when it names none; refused with a partition key.
-  static PartitionId partition(CachedCollection collection, String name) {
-    checkNamed(collection, name);
-    if (collection.partitionKey() != null) {
-      return collection.hashedPartitions().get(0).id();
-    }
-    if (name.isEmpty()) {
-      return collection.partitionId(PartitionMeta.DEFAULT_NAME);
-    }
-    Names.partition(name, true);
-    return collection.partitionId(name);
   }
 }

@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.column.Column;
 import io.elanus.base.error.DbException;
 import io.elanus.base.work.WorkScope;
+import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.model.TextRanking;
 import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.role.proxy.reduce.Ranked;
@@ -12,6 +13,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /// Gives hits the scores of a model before they are ranked.
 ///
@@ -20,12 +22,37 @@ final class ModelScores {
   /// A hit's entries in the maps of strings and of scores.
   private static final long HIT_BYTES = 192;
 
-  private ModelScores() {}
+  private final TextRanking ranking;
+  private final ReadSteps steps;
+
+  ModelScores(TextRanking ranking, ReadSteps steps) {
+    this.ranking = ranking;
+    this.steps = steps;
+  }
+
+  /// Returns `searches` with the model's scores if `scorer` is a model, and unchanged otherwise.
+  /// The hits keep their order and must include the model's input field.
+  CompletableFuture<List<MergedHits>> rescore(
+      CallContext context,
+      CachedCollection collection,
+      Fusion.@Nullable Scorer scorer,
+      List<MergedHits> searches) {
+    if (!(scorer instanceof Fusion.Scorer.Model model)) {
+      return CompletableFuture.completedFuture(searches);
+    }
+    return steps
+        .rank(
+            context,
+            collection,
+            searches.stream().map(MergedHits::hits).toList(),
+            () -> texts(model, searches))
+        .thenCompose(texts -> scored(model, texts, searches, context));
+  }
 
   /// Returns the strings to score for each query by primary key: each once, however many searches
   /// found it.
-  static List<Map<Object, String>> texts(
-      Fusion.Scorer.Model model, List<SearchTask.Merged> searches) {
+  private static List<Map<Object, String>> texts(
+      Fusion.Scorer.Model model, List<MergedHits> searches) {
     int nq = searches.getFirst().hits().counts().length;
     List<String> queries = model.queries();
     if (queries.size() != nq) {
@@ -37,7 +64,7 @@ final class ModelScores {
     for (int query = 0; query < nq; query++) {
       texts.add(new LinkedHashMap<>());
     }
-    for (SearchTask.Merged search : searches) {
+    for (MergedHits search : searches) {
       Ranked hits = search.hits();
       Column values = hits.column(model.field());
       WorkScope.reserve(HIT_BYTES * values.rows() + 2 * values.sizeBytes());
@@ -49,11 +76,10 @@ final class ModelScores {
   }
 
   /// Returns the hits of `searches` with the model's scores of their `texts`.
-  static CompletableFuture<List<SearchTask.Merged>> scored(
-      TextRanking ranking,
+  private CompletableFuture<List<MergedHits>> scored(
       Fusion.Scorer.Model model,
       List<Map<Object, String>> texts,
-      List<SearchTask.Merged> searches,
+      List<MergedHits> searches,
       CallContext context) {
     List<String> queries = model.queries();
     int nq = queries.size();
@@ -90,14 +116,13 @@ final class ModelScores {
     }
   }
 
-  private static SearchTask.Merged scored(
-      SearchTask.Merged search, List<Map<Object, Float>> known) {
+  private static MergedHits scored(MergedHits search, List<Map<Object, Float>> known) {
     Ranked hits = search.hits();
     float[] scores = new float[hits.scores().length];
     forEach(
         hits,
         (query, row) -> scores[row] = known.get(query).getOrDefault(hits.keys().keyAt(row), 0f));
-    return new SearchTask.Merged(
+    return new MergedHits(
         hits.withScores(scores), search.metric(), search.effort(), search.readTs());
   }
 }

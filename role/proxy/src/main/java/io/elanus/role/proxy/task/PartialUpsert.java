@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// Confined to its request; [#run] is called again after a schema change.
 final class PartialUpsert {
   private final ProxyDeps parts;
+  private final WriteSteps steps;
   private final WalWriter.Write write;
   private final WriteRequest.Upsert request;
   private final ShardReads reads;
@@ -40,6 +41,7 @@ final class PartialUpsert {
   PartialUpsert(
       ProxyDeps parts, ShardReads reads, WalWriter.Write write, WriteRequest.Upsert request) {
     this.parts = parts;
+    this.steps = new WriteSteps(parts);
     this.write = write;
     this.request = request;
     this.reads = reads;
@@ -56,7 +58,7 @@ final class PartialUpsert {
               : CompletableFuture.completedFuture(input.keys());
     }
     PartialUpdateMerger stored = new PartialUpdateMerger(parts, reads, write.context());
-    long bytes = InsertTask.sizeBytes(request.columns());
+    long bytes = WriteSteps.sizeBytes(request.columns());
     return newKeys.thenCompose(keys -> {
       ReadModifyWrite.Step step =
           (context, shards, at) ->
@@ -90,7 +92,7 @@ final class PartialUpsert {
     return stored
         .complete(
             context, at, collection, input.partition(), rows, oldKeys, request.options().arrayOps())
-        .thenCompose(_ -> InsertTask.computed(parts, context, collection, rows))
+        .thenCompose(_ -> steps.computed(context, collection, rows))
         .thenApply(batch -> RowRouter.upserts(collection, input.partition(), oldKeys, batch));
   }
 

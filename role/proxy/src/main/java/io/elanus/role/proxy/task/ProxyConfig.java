@@ -3,6 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.role.proxy.access.AccessConfig;
+import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Limits;
 import io.elanus.role.proxy.model.ModelConfig;
 import io.elanus.role.proxy.quota.QuotaConfig;
@@ -104,11 +105,7 @@ public record ProxyConfig(
               unit = "bytes",
               doc =
                   "Bytes that a search or query may answer; a hit that a search may have counts as 32.")
-          long maxOutputBytes) {
-    public Limits limits() {
-      return new Limits(maxNq, maxTopK, maxQueryWindow);
-    }
-  }
+          long maxOutputBytes) {}
 
   /// Settings of the REST API.
   public record Rest(
@@ -141,4 +138,10 @@ public record ProxyConfig(
               unit = "s",
               doc = "Time for a request whose client set no deadline.")
           Duration defaultTimeout) {}
+
+  /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.
+  public Limits limits(CachedCollection collection) {
+    Limits limits = new Limits(requests.maxNq(), requests.maxTopK(), requests.maxQueryWindow());
+    return collection.isProperty("query_mode", "large_topk") ? limits.large() : limits;
+  }
 }

@@ -128,7 +128,7 @@ record ProxyDeps(
 
   /// Marks errors about a name that the caller gave as the caller's.
   static DbException named(Throwable failure) {
-    DbException error = io.elanus.wire.status.WireStatus.classify(failure);
+    DbException error = WireStatus.classify(failure);
     ErrorCode code = error.code();
     boolean aboutName =
         code == ErrorCode.COLLECTION_NOT_FOUND

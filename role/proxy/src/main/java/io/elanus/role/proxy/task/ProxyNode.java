@@ -108,9 +108,8 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps = new ReadSteps(threads, config.requests().maxOutputBytes());
     ShardReads reads = new ShardReads(parts, readSteps);
-    SearchPlan.Maker plans =
-        new SearchPlan.Maker(
-            config, new SearchParamsCache(), surroundings.rng().split("proxy/search-iterator"));
+    SearchPlanner plans =
+        new SearchPlanner(config, surroundings.rng().split("proxy/search-iterator"));
     this.access =
         new UserAccess(
             services.catalog(), threads, surroundings.metrics(), config.access(), this::ddl);
@@ -119,7 +118,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
     this.upsert = new UpsertTask(parts, writer, reads);
     this.delete = new DeleteTask(parts, reads, writer);
     this.search = new SearchTask(parts, reads, plans);
-    this.hybrid = new HybridTask(parts, reads, search, plans);
+    this.hybrid = new HybridTask(parts, reads, plans);
     this.query = new QueryTask(parts, reads);
     this.analyzers = new AnalyzerTask(parts, readSteps);
     this.lookUps = new LookUps(parts);
@@ -539,7 +538,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             () ->
                 admitted(
                     context,
-                    write(RateClass.DML_INSERT, request, InsertTask.sizeBytes(request.columns())),
+                    write(RateClass.DML_INSERT, request, WriteSteps.sizeBytes(request.columns())),
                     () -> insert.run(context, request)))
         .thenApply(reply -> counted("insert_vectors_count", reply.inserted(), reply));
   }
@@ -553,7 +552,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
             () ->
                 admitted(
                     context,
-                    write(RateClass.DML_INSERT, request, InsertTask.sizeBytes(request.columns())),
+                    write(RateClass.DML_INSERT, request, WriteSteps.sizeBytes(request.columns())),
                     () -> upsert.run(context, request)))
         .thenApply(reply -> counted("upsert_vectors_count", reply.upserted(), reply));
   }

@@ -11,10 +11,12 @@ import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
@@ -90,10 +92,10 @@ final class QueryTask {
   }
 
   private Plan plan(CachedCollection collection, QueryRequest request) {
-    List<PartitionId> partitions = SearchPlan.partitions(collection, request.target());
+    List<PartitionId> partitions = ReadScopes.partitions(collection, request.target());
     Map<String, String> params = request.params();
     Page page = page(collection, params);
-    SearchPlan.checkCollectionId(collection, params);
+    ReadScopes.checkCollectionId(collection, params);
     List<String> asked = request.target().outputFields();
     TimeView times = TimeView.of(collection, params);
     AggregationPlan table = AggregationPlan.read(params, asked, collection.schema());
@@ -106,7 +108,7 @@ final class QueryTask {
             .filters()
             .in(times.zone())
             .forQuery(request.target().filter(), request.target().templates());
-    partitions = SearchPlan.pruned(collection, filter, partitions);
+    partitions = ReadScopes.pruned(collection, filter, partitions);
     if (counting) {
       if (page.limit() >= 0) {
         throw DbException.invalid("count entities with pagination is not allowed");
@@ -175,23 +177,21 @@ final class QueryTask {
   }
 
   private Page page(CachedCollection collection, Map<String, String> params) {
-    Params.strictFlag(params, "reduce_stop_for_best");
-    boolean iterating = Params.strictFlag(params, "iterator");
-    boolean ignoreGrowing = Params.flag(params, "ignore_growing");
-    Long limit = Params.number(params, "limit");
+    RequestParams.strictFlag(params, "reduce_stop_for_best");
+    boolean iterating = RequestParams.strictFlag(params, "iterator");
+    boolean ignoreGrowing = RequestParams.flag(params, "ignore_growing");
+    Long limit = RequestParams.number(params, "limit");
     if (limit == null) {
       return new Page(0, -1, iterating, ignoreGrowing);
     }
-    Long offset = Params.number(params, "offset");
+    Long offset = RequestParams.number(params, "offset");
     long from = offset == null ? 0 : offset;
-    SearchPlan.limits(parts.config(), collection).checkWindow(from, limit);
+    parts.config().limits(collection).checkWindow(from, limit);
     return new Page(from, limit, iterating, ignoreGrowing);
   }
 
   private static ReadRequest.Scope scope(
-      CachedCollection collection,
-      Plan plan,
-      io.elanus.wire.service.QueryCoordService.Shard shard) {
+      CachedCollection collection, Plan plan, QueryCoordService.Shard shard) {
     return new ReadRequest.Scope(
         shard.vchannel(), collection.id(), plan.partitions(), plan.page().ignoreGrowing());
   }
@@ -301,7 +301,7 @@ final class QueryTask {
             () ->
                 new QueryReply(
                     collection.meta().name(),
-                    SearchTask.columns(collection, plan.outputs(), plan.times(), found.rows()),
+                    OutputColumns.columns(collection, plan.outputs(), plan.times(), found.rows()),
                     plan.outputs().names(),
                     collection.primaryKey().name(),
                     sessionTs,

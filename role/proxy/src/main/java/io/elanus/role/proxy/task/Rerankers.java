@@ -7,6 +7,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.FunctionScore;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.reduce.Decay;
 import io.elanus.role.proxy.reduce.Fusion;
 import io.elanus.wire.rows.JsonText;
@@ -31,7 +32,7 @@ final class Rerankers {
   /// The scorer of a hybrid search without functions; `searches` is how many it has.
   static Fusion.Scorer ofStrategy(Map<String, String> rankParams, int searches) {
     String strategy = rankParams.getOrDefault("strategy", "rrf");
-    String text = Params.text(rankParams, "params");
+    String text = RequestParams.text(rankParams, "params");
     Map<String, String> members = text.isBlank() ? Map.of() : JsonText.members(text);
     if (members == null) {
       throw DbException.invalid("parse rerank params failed, " + text);
@@ -239,7 +240,7 @@ final class Rerankers {
     if (text == null) {
       return otherwise;
     }
-    Double value = Params.tryReal(text);
+    Double value = RequestParams.tryReal(text);
     if (value == null) {
       throw DbException.invalid("decay param " + key + ": " + text + " is not a number");
     }

@@ -54,7 +54,7 @@ final class SearchByPrimaryKey {
           new float[0],
           new SearchReply.Fields(
               List.of(),
-              SearchPlan.outputs(collection, request.target()).names(),
+              SearchPlanner.outputs(collection, request.target()).names(),
               collection.primaryKey().name(),
               0,
               List.of(),
@@ -95,14 +95,14 @@ final class SearchByPrimaryKey {
     if (queryOf.size() < keys.size()) {
       throw DbException.invalid("duplicate IDs found in search request");
     }
-    SearchPlan.limits(parts.config(), collection).checkNq(keys.size());
-    FieldSchema searched = SearchPlan.annsField(collection, request.params());
+    parts.config().limits(collection).checkNq(keys.size());
+    FieldSchema searched = SearchPlanner.annsField(collection, request.params());
     TextFunction function = collection.functions().of(searched);
     FieldSchema field = function == null ? searched : function.input();
     if (field.type() == DataType.ARRAY_OF_VECTOR) {
       throw DbException.invalid("array of vector is not supported for search by IDs");
     }
-    List<PartitionId> partitions = SearchPlan.partitions(collection, request.target());
+    List<PartitionId> partitions = ReadScopes.partitions(collection, request.target());
     return reads
         .guarantee(context, collection, request.consistency(), false)
         .thenCompose(guarantee ->

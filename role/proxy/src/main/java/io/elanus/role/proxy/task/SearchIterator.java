@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
 import io.elanus.role.proxy.check.Limits;
+import io.elanus.role.proxy.check.RequestParams;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -29,7 +30,7 @@ record SearchIterator(String token, int batchSize, @Nullable Float lastBound, @N
   /// Null when the request asks for none.
   static @Nullable SearchIterator read(
       Map<String, String> params, boolean iterator, long offset, Limits limits, Rng rng) {
-    if (!Params.flag(params, "search_iter_v2")) {
+    if (!RequestParams.flag(params, "search_iter_v2")) {
       return null;
     }
     String context = "parse iterator v2 info failed: ";
@@ -40,24 +41,24 @@ record SearchIterator(String token, int batchSize, @Nullable Float lastBound, @N
       throw DbException.invalid(
           context + "Setting an offset is not permitted when using a search iterator v2");
     }
-    String token = Params.text(params, "search_iter_id");
+    String token = RequestParams.text(params, "search_iter_id");
     if (token.isEmpty()) {
       token = newToken(rng);
     } else if (!isToken(token)) {
       throw DbException.invalid(context + "invalid token format: invalid parameter");
     }
-    String batchText = Params.text(params, "search_iter_batch_size");
+    String batchText = RequestParams.text(params, "search_iter_batch_size");
     if (batchText.isEmpty()) {
       throw missing(context + "batch size is required");
     }
-    Long batch = Params.tryNumber(batchText);
+    Long batch = RequestParams.tryNumber(batchText);
     if (batch == null) {
       throw DbException.invalid(context + "batch size is invalid, " + batchText);
     }
     if (!limits.isTopKFine(batch)) {
       throw DbException.invalid(context + "batch size is invalid, " + limits.topKFault(batch));
     }
-    String boundText = Params.text(params, "search_iter_last_bound");
+    String boundText = RequestParams.text(params, "search_iter_last_bound");
     Float bound = null;
     if (!boundText.isEmpty()) {
       try {

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 record SearchOrder(List<Key> keys) {
-  record Key(FieldRef place, AggregationPlan.Order order) {}
+  record Key(FieldRef place, OrderBy order) {}
 
   /// Null when the parameters ask for no order.
   static @Nullable SearchOrder read(Map<String, String> params, CollectionSchema schema) {
     List<Key> keys = new ArrayList<>();
-    for (AggregationPlan.Order order : AggregationPlan.orders(params, "expected")) {
+    for (OrderBy order : OrderBy.orders(params, "expected")) {
       keys.add(new Key(place(order.name(), schema), order));
     }
     return keys.isEmpty() ? null : new SearchOrder(keys);

@@ -100,7 +100,7 @@ final class TableReads {
   CompletableFuture<Read> ordered(
       CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
     List<FieldId> fields = new ArrayList<>();
-    for (AggregationPlan.Order next : plan.order()) {
+    for (OrderBy next : plan.order()) {
       add(fields, source.collection.schema().field(next.name()));
     }
     return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
@@ -133,7 +133,7 @@ final class TableReads {
 
   private static Ranked page(Source source, AggregationPlan plan, Ranked all) {
     List<RowOrder.By> by = new ArrayList<>();
-    for (AggregationPlan.Order next : plan.order()) {
+    for (OrderBy next : plan.order()) {
       FieldSchema field = source.collection.schema().field(next.name());
       Column column = all.column(Objects.requireNonNull(field));
       by.add(new RowOrder.By(column, next.descending(), next.nullsFirst()));
@@ -195,7 +195,7 @@ final class TableReads {
       fields.put(aggregate.name(), isOfField ? field : null);
     }
     List<RowOrder.By> order = new ArrayList<>();
-    for (AggregationPlan.Order next : plan.order()) {
+    for (OrderBy next : plan.order()) {
       Column column = Objects.requireNonNull(columns.get(next.name()));
       order.add(new RowOrder.By(column, next.descending(), next.nullsFirst()));
     }

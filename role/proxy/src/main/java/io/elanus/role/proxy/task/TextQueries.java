@@ -25,7 +25,7 @@ final class TextQueries {
     if (queries.type() != DataType.VARCHAR) {
       return CompletableFuture.completedFuture(request);
     }
-    FieldSchema field = SearchPlan.annsField(collection, request.params());
+    FieldSchema field = SearchPlanner.annsField(collection, request.params());
     FunctionSchema function = TextEmbeddings.of(collection.schema(), field);
     if (function == null) {
       return CompletableFuture.completedFuture(request);

@@ -8,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.rows.StringEncodedTypes;
 import java.time.DateTimeException;
@@ -28,12 +29,12 @@ record TimeView(ZoneId zone, List<ChronoField> parts) {
   /// By the keys `timezone` and `time_fields`; the collection's zone without the first.
   static TimeView of(CachedCollection collection, Map<String, String> params) {
     List<ChronoField> parts = new ArrayList<>();
-    for (String name : Params.text(params, "time_fields").split("[, ]+", -1)) {
+    for (String name : RequestParams.text(params, "time_fields").split("[, ]+", -1)) {
       if (!name.isEmpty()) {
         parts.add(part(name));
       }
     }
-    String zone = Params.text(params, "timezone");
+    String zone = RequestParams.text(params, "timezone");
     return new TimeView(zone.isEmpty() ? collection.meta().zone() : zone(zone), parts);
   }
 

@@ -26,24 +26,25 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 final class UpsertTask {
   private final ProxyDeps parts;
+  private final WriteSteps steps;
   private final WalWriter writer;
   private final ShardReads reads;
 
   UpsertTask(ProxyDeps parts, WalWriter writer, ShardReads reads) {
     this.parts = parts;
+    this.steps = new WriteSteps(parts);
     this.writer = writer;
     this.reads = reads;
   }
 
   CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Upsert request) {
     Names.collection(request.collection());
-    InsertTask.checkSize(parts.config(), request.columns());
+    steps.checkSize(request.columns());
     WalWriter.Write write = writer.begin(context);
     PartialUpsert partial =
         request.options().partial() ? new PartialUpsert(parts, reads, write, request) : null;
     CompletableFuture<WriteReply> reply =
-        InsertTask.withFreshSchema(
-            parts,
+        steps.withFreshSchema(
             write,
             request,
             request.options().schemaTimestamp(),
@@ -57,7 +58,7 @@ final class UpsertTask {
                         parts.onFittingThread(
                             context,
                             collection,
-                            InsertTask.sizeBytes(request.columns()),
+                            WriteSteps.sizeBytes(request.columns()),
                             () -> upsert(write, collection, request, partial))));
     return partial == null
         ? reply
@@ -70,7 +71,7 @@ final class UpsertTask {
       CachedCollection collection,
       WriteRequest.Upsert request,
       @Nullable PartialUpsert partial) {
-    InsertTask.checkNamed(collection, request.partition());
+    WriteSteps.checkNamed(collection, request.partition());
     RowAssembly rows = new RowAssembly(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
     Column keyColumn = rows.column(key);
@@ -81,14 +82,14 @@ final class UpsertTask {
     rows.checkRows();
     PrimaryKeys keys = PrimaryKeys.ofColumn(keyColumn);
     checkUnique(keys);
-    PartitionId partition = InsertTask.partition(collection, request.partition());
+    PartitionId partition = WriteSteps.partition(collection, request.partition());
     Map<String, ArrayOp> ops = request.options().arrayOps();
     ops.forEach((name, op) -> checkOp(collection.schema().field(name), name, op, rows));
     if (partial != null) {
       return partial.run(new PartialUpsert.Input(collection, partition, rows, keys));
     }
     return key.isAutoId()
-        ? InsertTask.keys(write, keys.size(), key)
+        ? WriteSteps.keys(write, keys.size(), key)
             .thenCompose(fresh -> {
               rows.put(key, fresh);
               return append(write, collection, partition, rows, keys);
@@ -131,7 +132,8 @@ final class UpsertTask {
       PartitionId partition,
       RowAssembly rows,
       PrimaryKeys oldKeys) {
-    return InsertTask.computed(parts, write.context(), collection, rows)
+    return steps
+        .computed(write.context(), collection, rows)
         .thenCompose(batch -> append(write, collection, partition, batch, oldKeys));
   }
 
@@ -141,7 +143,7 @@ final class UpsertTask {
       PartitionId partition,
       ColumnBatch batch,
       PrimaryKeys oldKeys) {
-    PrimaryKeys keys = InsertTask.keysOf(collection, batch);
+    PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
     int count = batch.rows();
     return write
         .append(RowRouter.upserts(collection, partition, oldKeys, batch))

@@ -10,9 +10,12 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.api.TemplateArgument;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class FilterPlansTest {
@@ -23,7 +26,7 @@ class FilterPlansTest {
 
   private static CollectionSchema schema(boolean dynamic) {
     List<FieldSchema> fields =
-        new java.util.ArrayList<>(
+        new ArrayList<>(
             List.of(
                 FieldSchema.of(100, "id", DataType.INT64).withFlags(KEY),
                 FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2")),
@@ -96,7 +99,7 @@ class FilterPlansTest {
   @Test
   void tellsWhichValuesOfAPartitionKeyAFilterAllows() {
     FilterPlans plans = new FilterPlans(schema(false), ZoneOffset.UTC);
-    FieldSchema text = java.util.Objects.requireNonNull(schema(false).field("t"));
+    FieldSchema text = Objects.requireNonNull(schema(false).field("t"));
 
     assertThat(pinned(plans, "t == \"a\" and id > 3", text)).isEqualTo(PrimaryKeys.of("a"));
     assertThat(pinned(plans, "t in [\"a\", \"b\"] or t == \"c\"", text))
@@ -107,8 +110,7 @@ class FilterPlansTest {
     assertThat(pinned(plans, "id == 5", schema(false).primaryKey())).isEqualTo(PrimaryKeys.of(5L));
   }
 
-  private static @org.jspecify.annotations.Nullable PrimaryKeys pinned(
-      FilterPlans plans, String filter, FieldSchema key) {
+  private static @Nullable PrimaryKeys pinned(FilterPlans plans, String filter, FieldSchema key) {
     return PinnedKeys.of(plans.forQuery(filter, Map.of()).expr(), key);
   }
 

@@ -25,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 class QuotasTest {
@@ -93,7 +94,7 @@ class QuotasTest {
   private DbException refused(Quotas quotas, RateClass type, double cost) {
     try {
       ask(quotas, type, cost);
-    } catch (java.util.concurrent.CompletionException e) {
+    } catch (CompletionException e) {
       if (e.getCause() instanceof DbException error) {
         return error;
       }

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class FusionTest {
@@ -213,7 +214,7 @@ class FusionTest {
     rows.addText("{\"a\":1,\"b\":[2],\"c\":null}");
     rows.addText("{}");
 
-    var trimmed = DynamicKeys.trim(rows.build(), new java.util.TreeSet<>(Set.of("a", "c", "x")));
+    var trimmed = DynamicKeys.trim(rows.build(), new TreeSet<>(Set.of("a", "c", "x")));
 
     assertThat(trimmed.textAt(0)).isEqualTo("{\"a\":1,\"c\":null}");
     assertThat(trimmed.textAt(1)).isEqualTo("{}");

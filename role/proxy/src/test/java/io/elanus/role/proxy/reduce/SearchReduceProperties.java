@@ -20,6 +20,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class SearchReduceProperties {
@@ -131,9 +132,9 @@ class SearchReduceProperties {
         500,
         rng -> {
           List<ReadReply.Rows> shards = new ArrayList<>();
-          Set<Long> all = new java.util.TreeSet<>();
+          Set<Long> all = new TreeSet<>();
           for (int s = 0; s < 1 + rng.nextInt(4); s++) {
-            Set<Long> keys = new java.util.TreeSet<>();
+            Set<Long> keys = new TreeSet<>();
             for (int i = rng.nextInt(8); i > 0; i--) {
               keys.add((long) rng.nextInt(25) - 10);
             }

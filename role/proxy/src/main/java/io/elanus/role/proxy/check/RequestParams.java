@@ -1,18 +1,20 @@
-package io.elanus.role.proxy.task;
+package io.elanus.role.proxy.check;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /// Values out of the key-value pairs of `search_params` and `query_params`.
 ///
 /// Thread-safe: stateless.
-final class Params {
-  private Params() {}
+public final class RequestParams {
+  private RequestParams() {}
 
   /// A whole number; null when the key is absent. Error 1100 when it is no number.
-  static @Nullable Long number(Map<String, String> params, String key) {
+  public static @Nullable Long number(Map<String, String> params, String key) {
     String text = params.get(key);
     if (text == null) {
       return null;
@@ -24,7 +26,7 @@ final class Params {
     return value;
   }
 
-  static @Nullable Long tryNumber(String text) {
+  public static @Nullable Long tryNumber(String text) {
     try {
       return text.startsWith("0x")
           ? Long.parseLong(text.substring(2), 16)
@@ -35,7 +37,7 @@ final class Params {
   }
 
   /// A finite number, or null.
-  static @Nullable Double tryReal(String text) {
+  public static @Nullable Double tryReal(String text) {
     try {
       double value = Double.parseDouble(text);
       return Double.isFinite(value) ? value : null;
@@ -45,12 +47,12 @@ final class Params {
   }
 
   /// Returns false if the flag is absent or not a boolean.
-  static boolean flag(Map<String, String> params, String key) {
+  public static boolean flag(Map<String, String> params, String key) {
     return Booleans.isTrue(params.get(key));
   }
 
   /// A flag that must be readable when it is there.
-  static boolean strictFlag(Map<String, String> params, String key) {
+  public static boolean strictFlag(Map<String, String> params, String key) {
     String text = params.get(key);
     if (text == null) {
       return false;
@@ -64,7 +66,18 @@ final class Params {
     throw DbException.invalid("parse " + key + " failed", "true or false", text);
   }
 
-  static String text(Map<String, String> params, String key) {
+  public static String text(Map<String, String> params, String key) {
     return params.getOrDefault(key, "");
+  }
+
+  /// Returns the non-blank elements of a comma-separated value, stripped of whitespace.
+  public static List<String> list(Map<String, String> params, String key) {
+    List<String> elements = new ArrayList<>();
+    for (String element : text(params, key).split(",", -1)) {
+      if (!element.isBlank()) {
+        elements.add(element.strip());
+      }
+    }
+    return elements;
   }
 }

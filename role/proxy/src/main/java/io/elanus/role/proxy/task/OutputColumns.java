@@ -1,0 +1,37 @@
+package io.elanus.role.proxy.task;
+
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.reduce.DynamicKeys;
+import io.elanus.role.proxy.reduce.Ranked;
+import io.elanus.wire.rows.NamedColumn;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Builds the columns of a search or query response.
+///
+/// Thread-safe: stateless.
+final class OutputColumns {
+  private OutputColumns() {}
+
+  /// The output columns of ranked rows; the primary key, when asked for, comes from the keys.
+  static List<NamedColumn> columns(
+      CachedCollection collection, OutputPlan outputs, TimeView times, Ranked rows) {
+    List<NamedColumn> columns = new ArrayList<>(outputs.fields().size() + 1);
+    if (outputs.primaryKey()) {
+      columns.add(
+          new NamedColumn(
+              collection.primaryKey().name(),
+              false,
+              KeyColumns.of(collection.primaryKey(), rows.keys())));
+    }
+    for (FieldSchema field : outputs.fields()) {
+      var column = rows.column(field);
+      columns.add(
+          times.shown(
+              field, field.isDynamic() ? DynamicKeys.trim(column, outputs.dynamicKeys()) : column));
+    }
+    return columns;
+  }
+}
