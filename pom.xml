@@ -39,6 +39,7 @@
     <module>role/query</module>
     <module>role/data</module>
     <module>role/proxy</module>
+    <module>frontend</module>
     <module>server</module>
     <module>dist</module>
     <module>test/sim</module>

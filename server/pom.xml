@@ -21,6 +21,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-query</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-data</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-proxy</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-frontend</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId></dependency>

@@ -45,6 +45,7 @@ class ModuleGraphTest {
           Map.entry("role/query", "io.elanus.role.query"),
           Map.entry("role/data", "io.elanus.role.data"),
           Map.entry("role/proxy", "io.elanus.role.proxy"),
+          Map.entry("frontend", "io.elanus.frontend"),
           Map.entry("server", "io.elanus.server"),
           Map.entry("dist", "io.elanus.dist"));
 
@@ -94,7 +95,9 @@ class ModuleGraphTest {
                   "role/streaming",
                   "role/query",
                   "role/data",
-                  "role/proxy")),
+                  "role/proxy",
+                  "frontend")),
+          Map.entry("frontend", Set.of("base", "wire/core", "engine/text", "role/proxy")),
           Map.entry(
               "dist",
               Set.of(
@@ -190,17 +193,17 @@ class ModuleGraphTest {
                 "io.grpc",
                 List.of(
                     "io.elanus.server",
-                    "io.elanus.role.proxy.grpc",
+                    "io.elanus.frontend.grpc",
                     "io.elanus.adapter.etcd",
                     "io.elanus.dist.client")),
             Map.entry(
                 "com.google.protobuf",
                 List.of(
-                    "io.elanus.role.proxy.grpc", "io.elanus.wire.status", "io.elanus.wire.access")),
+                    "io.elanus.frontend.grpc", "io.elanus.wire.status", "io.elanus.wire.access")),
             Map.entry(
                 "io.elanus.wire.proto",
                 List.of(
-                    "io.elanus.role.proxy.grpc",
+                    "io.elanus.frontend.grpc",
                     "io.elanus.wire.status",
                     "io.elanus.wire.access",
                     "io.elanus.dist.client")),

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.engine.text.analyzer.TermId;
 import io.elanus.engine.text.token.Token;
@@ -22,7 +22,7 @@ final class AnalyzerRoute {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/common/run_analyzer", this::run);
   }
 
@@ -45,7 +45,7 @@ final class AnalyzerRoute {
           data.set(
               "results",
               JsonChunks.lazyArray(results.size(), i -> result(results.get(i), detail, hash)));
-          return RestHandler.data(data);
+          return RestJson.data(data);
         });
   }
 

@@ -1,12 +1,11 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.StructSchema;
@@ -34,7 +33,7 @@ final class CollectionRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/collections/list", this::list);
     routes.put("/collections/has", this::has);
     routes.put("/collections/describe", Faults.ofKnownCollection(this::describe));
@@ -64,7 +63,7 @@ final class CollectionRoutes {
   }
 
   private CompletableFuture<ObjectNode> ddl(RestCall call, DdlRequest request) {
-    return proxy.ddl(call.context(), request).thenApply(_ -> RestHandler.empty());
+    return proxy.ddl(call.context(), request).thenApply(_ -> RestJson.empty());
   }
 
   private static String name(RestCall call) {
@@ -208,14 +207,14 @@ final class CollectionRoutes {
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.collections().forEach(view -> names.add(view.meta().name()));
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
   private CompletableFuture<ObjectNode> has(RestCall call) {
     return proxy
         .hasCollection(call.context(), call.database(), name(call))
-        .thenApply(has -> RestHandler.data(NODES.objectNode().put("has", has)));
+        .thenApply(has -> RestJson.data(NODES.objectNode().put("has", has)));
   }
 
   private CompletableFuture<ObjectNode> stats(RestCall call) {
@@ -226,7 +225,7 @@ final class CollectionRoutes {
         .thenApply(count -> {
           ObjectNode stats = NODES.objectNode();
           stats.put("rowCount", count.rows());
-          return RestHandler.data(stats);
+          return RestJson.data(stats);
         });
   }
 
@@ -241,7 +240,7 @@ final class CollectionRoutes {
           if (status.state() != QueryCoordService.LoadState.NOT_LOADED) {
             state.put("loadProgress", status.progress());
           }
-          ObjectNode members = RestHandler.data(state);
+          ObjectNode members = RestJson.data(state);
           members.put("message", "");
           return members;
         });
@@ -258,7 +257,7 @@ final class CollectionRoutes {
   private CompletableFuture<ObjectNode> flush(RestCall call) {
     return proxy
         .store(call.context(), call.database(), name(call))
-        .thenApply(_ -> RestHandler.empty());
+        .thenApply(_ -> RestJson.empty());
   }
 
   private CompletableFuture<ObjectNode> compact(RestCall call) {
@@ -267,7 +266,7 @@ final class CollectionRoutes {
         .thenApply(started -> {
           ObjectNode id = NODES.objectNode();
           id.put("compactionID", started.compactionId());
-          return RestHandler.data(id);
+          return RestJson.data(id);
         });
   }
 
@@ -286,7 +285,7 @@ final class CollectionRoutes {
             state.put("failedPlanNumber", status.failed());
             state.put("reason", status.failReason());
           }
-          return RestHandler.data(state);
+          return RestJson.data(state);
         });
   }
 
@@ -306,7 +305,7 @@ final class CollectionRoutes {
                   .indexes(call.context(), meta.owner().databaseName(), meta.name(), "")
                   .exceptionally(CollectionRoutes::noneIfMissing);
           return load.thenCombine(
-              indexes, (state, list) -> RestHandler.data(description(view, state, list)));
+              indexes, (state, list) -> RestJson.data(description(view, state, list)));
         });
   }
 
@@ -359,18 +358,5 @@ final class CollectionRoutes {
         .properties()
         .forEach((key, value) -> properties.addObject().put("key", key).put("value", value));
     return out;
-  }
-
-  /// The type with this exact wire name; 1100 otherwise.
-  static DataType typeOf(JsonNode object, String key) {
-    String name = RestCall.text(object, key, "");
-    for (DataType type : DataType.values()) {
-      if (type.wireName().equals(name)) {
-        return type;
-      }
-    }
-    throw DbException.verbatim(
-        ErrorCode.PARAMETER_INVALID,
-        "invalid parameter, data type " + name + " is invalid(case sensitive).");
   }
 }

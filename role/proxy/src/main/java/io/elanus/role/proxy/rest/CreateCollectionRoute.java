@@ -62,7 +62,7 @@ final class CreateCollectionRoute {
       DdlRequest load = new DdlRequest.Load(call.database(), name, List.of(), 0, List.of());
       done = done.thenCompose(_ -> proxy.ddl(call.context(), load));
     }
-    return done.thenApply(_ -> RestHandler.empty());
+    return done.thenApply(_ -> RestJson.empty());
   }
 
   private static DdlRequest createRequest(RestCall call, CollectionSchema schema) {

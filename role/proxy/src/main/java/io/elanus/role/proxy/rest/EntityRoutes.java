@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 import static java.util.Objects.requireNonNull;
 
 import io.elanus.base.column.PrimaryKeys;
@@ -55,8 +55,8 @@ final class EntityRoutes {
     this.explain = explain;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
-    Map<String, RestHandler.Route> own = new TreeMap<>();
+  void register(Map<String, RouteHandler> routes) {
+    Map<String, RouteHandler> own = new TreeMap<>();
     own.put("/entities/insert", this::insert);
     own.put("/entities/upsert", this::upsert);
     own.put("/entities/delete", this::delete);
@@ -145,7 +145,7 @@ final class EntityRoutes {
   }
 
   private static ObjectNode withCost(JsonNode data) {
-    ObjectNode members = RestHandler.data(data);
+    ObjectNode members = RestJson.data(data);
     members.put("cost", 0);
     return members;
   }

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.time.Clock;
 import io.elanus.base.trace.RecordedSpan;
@@ -12,7 +12,7 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe: immutable.
 record Explain(Clock clock) {
-  RestHandler.Route when(RestHandler.Route read) {
+  RouteHandler when(RouteHandler read) {
     return call -> {
       if (!call.flag("explain", false)) {
         return read.handle(call);

@@ -20,7 +20,7 @@ final class Faults {
 
   /// `route`, which says that its collection is missing in the words that clients look for where
   /// the schema is needed.
-  static RestHandler.Route ofKnownCollection(RestHandler.Route route) {
+  static RouteHandler ofKnownCollection(RouteHandler route) {
     return call -> {
       String database = call.database(); // The call's rows aren't kept until the answer.
       String collection = call.text("collectionName", "");

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.service.DdlRequest;
@@ -19,7 +19,7 @@ final class FileResourceRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put(
         "/file_resources/add",
         call ->
@@ -33,7 +33,7 @@ final class FileResourceRoutes {
   }
 
   private CompletableFuture<ObjectNode> ddl(RestCall call, DdlRequest request) {
-    return proxy.ddl(call.context(), request).thenApply(_ -> RestHandler.empty());
+    return proxy.ddl(call.context(), request).thenApply(_ -> RestJson.empty());
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
@@ -52,7 +52,7 @@ final class FileResourceRoutes {
                 }
                 out.put("name", resource.name()).put("path", resource.path());
               });
-          return RestHandler.data(resources);
+          return RestJson.data(resources);
         });
   }
 }

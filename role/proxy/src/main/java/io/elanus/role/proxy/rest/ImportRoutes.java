@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -29,7 +29,7 @@ final class ImportRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/jobs/import/create", this::create);
     routes.put("/jobs/import/list", this::list);
     routes.put("/jobs/import/describe", this::describe);
@@ -51,7 +51,7 @@ final class ImportRoutes {
         .thenApply(reply -> {
           ObjectNode data = NODES.objectNode();
           data.put("jobId", Long.toString(reply.jobId()));
-          return RestHandler.data(data);
+          return RestJson.data(data);
         });
   }
 
@@ -70,7 +70,7 @@ final class ImportRoutes {
   private CompletableFuture<ObjectNode> end(RestCall call, boolean commit) {
     return proxy
         .ddl(call.context(), new DdlRequest.EndImport(jobId(call), commit))
-        .thenApply(_ -> RestHandler.data(NODES.objectNode()));
+        .thenApply(_ -> RestJson.data(NODES.objectNode()));
   }
 
   /// Clients write the key in two ways.
@@ -117,7 +117,7 @@ final class ImportRoutes {
           ObjectNode data = NODES.objectNode();
           ArrayNode records = data.putArray("records");
           found.imports().forEach(job -> records.add(summary(job)));
-          return RestHandler.data(data);
+          return RestJson.data(data);
         });
   }
 
@@ -147,7 +147,7 @@ final class ImportRoutes {
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     return proxy
         .importStatus(call.context(), jobId(call))
-        .thenApply(job -> RestHandler.data(details(job)));
+        .thenApply(job -> RestJson.data(details(job)));
   }
 
   private static ObjectNode details(ImportStatus job) {

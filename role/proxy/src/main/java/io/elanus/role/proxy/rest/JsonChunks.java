@@ -26,7 +26,7 @@ final class JsonChunks implements Iterator<byte[]> {
   }
 
   private final ByteArrayOutputStream buffer = new ByteArrayOutputStream(512);
-  private final JsonGenerator out = RestHandler.JSON.createGenerator(buffer);
+  private final JsonGenerator out = RestJson.JSON.createGenerator(buffer);
   private final ArrayDeque<Cursor> open = new ArrayDeque<>();
 
   JsonChunks(ObjectNode root) {

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
@@ -28,7 +28,7 @@ final class ObjectRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     partitions(routes);
     indexes(routes);
     aliases(routes);
@@ -36,7 +36,7 @@ final class ObjectRoutes {
   }
 
   private CompletableFuture<ObjectNode> ddl(RestCall call, DdlRequest request) {
-    return proxy.ddl(call.context(), request).thenApply(_ -> RestHandler.empty());
+    return proxy.ddl(call.context(), request).thenApply(_ -> RestJson.empty());
   }
 
   private static String collection(RestCall call) {
@@ -52,7 +52,7 @@ final class ObjectRoutes {
 
   // Partitions.
 
-  private void partitions(Map<String, RestHandler.Route> routes) {
+  private void partitions(Map<String, RouteHandler> routes) {
     routes.put("/partitions/list", this::listPartitions);
     routes.put("/partitions/has", this::hasPartition);
     routes.put("/partitions/get_stats", this::partitionStats);
@@ -95,7 +95,7 @@ final class ObjectRoutes {
         .thenApply(meta -> {
           ArrayNode names = NODES.arrayNode();
           meta.partitions().forEach(partition -> names.add(partition.name()));
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
@@ -106,7 +106,7 @@ final class ObjectRoutes {
         .thenApply(meta -> {
           ObjectNode has = NODES.objectNode();
           has.put("has", meta.partition(name) != null);
-          return RestHandler.data(has);
+          return RestJson.data(has);
         });
   }
 
@@ -119,13 +119,13 @@ final class ObjectRoutes {
         .thenApply(count -> {
           ObjectNode stats = NODES.objectNode();
           stats.put("rowCount", count.rows());
-          return RestHandler.data(stats);
+          return RestJson.data(stats);
         });
   }
 
   // Indexes.
 
-  private void indexes(Map<String, RestHandler.Route> routes) {
+  private void indexes(Map<String, RouteHandler> routes) {
     routes.put("/indexes/list", this::listIndexes);
     routes.put("/indexes/describe", this::describeIndex);
     routes.put("/indexes/create", this::createIndexes);
@@ -171,7 +171,7 @@ final class ObjectRoutes {
           if (fault == null) {
             found.indexes().forEach(status -> names.add(status.index().name()));
           }
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
@@ -184,7 +184,7 @@ final class ObjectRoutes {
         (list, meta) -> {
           ArrayNode out = NODES.arrayNode();
           list.indexes().forEach(status -> out.add(indexNode(status, meta)));
-          return RestHandler.data(out);
+          return RestJson.data(out);
         });
   }
 
@@ -240,12 +240,12 @@ final class ObjectRoutes {
               CreateCollectionRoute.params(node));
       done = done.thenCompose(_ -> proxy.ddl(call.context(), request));
     }
-    return done.thenApply(_ -> RestHandler.empty());
+    return done.thenApply(_ -> RestJson.empty());
   }
 
   // Aliases.
 
-  private void aliases(Map<String, RestHandler.Route> routes) {
+  private void aliases(Map<String, RouteHandler> routes) {
     routes.put("/aliases/list", this::listAliases);
     routes.put("/aliases/describe", this::describeAlias);
     routes.put(
@@ -276,7 +276,7 @@ final class ObjectRoutes {
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.aliases().forEach(view -> names.add(view.alias().alias()));
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
@@ -288,13 +288,13 @@ final class ObjectRoutes {
           out.put("aliasName", view.alias().alias());
           out.put("collectionName", view.collectionName());
           out.put("dbName", call.database());
-          return RestHandler.data(out);
+          return RestJson.data(out);
         });
   }
 
   // Databases.
 
-  private void databases(Map<String, RestHandler.Route> routes) {
+  private void databases(Map<String, RouteHandler> routes) {
     routes.put("/databases/list", this::listDatabases);
     routes.put("/databases/describe", this::describeDatabase);
     routes.put(
@@ -304,7 +304,7 @@ final class ObjectRoutes {
                 call,
                 new DdlRequest.CreateDatabase(
                     call.required("dbName"), RestCall.properties(call.body(), "properties"))));
-    RestHandler.Route alter =
+    RouteHandler alter =
         call ->
             ddl(
                 call,
@@ -329,7 +329,7 @@ final class ObjectRoutes {
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.databases().forEach(database -> names.add(database.name()));
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
@@ -337,7 +337,7 @@ final class ObjectRoutes {
     String name = call.required("dbName");
     return proxy
         .database(call.context(), name)
-        .thenApply(database -> RestHandler.data(databaseNode(database)));
+        .thenApply(database -> RestJson.data(databaseNode(database)));
   }
 
   private static ObjectNode databaseNode(DatabaseMeta database) {

@@ -19,14 +19,14 @@ final class QuotaRoute {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/quotacenter/describe", this::describe);
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     return proxy
         .storedSizes(call.context())
-        .thenApply(sizes -> RestHandler.data(RestHandler.NODES.stringNode(text(sizes))));
+        .thenApply(sizes -> RestJson.data(RestJson.NODES.stringNode(text(sizes))));
   }
 
   private static String text(StoredSizes stored) {
@@ -49,6 +49,6 @@ final class QuotaRoute {
             collections,
             "PartitionsBinlogSize",
             partitions);
-    return RestHandler.JSON.writeValueAsString(Map.of("DataCoordMetrics", new TreeMap<>(sizes)));
+    return RestJson.JSON.writeValueAsString(Map.of("DataCoordMetrics", new TreeMap<>(sizes)));
   }
 }

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
 import io.elanus.role.proxy.api.Bucket;
@@ -154,7 +154,7 @@ final class RestBuckets {
           .addObject()
           .set("buckets", buckets(buckets, reply.fields().primaryField(), longsAsNumbers));
     }
-    ObjectNode members = RestHandler.data(queries);
+    ObjectNode members = RestJson.data(queries);
     members.put("cost", 0);
     members.set("aggTopks", counts);
     return members;

@@ -1,5 +1,8 @@
 package io.elanus.role.proxy.rest;
 
+import static io.elanus.role.proxy.rest.RestJson.JSON;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
+
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -16,7 +19,6 @@ import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.rows.JsonWeight;
 import io.elanus.wire.status.WireStatus;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -27,8 +29,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.json.JsonMapper;
-import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /// Routes of REST v2 under `/v2/vectordb` (rest-v2.md): parses the body, finds the route, renders
@@ -37,8 +37,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe: the routes are fixed.
 public final class RestHandler implements HttpHandler {
-  static final JsonMapper JSON = JsonMapper.builder().build();
-  static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
   private static final String PREFIX = "/v2/vectordb";
@@ -49,13 +47,7 @@ public final class RestHandler implements HttpHandler {
   private static final Map<String, String> FIXED_HEADERS =
       Map.of("X-Content-Type-Options", "nosniff");
 
-  /// Answers the members of the reply next to `code`: `data`, and `cost` for reads and writes.
-  @FunctionalInterface
-  interface Route {
-    CompletableFuture<ObjectNode> handle(RestCall call);
-  }
-
-  final Map<String, Route> routes = new TreeMap<>();
+  final Map<String, RouteHandler> routes = new TreeMap<>();
   private final RestV1Routes first;
   private final byte[] document;
   private final ProxyApi proxy;
@@ -113,7 +105,7 @@ public final class RestHandler implements HttpHandler {
     if (call.path().equals(DOCUMENT) && call.method().equals("GET")) {
       return CompletableFuture.completedFuture(json(200, document));
     }
-    Route route = route(call.method(), call.path());
+    RouteHandler route = route(call.method(), call.path());
     if (route == null) {
       return CompletableFuture.completedFuture(HttpReply.text(404, "404 page not found"));
     }
@@ -136,7 +128,7 @@ public final class RestHandler implements HttpHandler {
   }
 
   /// Adds the user and the route's operation to the context, by which the proxy authorizes it.
-  private Route withCaller(String path, Route route) {
+  private RouteHandler withCaller(String path, RouteHandler route) {
     if (!proxy.access().isLoginRequired()) {
       return route;
     }
@@ -149,14 +141,14 @@ public final class RestHandler implements HttpHandler {
     };
   }
 
-  private @Nullable Route route(String method, String path) {
+  private @Nullable RouteHandler route(String method, String path) {
     return path.startsWith(PREFIX) && method.equals("POST")
         ? routes.get(path.substring(PREFIX.length()))
         : first.route(method, path);
   }
 
   private CompletableFuture<ObjectNode> run(
-      Route route, HttpCall call, String user, RestAccessLogEntry visit) {
+      RouteHandler route, HttpCall call, String user, RestAccessLogEntry visit) {
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : large;
     return CompletableFuture.supplyAsync(
             () -> call.context().reserve(parsedBytes(call.body())), executor)
@@ -266,21 +258,5 @@ public final class RestHandler implements HttpHandler {
     return DbException.verbatim(
         ErrorCode.INCORRECT_PARAMETER_FORMAT,
         ErrorCode.INCORRECT_PARAMETER_FORMAT.text() + ", error: " + why);
-  }
-
-  /// `{"data": data}`.
-  static ObjectNode data(JsonNode data) {
-    ObjectNode members = NODES.objectNode();
-    members.set("data", data);
-    return members;
-  }
-
-  /// `{"data": {}}`.
-  static ObjectNode empty() {
-    return data(NODES.objectNode());
-  }
-
-  static byte[] utf8(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -1,8 +1,9 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -145,11 +146,11 @@ final class RestSchemas {
     if (RestCall.text(node, "dataType", "").isEmpty()) {
       throw RestCall.missing("dataType");
     }
-    DataType type = CollectionRoutes.typeOf(node, "dataType");
+    DataType type = typeOf(node, "dataType");
     @Nullable DataType element =
         RestCall.text(node, "elementDataType", "").isEmpty()
             ? null
-            : CollectionRoutes.typeOf(node, "elementDataType");
+            : typeOf(node, "elementDataType");
     boolean primary = RestCall.flag(node, "isPrimary", false);
     FieldSchema.Flags flags =
         new FieldSchema.Flags(
@@ -234,5 +235,18 @@ final class RestSchemas {
           data.put(type == DataType.DOUBLE ? "DoubleData" : "FloatData", real.value());
       case FieldSchema.DefaultValue.Text text -> data.put("StringData", text.value());
     }
+  }
+
+  /// The type with this exact wire name; 1100 otherwise.
+  private static DataType typeOf(JsonNode object, String key) {
+    String name = RestCall.text(object, key, "");
+    for (DataType type : DataType.values()) {
+      if (type.wireName().equals(name)) {
+        return type;
+      }
+    }
+    throw DbException.verbatim(
+        ErrorCode.PARAMETER_INVALID,
+        "invalid parameter, data type " + name + " is invalid(case sensitive).");
   }
 }

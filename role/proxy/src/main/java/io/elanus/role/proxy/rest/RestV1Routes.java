@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
@@ -21,13 +21,13 @@ import tools.jackson.databind.node.ObjectNode;
 final class RestV1Routes {
   private static final int SUCCESS = 200;
 
-  private final Map<String, RestHandler.Route> present;
-  private final RestHandler.Route deleteByKeys;
-  private final Map<String, RestHandler.Route> routes = new TreeMap<>();
+  private final Map<String, RouteHandler> present;
+  private final RouteHandler deleteByKeys;
+  private final Map<String, RouteHandler> routes = new TreeMap<>();
 
   /// @param present the routes of version 2
   /// @param deleteByKeys deletes the rows whose keys are in `id`
-  RestV1Routes(Map<String, RestHandler.Route> present, RestHandler.Route deleteByKeys) {
+  RestV1Routes(Map<String, RouteHandler> present, RouteHandler deleteByKeys) {
     this.present = present;
     this.deleteByKeys = deleteByKeys;
     add("GET /v1/vector/collections", "/collections/list", List.of(), body -> body);
@@ -55,7 +55,7 @@ final class RestV1Routes {
   }
 
   /// Null when there is none.
-  RestHandler.@Nullable Route route(String method, String path) {
+  @Nullable RouteHandler route(String method, String path) {
     return routes.get(method + " " + path);
   }
 
@@ -84,7 +84,7 @@ final class RestV1Routes {
   }
 
   private CompletableFuture<ObjectNode> run(String to, RestCall call, ObjectNode body) {
-    RestHandler.Route route = Objects.requireNonNull(present.get(to), to);
+    RouteHandler route = Objects.requireNonNull(present.get(to), to);
     return route.handle(call.with(body)).thenApply(RestV1Routes::succeeded);
   }
 

@@ -25,7 +25,7 @@ final class RoleRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/roles/list", this::list);
     routes.put("/roles/describe", this::describe);
     routes.put(
@@ -50,9 +50,8 @@ final class RoleRoutes {
     routes.put("/privilege_groups/remove_privileges_from_group", ddl(call -> members(call, false)));
   }
 
-  private RestHandler.Route ddl(Function<RestCall, DdlRequest> request) {
-    return call ->
-        proxy.ddl(call.context(), request.apply(call)).thenApply(_ -> RestHandler.empty());
+  private RouteHandler ddl(Function<RestCall, DdlRequest> request) {
+    return call -> proxy.ddl(call.context(), request.apply(call)).thenApply(_ -> RestJson.empty());
   }
 
   private static String role(RestCall call) {
@@ -96,9 +95,9 @@ final class RoleRoutes {
     return proxy
         .users(call.context())
         .thenApply(access -> {
-          ArrayNode names = RestHandler.NODES.arrayNode();
+          ArrayNode names = RestJson.NODES.arrayNode();
           access.roles().keySet().forEach(names::add);
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
@@ -109,7 +108,7 @@ final class RoleRoutes {
         .thenCombine(
             proxy.role(call.context(), role),
             (grants, found) -> {
-              ArrayNode list = RestHandler.NODES.arrayNode();
+              ArrayNode list = RestJson.NODES.arrayNode();
               for (GrantMeta grant : grants) {
                 list.addObject()
                     .put("objectType", grant.scope().objectType())
@@ -118,7 +117,7 @@ final class RoleRoutes {
                     .put("dbName", grant.scope().database())
                     .put("grantor", grant.grantor());
               }
-              ObjectNode members = RestHandler.data(list);
+              ObjectNode members = RestJson.data(list);
               return members.put("description", found.map(RoleMeta::description).orElse(""));
             });
   }
@@ -127,7 +126,7 @@ final class RoleRoutes {
     return proxy
         .users(call.context())
         .thenApply(access -> {
-          ObjectNode data = RestHandler.NODES.objectNode();
+          ObjectNode data = RestJson.NODES.objectNode();
           ArrayNode list = data.putArray("privilegeGroups");
           List<PrivilegeGroupMeta> groups = new ArrayList<>(access.groups().values());
           groups.addAll(access.builtIn());
@@ -136,7 +135,7 @@ final class RoleRoutes {
                 .put("privilegeGroupName", group.name())
                 .put("privileges", String.join(",", group.privileges()));
           }
-          return RestHandler.data(data);
+          return RestJson.data(data);
         });
   }
 }

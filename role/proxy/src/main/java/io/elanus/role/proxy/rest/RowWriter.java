@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.column.Column;
@@ -65,7 +65,7 @@ final class RowWriter {
       } else if (!named.dynamic()) {
         out.set(named.name(), value(named, row));
       } else if (!column.isNull(row)) {
-        JsonNode dynamic = RestHandler.JSON.readTree(column.bytesAt(row));
+        JsonNode dynamic = RestJson.JSON.readTree(column.bytesAt(row));
         // A field that was added later hides the dynamic key of its name.
         dynamic.properties().forEach(e -> out.putIfAbsent(e.getKey(), e.getValue()));
       }

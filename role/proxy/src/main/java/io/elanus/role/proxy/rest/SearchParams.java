@@ -12,6 +12,7 @@ import io.elanus.wire.rows.VectorJson;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +47,7 @@ final class SearchParams {
 
   /// Flattens the member `name`, `{"metricType": .., "params": {..}, "ef": ..}`.
   static void put(Map<String, String> out, JsonNode object, String name) {
-    ObjectNode inner = RestHandler.NODES.objectNode();
+    ObjectNode inner = RestJson.NODES.objectNode();
     @Nullable ObjectNode given = RestCall.object(object, name);
     if (given != null) {
       given
@@ -183,7 +184,7 @@ final class SearchParams {
     if (!node.isString()) {
       throw DbException.invalid("data should hold texts only, got " + node);
     }
-    return RestHandler.utf8(node.stringValue());
+    return node.stringValue().getBytes(StandardCharsets.UTF_8);
   }
 
   private static byte[] vector(JsonNode node) {

@@ -22,7 +22,7 @@ final class SegmentRoute {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/segments/describe", this::describe);
   }
 
@@ -36,14 +36,14 @@ final class SegmentRoute {
           return proxy.segments(call.context(), meta.owner().databaseName(), meta.name());
         })
         .thenApply(found -> {
-          ObjectNode data = RestHandler.NODES.objectNode();
+          ObjectNode data = RestJson.NODES.objectNode();
           ArrayNode out = data.putArray("segmentInfos");
           for (SegmentMeta segment : found.segments()) {
             if (wanted.isEmpty() || wanted.contains(Long.toString(segment.id().value()))) {
               show(out.addObject(), segment);
             }
           }
-          return RestHandler.data(data);
+          return RestJson.data(data);
         });
   }
 

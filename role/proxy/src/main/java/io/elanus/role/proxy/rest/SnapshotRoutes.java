@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.rest;
 
-import static io.elanus.role.proxy.rest.RestHandler.NODES;
+import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.ProxyApi.CollectionTarget;
@@ -25,7 +25,7 @@ final class SnapshotRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/jobs/snapshot/export", this::export);
     routes.put("/jobs/snapshot/restore_external", this::restore);
     routes.put("/jobs/snapshot/describe", this::describe);
@@ -41,7 +41,7 @@ final class SnapshotRoutes {
     return proxy
         .exportSnapshot(call.context(), target, name, directory)
         .thenApply(exported ->
-            RestHandler.data(NODES.objectNode().put("snapshotMetadataURI", exported.uri())));
+            RestJson.data(NODES.objectNode().put("snapshotMetadataURI", exported.uri())));
   }
 
   private CompletableFuture<ObjectNode> restore(RestCall call) {
@@ -50,13 +50,13 @@ final class SnapshotRoutes {
     SnapshotRules.refuseExternal(call.text("externalSpec", ""));
     return proxy
         .ddl(call.context(), new DdlRequest.RestoreExternalSnapshot(uri, call.database(), target))
-        .thenApply(reply -> RestHandler.data(NODES.objectNode().put("jobId", reply.jobId())));
+        .thenApply(reply -> RestJson.data(NODES.objectNode().put("jobId", reply.jobId())));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     return proxy
         .restoreStatus(call.context(), ImportRoutes.jobId(call))
-        .thenApply(job -> RestHandler.data(summary(job)));
+        .thenApply(job -> RestJson.data(summary(job)));
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
@@ -68,7 +68,7 @@ final class SnapshotRoutes {
           found.restores().stream()
               .filter(job -> job.database().equals(call.database()))
               .forEach(job -> records.add(summary(job)));
-          return RestHandler.data(data);
+          return RestJson.data(data);
         });
   }
 

@@ -20,7 +20,7 @@ final class UserRoutes {
     this.proxy = proxy;
   }
 
-  void register(Map<String, RestHandler.Route> routes) {
+  void register(Map<String, RouteHandler> routes) {
     routes.put("/users/list", this::list);
     routes.put("/users/describe", this::describe);
     routes.put("/users/create", this::create);
@@ -32,9 +32,9 @@ final class UserRoutes {
     return proxy
         .users(call.context())
         .thenApply(access -> {
-          ArrayNode names = RestHandler.NODES.arrayNode();
+          ArrayNode names = RestJson.NODES.arrayNode();
           access.users().keySet().forEach(names::add);
-          return RestHandler.data(names);
+          return RestJson.data(names);
         });
   }
 
@@ -45,11 +45,11 @@ final class UserRoutes {
         .user(call.context(), name)
         .thenApply(found -> {
           UserMeta user = found.orElse(null);
-          ArrayNode roles = RestHandler.NODES.arrayNode();
+          ArrayNode roles = RestJson.NODES.arrayNode();
           if (user != null) {
             user.roles().forEach(roles::add);
           }
-          return RestHandler.data(roles).put("description", user == null ? "" : user.description());
+          return RestJson.data(roles).put("description", user == null ? "" : user.description());
         });
   }
 
@@ -57,7 +57,7 @@ final class UserRoutes {
     Credentials user = new Credentials(call.required("userName"), call.required("password"));
     return proxy
         .createUser(call.context(), user, call.text("description", ""))
-        .thenApply(_ -> RestHandler.empty());
+        .thenApply(_ -> RestJson.empty());
   }
 
   private CompletableFuture<ObjectNode> update(RestCall call) {
@@ -69,12 +69,12 @@ final class UserRoutes {
         .updateUser(
             call.context(),
             new UserUpdate(present, password.isEmpty() ? null : password, description))
-        .thenApply(_ -> RestHandler.empty());
+        .thenApply(_ -> RestJson.empty());
   }
 
   private CompletableFuture<ObjectNode> drop(RestCall call) {
     return proxy
         .ddl(call.context(), new DdlRequest.DeleteCredential(call.required("userName").strip()))
-        .thenApply(_ -> RestHandler.empty());
+        .thenApply(_ -> RestJson.empty());
   }
 }

@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 class FaultsTest {
   private static final RestCall CALL =
       new RestCall(
-          RestHandler.JSON.readTree("{\"collectionName\":\"c\"}"),
+          RestJson.JSON.readTree("{\"collectionName\":\"c\"}"),
           "default",
           false,
           "",
           CallContext.background("test"));
 
-  private static RestHandler.Route failing(ErrorCode code) {
+  private static RouteHandler failing(ErrorCode code) {
     return Faults.ofKnownCollection(_ -> CompletableFuture.failedFuture(DbException.of(code)));
   }
 

@@ -60,7 +60,7 @@ class OpenApiTest {
                 path,
                 Map.of(),
                 Map.of(),
-                RestHandler.JSON.writeValueAsBytes(body),
+                RestJson.JSON.writeValueAsBytes(body),
                 CallContext.background("test")))
         .join();
   }
@@ -68,14 +68,14 @@ class OpenApiTest {
   private JsonNode post(String path, JsonNode body) {
     HttpReply reply = call("POST", PREFIX + path, body);
     assertThat(reply.status()).as(path).isEqualTo(200);
-    return RestHandler.JSON.readTree(reply.body());
+    return RestJson.JSON.readTree(reply.body());
   }
 
   @Test
   void theDocumentHasEveryRoute() {
-    HttpReply reply = call("GET", "/openapi.json", RestHandler.NODES.objectNode());
+    HttpReply reply = call("GET", "/openapi.json", RestJson.NODES.objectNode());
 
-    assertThat(RestHandler.JSON.readTree(reply.body()).get("paths").propertyNames())
+    assertThat(RestJson.JSON.readTree(reply.body()).get("paths").propertyNames())
         .containsExactlyElementsOf(handler.routes.keySet().stream().map(PREFIX::concat).toList());
   }
 
@@ -99,17 +99,17 @@ class OpenApiTest {
   }
 
   private ObjectNode body(List<String> members) {
-    ObjectNode body = RestHandler.NODES.objectNode();
+    ObjectNode body = RestJson.NODES.objectNode();
     members.forEach(name -> body.set(name, example(api.typeOf(name))));
     return body;
   }
 
   private static JsonNode example(String type) {
     return switch (type) {
-      case "array" -> RestHandler.NODES.arrayNode();
-      case "object" -> RestHandler.NODES.objectNode().put("fieldName", "f").put("dataType", "Bool");
-      case "integer" -> RestHandler.NODES.numberNode(1);
-      default -> RestHandler.NODES.stringNode("x");
+      case "array" -> RestJson.NODES.arrayNode();
+      case "object" -> RestJson.NODES.objectNode().put("fieldName", "f").put("dataType", "Bool");
+      case "integer" -> RestJson.NODES.numberNode(1);
+      default -> RestJson.NODES.stringNode("x");
     };
   }
 }

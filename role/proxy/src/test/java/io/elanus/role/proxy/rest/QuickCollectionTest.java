@@ -13,7 +13,7 @@ class QuickCollectionTest {
   private static QuickCollection of(String body) {
     return QuickCollection.of(
         new RestCall(
-            RestHandler.JSON.readTree(body.replace('\'', '"')),
+            RestJson.JSON.readTree(body.replace('\'', '"')),
             "default",
             false,
             "",

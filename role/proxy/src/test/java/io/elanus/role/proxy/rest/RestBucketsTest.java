@@ -15,7 +15,7 @@ class RestBucketsTest {
   private static @Nullable BucketRequest read(String body) {
     return RestBuckets.read(
         new RestCall(
-            RestHandler.JSON.readTree(body.replace('\'', '"')),
+            RestJson.JSON.readTree(body.replace('\'', '"')),
             "default",
             false,
             "",

@@ -27,7 +27,7 @@ class RestInputTest {
   private static final String HUGE_INTEGER = "9" + "0".repeat(400);
 
   private static JsonNode json(String text) {
-    return RestHandler.JSON.readTree(text.replace('\'', '"'));
+    return RestJson.JSON.readTree(text.replace('\'', '"'));
   }
 
   private static void refused(ThrowingCallable call, ErrorCode code, String text) {

@@ -1,0 +1,28 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.elanus</groupId>
+    <artifactId>elanus</artifactId>
+    <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../pom.xml</relativePath>
+  </parent>
+  <artifactId>elanus-frontend</artifactId>
+  <name>Elanus frontend: gRPC and REST</name>
+  <dependencies>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire-proto</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-role-proxy</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
+    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
+    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
+    <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
+  </dependencies>
+</project>
