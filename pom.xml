@@ -21,6 +21,7 @@
   <modules>
     <module>bom</module>
     <module>base</module>
+    <module>test/testkit</module>
     <module>wire/proto</module>
     <module>wire/core</module>
     <module>engine/text</module>
@@ -28,7 +29,6 @@
     <module>engine/index</module>
     <module>engine/storage</module>
     <module>engine/log</module>
-    <module>test/testkit</module>
     <module>engine/model</module>
     <module>adapter/etcd</module>
     <module>adapter/kafka</module>

@@ -32,4 +32,14 @@
     <!-- Only for ElanusExtension; users of JUnit bring their own. -->
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter-api</artifactId><scope>provided</scope></dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- Test jars are not built when test compilation is skipped. -->
+      <id>test-jars</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -22,4 +22,14 @@
     <!-- Newer than the one that goes with our Jackson 3: the broker needs it. -->
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId><version>${jackson.annotations.version}</version><scope>test</scope></dependency>
   </dependencies>
+  <profiles>
+    <profile>
+      <!-- Test jars are not built when test compilation is skipped. -->
+      <id>test-jars</id>
+      <activation><property><name>!maven.test.skip</name></property></activation>
+      <dependencies>
+        <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId><version>${project.version}</version><type>test-jar</type><scope>test</scope></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

@@ -14,10 +14,6 @@
   <properties><forbiddenapis.skip>true</forbiddenapis.skip></properties>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-log</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-index</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>
     <dependency><groupId>org.junit.jupiter</groupId><artifactId>junit-jupiter</artifactId><scope>compile</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>compile</scope></dependency>
   </dependencies>

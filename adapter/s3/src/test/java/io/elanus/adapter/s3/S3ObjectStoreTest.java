@@ -9,7 +9,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.random.Rng;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.testkit.PersistentObjectStoreContract;
+import io.elanus.engine.storage.object.PersistentObjectStoreContract;
 import io.elanus.testkit.S3Server;
 import io.elanus.testkit.Seeds;
 import java.io.IOException;

@@ -1,10 +1,7 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.meta;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.storage.meta.KeyRange;
-import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.Txn;
 import org.junit.jupiter.api.Test;
 
 /// The contract of every `MetaStore` that still has its data when it is closed and opened again.

@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.meta;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,16 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.random.Rng;
-import io.elanus.engine.storage.meta.KeyRange;
-import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.LeaseId;
-import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.engine.storage.meta.RangeResult;
-import io.elanus.engine.storage.meta.Txn;
-import io.elanus.engine.storage.meta.TxnResult;
-import io.elanus.engine.storage.meta.Watch;
-import io.elanus.engine.storage.meta.WatchEvent;
-import io.elanus.engine.storage.meta.WatchListener;
+import io.elanus.testkit.Seeds;
+import io.elanus.testkit.TestThreads;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -99,15 +91,15 @@ public abstract class MetaStoreContract {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  TxnResult put(String key, String value) {
+  protected TxnResult put(String key, String value) {
     return await(store.txn(Txn.put(key, bytes(value))));
   }
 
-  KeyValue get(String key) {
+  protected KeyValue get(String key) {
     return await(store.get(key)).orElseThrow(() -> new AssertionError("no key " + key));
   }
 
-  List<String> keys(KeyRange range) {
+  protected List<String> keys(KeyRange range) {
     return keys(await(store.range(range)));
   }
 

@@ -1,13 +1,9 @@
-package io.elanus.testkit;
+package io.elanus.engine.log;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
-import io.elanus.engine.log.WalBackend;
-import io.elanus.engine.log.WalLog;
-import io.elanus.engine.log.WalOpenOptions;
-import io.elanus.engine.log.WalReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

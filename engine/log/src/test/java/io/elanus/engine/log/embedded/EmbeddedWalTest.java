@@ -1,8 +1,7 @@
-package io.elanus.testkit;
+package io.elanus.engine.log.embedded;
 
+import io.elanus.engine.log.PersistentWalBackendContract;
 import io.elanus.engine.log.WalBackend;
-import io.elanus.engine.log.embedded.EmbeddedWal;
-import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 

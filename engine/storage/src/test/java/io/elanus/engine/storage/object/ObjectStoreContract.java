@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -6,8 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.random.Rng;
-import io.elanus.engine.storage.object.ObjectStat;
-import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.testkit.Seeds;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;

@@ -1,17 +1,8 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.meta;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.engine.storage.meta.KeyRange;
-import io.elanus.engine.storage.meta.KeyValue;
-import io.elanus.engine.storage.meta.LeaseId;
-import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.engine.storage.meta.RangeResult;
-import io.elanus.engine.storage.meta.Txn;
-import io.elanus.engine.storage.meta.TxnResult;
-import io.elanus.engine.storage.meta.Watch;
-import io.elanus.engine.storage.meta.WatchListener;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

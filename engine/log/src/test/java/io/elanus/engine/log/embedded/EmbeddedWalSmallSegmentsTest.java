@@ -1,8 +1,8 @@
-package io.elanus.testkit;
+package io.elanus.engine.log.embedded;
 
+import io.elanus.engine.log.PersistentWalBackendContract;
 import io.elanus.engine.log.WalBackend;
-import io.elanus.engine.log.embedded.EmbeddedWal;
-import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.testkit.FaultyDirectory;
 
 /// The contract with segments of a few records, on the faulty disk at its best behaviour.
 class EmbeddedWalSmallSegmentsTest extends PersistentWalBackendContract {

@@ -1,11 +1,9 @@
-package io.elanus.testkit;
+package io.elanus.engine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
-import io.elanus.engine.log.WalLog;
-import io.elanus.engine.log.WalOpenOptions;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

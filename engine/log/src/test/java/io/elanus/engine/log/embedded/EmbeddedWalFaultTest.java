@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.log.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,9 +12,9 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
-import io.elanus.engine.log.embedded.EmbeddedWal;
-import io.elanus.engine.log.embedded.EmbeddedWalOptions;
+import io.elanus.testkit.FaultyDirectory;
 import io.elanus.testkit.FaultyDirectory.Crash;
+import io.elanus.testkit.TestThreads;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

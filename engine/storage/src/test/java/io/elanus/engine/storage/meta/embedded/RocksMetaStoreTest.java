@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.meta.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,9 +10,9 @@ import io.elanus.engine.storage.meta.KeyRange;
 import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.LeaseId;
 import io.elanus.engine.storage.meta.MetaStore;
+import io.elanus.engine.storage.meta.PersistentMetaStoreContract;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.TxnResult;
-import io.elanus.engine.storage.meta.embedded.RocksMetaStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

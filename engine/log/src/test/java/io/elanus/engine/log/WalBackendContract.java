@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -8,11 +8,8 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.random.Rng;
-import io.elanus.engine.log.WalBackend;
-import io.elanus.engine.log.WalLog;
-import io.elanus.engine.log.WalOpenOptions;
-import io.elanus.engine.log.WalReader;
-import io.elanus.engine.log.WalRecord;
+import io.elanus.testkit.Seeds;
+import io.elanus.testkit.TestThreads;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -1,9 +1,7 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.engine.storage.object.LocalObjectStore;
-import io.elanus.engine.storage.object.ObjectStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

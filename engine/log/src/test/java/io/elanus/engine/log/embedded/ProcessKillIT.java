@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.log.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,8 +9,6 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.WalReader;
 import io.elanus.engine.log.WalRecord;
-import io.elanus.engine.log.embedded.EmbeddedWal;
-import io.elanus.engine.log.embedded.EmbeddedWalOptions;
 import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.engine.storage.meta.embedded.RocksMetaStore;

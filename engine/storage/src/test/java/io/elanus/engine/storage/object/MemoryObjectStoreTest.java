@@ -1,7 +1,5 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.object;
 
-import io.elanus.engine.storage.object.MemoryObjectStore;
-import io.elanus.engine.storage.object.ObjectStore;
 import org.junit.jupiter.api.Test;
 
 class MemoryObjectStoreTest extends ObjectStoreContract {

@@ -1,7 +1,7 @@
-package io.elanus.testkit;
+package io.elanus.engine.log.memory;
 
 import io.elanus.engine.log.WalBackend;
-import io.elanus.engine.log.memory.MemoryWal;
+import io.elanus.engine.log.WalBackendContract;
 
 class MemoryWalTest extends WalBackendContract {
   @Override

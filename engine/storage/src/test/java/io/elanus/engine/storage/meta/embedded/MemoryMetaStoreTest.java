@@ -1,7 +1,7 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.meta.embedded;
 
 import io.elanus.engine.storage.meta.MetaStore;
-import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
+import io.elanus.engine.storage.meta.MetaStoreContract;
 
 class MemoryMetaStoreTest extends MetaStoreContract {
   @Override

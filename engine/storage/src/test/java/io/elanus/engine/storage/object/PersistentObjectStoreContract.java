@@ -1,4 +1,4 @@
-package io.elanus.testkit;
+package io.elanus.engine.storage.object;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
