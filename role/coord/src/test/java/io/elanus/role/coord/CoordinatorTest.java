@@ -41,7 +41,7 @@ class CoordinatorTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
   @Test
-  void restartFindsTheWholeCatalog() {
+  void recoversCatalogAfterRestart() {
     CoordinatorFixture.Instance first = fixture.start();
     first.ddl(new DdlRequest.CreateDatabase("other", Map.of("k", "v")));
     first.ddl(newCollection("c"));
@@ -76,7 +76,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void everyChannelIsOpenedUnderAGrowingTerm() {
+  void reopensChannelsWithHigherTerm() {
     fixture.start();
     assertThat(fixture.wal.terms()).hasSize(16).allSatisfy((_, term) -> assertThat(term).isOne());
 
@@ -92,7 +92,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void moreChannelsThanATransactionTakesAreAssignedToo() {
+  void assignsMoreChannelsThanFitInOneTransaction() {
     fixture.config =
         new CoordConfig(
             new CoordConfig.Channels("c", "dml", 300),
@@ -110,7 +110,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aNewCoordinatorLeavesChannelsWithTheNodesThatServeThem() {
+  void keepsChannelOwnersAcrossFailover() {
     fixture.start();
     fixture.wal.stopServing(PChannel.of("by-dev-rootcoord-dml", 5));
 
@@ -124,7 +124,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aChannelThatItsNodeStoppedServingIsOpenedAnew() {
+  void reopensChannelThatItsNodeStoppedServing() {
     CoordinatorFixture.Instance instance = fixture.start();
     instance.threads.pump();
     PChannel lost = PChannel.of("by-dev-rootcoord-dml", 5);
@@ -139,7 +139,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void truncationEndsWhenEveryConsumerHasDroppedTheRowsAndMovesWhatReadsMustHaveSeen() {
+  void truncateWaitsForAllConsumersAndAdvancesUpdateTs() {
     CoordinatorFixture.Instance instance = fixture.start();
     instance.ddl(newCollection(CoordinatorFixture.schema("c"), 2));
     instance.ddl(alias("c", "also"));
@@ -167,7 +167,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void flushAllReachesEveryPChannelOnceTheControlChannelForItsOwn() {
+  void flushAllReachesEveryPChannelOnce() {
     CoordinatorFixture.Instance instance = fixture.start();
 
     var copies = instance.ddl(new DdlRequest.FlushAll()).copies();
@@ -180,7 +180,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void ddlWaitsForTheChannelsButNotBeyondItsDeadline() {
+  void ddlWaitsForChannelsUntilDeadline() {
     fixture.wal.setOpenable(false);
     CoordinatorFixture.Instance instance = fixture.start();
     Deadline soon = Deadline.after(instance.threads.clock(), Duration.ofMillis(300));
@@ -202,7 +202,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void channelsOfALostNodeMoveUnderAHigherTerm() {
+  void reassignsChannelsOfDeadNodeWithHigherTerm() {
     fixture.wal.setNodes(List.of(new NodeId(1), new NodeId(2)));
     CoordinatorFixture.Instance instance = fixture.start();
     instance.threads.pump();
@@ -220,7 +220,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void silentProxyDelaysADdlByABoundOnly() {
+  void unresponsiveProxyDelaysDdlForBoundedTime() {
     CoordinatorFixture.Instance instance = fixture.start();
     instance.proxies.unresponsive = true;
     var sent = instance.send(newCollection("c"));
@@ -234,7 +234,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aCollectionCountsAsAlteredFromTheFirstCopyUntilTheCatalogHasTheChange() {
+  void reportsCollectionAsChangingUntilCallbackCompletes() {
     CoordinatorFixture.Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     CollectionId id = instance.collection("c").id();
@@ -256,7 +256,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void servicesRefuseBeforeTheStartAndAfterTheEnd() {
+  void rejectsRequestsBeforeStartAndAfterClose() {
     CoordinatorFixture.Instance instance = fixture.new Instance();
     assertThatThrownBy(() -> instance.ddl(newCollection("c")))
         .isInstanceOfSatisfying(
@@ -283,7 +283,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aNewCoordinatorGrantsNoTicksToOwnersOfEarlierTerms() {
+  void rejectsTimeTicksOfStaleOwnersDuringStartup() {
     fixture.start();
     fixture.wal.restart();
     fixture.start().threads.pump();
@@ -301,7 +301,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aCoordinatorThatMayHaveASuccessorAnswersNoLookUps() {
+  void rejectsCatalogReadsAfterLosingLeadership() {
     CoordinatorFixture.Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
 
@@ -313,7 +313,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void crashAtAnyStepOfADdlLeavesTheCatalogAllOrNothing() {
+  void ddlIsAtomicUnderCrashAtAnyStep() {
     boolean finished = false;
     int seen = 0;
     for (int steps = 0; !finished; steps += 1) {
@@ -345,7 +345,7 @@ class CoordinatorTest {
   }
 
   @Test
-  void aliasThatMovesBetweenLookUpAndLockIsFollowed() {
+  void relocksWhenAliasMovesBeforeLockIsGranted() {
     CoordinatorFixture.Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(newCollection("d"));

@@ -48,7 +48,7 @@ class FailoverSimulationTest {
   private static final int CHANNELS = 3;
 
   @Test
-  void everySeedLeavesTheCatalogOfAMomentOfThePrimary() {
+  void promotedCatalogMatchesPrefixOfPrimaryHistory() {
     for (int seed = 0; seed < SEEDS; seed++) {
       new Run(seed).run();
     }

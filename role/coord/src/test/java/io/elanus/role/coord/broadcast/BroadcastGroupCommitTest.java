@@ -34,7 +34,7 @@ class BroadcastGroupCommitTest {
   }
 
   @Test
-  void concurrentBroadcastsShareTheFsyncsOfTheEmbeddedStore(@TempDir Path directory) {
+  void concurrentBroadcastsShareFsyncs(@TempDir Path directory) {
     TestThreads threads = new TestThreads();
     try (RocksMetaStore store = RocksMetaStore.open(directory, threads)) {
       BroadcastFixture fixture = new BroadcastFixture(store);

@@ -28,7 +28,7 @@ class BroadcastSimulationTest {
   private static final int COLLECTIONS = 4;
 
   @Test
-  void everySeedKeepsTheInvariants() {
+  void keepsInvariantsUnderRandomFaults() {
     for (int seed = 0; seed < SEEDS; seed++) {
       new Run(seed).run();
     }

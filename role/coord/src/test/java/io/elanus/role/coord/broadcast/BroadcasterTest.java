@@ -51,7 +51,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void everyTargetGetsOneCopyWithTheHeaderThenTheCallbackRuns() {
+  void appendsOneCopyPerTargetThenRunsCallback() {
     BroadcastFixture.Instance instance = start();
 
     BroadcastResult result = instance.threads.await(instance.send("a", "7"));
@@ -75,7 +75,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void appendsAndCallbackGoOnInTheTraceOfTheirRequestAlsoAfterARestart() {
+  void propagatesTraceContextAcrossRestart() {
     BroadcastFixture.Instance first = start();
     fixture.wal.failBefore(_ -> true);
     Span request = fixture.traces.begin("client", null);
@@ -104,7 +104,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void numbersShowBroadcastsByStateAndWhatIsTriedAgain() {
+  void reportsTaskStateAndRetryMetrics() {
     BroadcastFixture.Instance instance = start();
     instance.failingCallback = "1";
     instance.send("a", "1");
@@ -124,7 +124,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void messageWithoutControlChannelIsRejectedBeforeAnythingIsStored() {
+  void rejectsMessageWithoutControlChannel() {
     BroadcastFixture.Instance instance = start();
     BroadcastMessage whole = message("7", false);
     BroadcastMessage partial = BroadcastMessage.of(whole.body(), whole.targets().subList(1, 3));
@@ -138,7 +138,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void messageUnderKeysThatAreNotOfItsTypeIsRejectedBeforeAnythingIsStored() {
+  void rejectsMessageWithWrongResourceKeys() {
     BroadcastFixture.Instance instance = start();
     BroadcastHandle handle =
         instance.threads.await(
@@ -154,7 +154,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void taskIsStoredBeforeTheFirstAppend() {
+  void persistsTaskBeforeFirstAppend() {
     BroadcastFixture.Instance instance = start();
     fixture.meta.hold();
 
@@ -168,7 +168,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void crashAtAnyStepLeavesAllOrNothing() {
+  void broadcastIsAtomicUnderCrashAtAnyStep() {
     int steps = 0;
     boolean finished = false;
     int crashesBeforePersist = 0;
@@ -202,7 +202,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void zombieThatGoesOnAfterItsSuccessorStartedChangesNothingTwice() {
+  void zombieCoordinatorAppliesNothingTwice() {
     for (int steps = 0; steps < 40; steps++) {
       BroadcastFixture fresh = new BroadcastFixture();
       BroadcastFixture.Instance zombie = fresh.new Instance().recover();
@@ -222,7 +222,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void failedAndLostAppendsAreRepeatedUntilEveryTargetHasOne() {
+  void retriesAppendsUntilEveryTargetHasOneCopy() {
     BroadcastFixture.Instance instance = start();
     VChannel second = message("7", false).targets().get(1);
     VChannel third = message("7", false).targets().get(2);
@@ -242,7 +242,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void taskWhoseStorageOutcomeIsUnknownIsStoredAgainAndRunsOnce() {
+  void retriesPersistWithUnknownOutcome() {
     BroadcastFixture.Instance instance = start();
     fixture.meta.failNextAfterApply(1, DbException.of(ErrorCode.IO_FAILED));
 
@@ -253,7 +253,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void storeThatIsFullFailsTheBroadcastAndFreesItsKeys() {
+  void failsAndReleasesLocksWhenStoreIsOverloaded() {
     BroadcastFixture.Instance instance = start();
     fixture.meta.failNext(1, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
 
@@ -266,7 +266,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void failingCallbackHoldsUpConflictingBroadcastsOnly() {
+  void failingCallbackBlocksOnlyConflictingBroadcasts() {
     BroadcastFixture.Instance instance = start();
     instance.failingCallback = "1";
     CompletableFuture<BroadcastResult> failing = instance.send("a", "1");
@@ -299,7 +299,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void lostAnswerOfTheCatalogChangeMakesTheCallbackRunAgain() {
+  void rerunsCallbackWhenCommitResponseIsLost() {
     BroadcastFixture.Instance instance = start();
     CompletableFuture<BroadcastResult> sent = instance.send("a", "7");
     while (fixture.wal.log().size() < 3) {
@@ -314,7 +314,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void handleThatIsClosedFreesItsKeysAndOneThatBroadcastDoesNot() {
+  void closeReleasesLocksOnlyIfHandleIsUnused() {
     BroadcastFixture.Instance instance = start();
     BroadcastHandle unused = instance.threads.await(instance.lock("a"));
     CompletableFuture<BroadcastHandle> next = instance.lock("a");
@@ -336,7 +336,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void waiterLeavesTheQueueAtItsDeadline() {
+  void lockWaitTimesOutAtDeadline() {
     BroadcastFixture.Instance instance = start();
     BroadcastHandle holder = instance.threads.await(instance.lock("a"));
     CallContext shortTimeout =
@@ -354,7 +354,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void frontDoorWaitsForTheChannelsUntilTheDeadline() {
+  void waitsForReadinessUntilDeadline() {
     BroadcastFixture.Instance instance = start();
     instance.ready = new CompletableFuture<>();
     CallContext shortTimeout =
@@ -372,7 +372,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void clusterThatIsNotPrimaryRefusesDdlWithTheLocksFreed() {
+  void secondaryRejectsDdlAndReleasesLocks() {
     BroadcastFixture.Instance instance = start();
     BroadcastHandle holder = instance.threads.await(instance.lock("a"));
     CompletableFuture<BroadcastHandle> waiting = instance.lock("a");
@@ -392,7 +392,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void ackSyncUpWaitsForEveryConsumerAlsoOverARestart() {
+  void ackSyncUpWaitsForAllConsumersAcrossRestart() {
     BroadcastFixture.Instance first = start();
     CompletableFuture<BroadcastResult> sent = first.send("a", message("7", true));
     first.threads.pump();
@@ -416,7 +416,7 @@ class BroadcasterTest {
 
   /// "Done" for a task that is not known (yet) would lose the acknowledgement.
   @Test
-  void anAcknowledgementIsRefusedByWhoCannotKnowTheTask() {
+  void rejectsAckBeforeRecoveryAndWhenDeposed() {
     BroadcastFixture.Instance old = start();
     BroadcastFixture.Instance unrecovered = fixture.new Instance();
     BroadcastFixture.Instance active = start();
@@ -434,7 +434,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void deposedBroadcasterStopsAndReportsIt() {
+  void stopsWhenDeposed() {
     BroadcastFixture.Instance old = start();
     start();
 
@@ -450,7 +450,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void twoUnfinishedTasksWithOneKeyStopTheRecovery() {
+  void recoveryFailsOnConflictingPendingTasks() {
     BroadcastFixture.Instance first = start();
     fixture.wal.failBefore(_ -> true);
     first.send("a", "1");
@@ -465,12 +465,12 @@ class BroadcasterTest {
   }
 
   @Test
-  void taskOfANewerVersionStopsTheRecoveryForGood() {
+  void recoveryRejectsNewerTaskFormat() {
     assertRejectsNewerVersion("broadcast task", stored -> stored[0] = 6, "format version 6");
   }
 
   @Test
-  void taskWithAMessageOfANewerVersionStopsTheRecoveryForGood() {
+  void recoveryRejectsNewerMessageFormat() {
     // Version, state and keyed take a byte each, the message's length two.
     assertRejectsNewerVersion(
         "broadcast task", stored -> stored[5] = 4, "WAL message", "version 4");
@@ -502,7 +502,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void unfinishedBroadcastsKeepTheirKeysAfterARestart() {
+  void recoveryReacquiresLocksOfPendingTasks() {
     BroadcastFixture.Instance first = start();
     fixture.wal.failBefore(_ -> true);
     first.send("a", "1");
@@ -521,7 +521,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void tombstonesLeaveByNumberTheUnkeyedOnesFirst() {
+  void evictsUnkeyedTombstonesFirst() {
     fixture.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 10, Duration.ofHours(1));
     BroadcastFixture.Instance instance = start();
     BroadcastMessage plain = message("1", false);
@@ -543,7 +543,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void tombstonesLeaveByAgeWhichStartsAnewWithARestart() {
+  void restartResetsTombstoneAge() {
     fixture.config =
         new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
     BroadcastFixture.Instance first = start();
@@ -559,7 +559,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void controlChannelOrderIsTheOrderOfConflictingCallbacks() {
+  void runsConflictingCallbacksInControlChannelOrder() {
     BroadcastFixture.Instance instance = start();
     for (int i = 1; i <= 20; i++) {
       instance.send(i % 2 == 0 ? "a" : "b", Integer.toString(i));
@@ -580,7 +580,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void closingAnswersThoseWhoWaitAndThoseWhoRun() {
+  void closeFailsRunningAndQueuedBroadcasts() {
     BroadcastFixture.Instance instance = start();
     instance.failingCallback = "7";
     CompletableFuture<BroadcastResult> running = instance.send("a", "7");
@@ -595,7 +595,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void closingAnswersThoseWhoHaveJustBegun() {
+  void closeFailsBroadcastThatJustStarted() {
     BroadcastFixture.Instance instance = start();
     BroadcastHandle handle = instance.threads.await(instance.lock("a"));
     CompletableFuture<BroadcastResult> begun = handle.broadcast(message("7", false));
@@ -606,7 +606,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void closingAnswersThoseWhoWaitForRecoveredBroadcasts() {
+  void closeFailsWaitForRecoveredTasks() {
     BroadcastFixture.Instance first = start();
     first.failingCallback = "7";
     first.send("a", "7");
@@ -628,7 +628,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void retryUnderAKnownKeyAnswersTheOriginalWithoutASecondBroadcast() {
+  void retryReturnsOriginalResultWithoutBroadcasting() {
     BroadcastFixture.Instance instance = start();
     BroadcastResult original = instance.threads.await(instance.send("a", keyed("7", "k")));
 
@@ -643,7 +643,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void concurrentRequestsOfOneKeyRunOnceWhateverTheyLock() {
+  void deduplicatesConcurrentRequestsWithDifferentLocks() {
     BroadcastFixture.Instance instance = start();
 
     List<CompletableFuture<BroadcastResult>> sent = new ArrayList<>();
@@ -658,7 +658,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void retryWaitsForTheOriginalUntilItsOwnDeadline() {
+  void retryWaitsForOriginalUntilItsOwnDeadline() {
     BroadcastFixture.Instance instance = start();
     instance.failingCallback = "7";
     CompletableFuture<BroadcastResult> original = instance.send("a", keyed("7", "k"));
@@ -683,7 +683,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void keysAreKnownAfterARestartInEveryState() {
+  void recoversIdempotencyKeysInEveryState() {
     BroadcastFixture.Instance first = start();
     BroadcastResult finished = first.threads.await(first.send("a", keyed("7", "done")));
     fixture.wal.failBefore(_ -> true);
@@ -703,7 +703,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void everyKeyIsKnownAfterARestartWithMoreTombstonesThanARecoveryReadsAtOnce() {
+  void recoversIdempotencyKeysAcrossPages() {
     BroadcastFixture.Instance first = start();
     int count = 4100;
     List<CompletableFuture<BroadcastResult>> sent = new ArrayList<>();
@@ -723,7 +723,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void unfinishedAndFinishedBroadcastsOfTheFirstFormatAreTakenUp() {
+  void recoversTasksStoredInVersion1() {
     BroadcastFixture.Instance first = start();
     BroadcastResult finished = first.threads.await(first.send("a", keyed("7", "done")));
     fixture.wal.failBefore(_ -> true);
@@ -743,7 +743,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void messageOfATombstoneLiesWhereOnlyRetriesReadAndGoesWithIt() {
+  void storesKeyedMessageSeparatelyFromTombstone() {
     fixture.config =
         new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
     BroadcastFixture.Instance instance = start();
@@ -761,7 +761,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void keyIsFreeOnceItsTombstoneIsGone() {
+  void idempotencyKeyExpiresWithTombstone() {
     fixture.config =
         new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 8192, Duration.ofHours(1));
     BroadcastFixture.Instance instance = start();
@@ -775,7 +775,7 @@ class BroadcasterTest {
   }
 
   @Test
-  void keysOfDifferentScopesNeverMeet() {
+  void keysOfDifferentScopesDoNotCollide() {
     assertThat(IdempotencyKey.inCluster("").isNone()).isTrue();
     assertThat(IdempotencyKey.inCluster("2:5:x").encoded()).isEqualTo("1:0:2:5:x");
     assertThat(IdempotencyKey.inDatabase(new DatabaseId(5), "x").encoded()).isEqualTo("2:5:x");

@@ -53,7 +53,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void callbackWaitsForEveryCopyInWhateverOrderTheyCome() {
+  void callbackWaitsForAllCopiesInAnyOrder() {
     BroadcastFixture.Instance instance = secondary();
     List<WalMessage> copies = primary.broadcast(5, "a", message("7", false));
 
@@ -71,7 +71,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void conflictingCallbacksKeepTheOrderOfTheControlChannel() {
+  void ordersConflictingReplicatedCallbacks() {
     BroadcastFixture.Instance instance = secondary();
     List<WalMessage> first = primary.broadcast(5, "a", message("1", false));
     List<WalMessage> second = primary.broadcast(6, "a", message("2", false));
@@ -127,7 +127,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void copiesThatCameBeforeARestartCount() {
+  void recoversAcksReceivedBeforeRestart() {
     BroadcastFixture.Instance first = secondary();
     List<WalMessage> early = primary.broadcast(5, "a", message("1", false));
     List<WalMessage> late = primary.broadcast(6, "a", message("2", false));
@@ -144,7 +144,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void copyThatIsReadAgainLongAfterIsNoNewBroadcast() {
+  void ignoresReplayedCopyOfFinishedBroadcast() {
     fixture.config = new CoordConfig.Broadcasts(4, Duration.ofMinutes(5), 2, Duration.ofHours(1));
     BroadcastFixture.Instance first = secondary();
     List<WalMessage> old = primary.broadcast(5, "a", message("1", false));
@@ -167,7 +167,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void deposedCoordinatorTakesNoAcknowledgement() {
+  void deposedCoordinatorRejectsAck() {
     BroadcastFixture.Instance old = secondary();
     List<WalMessage> copies = primary.broadcast(5, "a", message("1", false));
     primary.deliver(old, copies.toArray(WalMessage[]::new));
@@ -184,7 +184,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void promotionCompletesWhatCameInPart() {
+  void promotionCompletesPartialBroadcasts() {
     BroadcastFixture.Instance instance = secondary();
     List<WalMessage> complete = primary.broadcast(5, "a", message("1", false));
     List<WalMessage> partial = primary.broadcast(6, "a", message("2", false));
@@ -213,7 +213,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void promotionDropsAChangeOfTheReplicationThatCameInPart() {
+  void promotionIgnoresPartialReplicateConfigChange() {
     BroadcastFixture.Instance instance = secondary();
     List<WalMessage> change =
         primary.broadcast(5, "", FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, false));
@@ -234,7 +234,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void keysOfThePrimaryAreHonouredByThePromoted() {
+  void promotedClusterHonorsPrimaryIdempotencyKeys() {
     BroadcastFixture.Instance first = secondary();
     List<WalMessage> complete = primary.broadcast(5, "a", keyed("1", "whole"));
     primary.deliver(first, complete.toArray(WalMessage[]::new));
@@ -258,7 +258,7 @@ class ReplicatedBroadcastTest {
   }
 
   @Test
-  void crashAtAnyStepOfAPromotionLeavesWhatARetryFinishes() {
+  void promotionCompletesAfterCrashAtAnyStep() {
     int steps = 0;
     while (!new ReplicatedBroadcastTest().crashesAfter(steps)) {
       steps++;

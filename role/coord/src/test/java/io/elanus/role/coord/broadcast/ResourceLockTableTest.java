@@ -23,7 +23,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void keysAreSortedDeduplicatedAndJoinedByASharedClusterKey() {
+  void normalizeSortsDeduplicatesAndAddsClusterKey() {
     ResourceKey collection = ResourceKey.exclusiveCollection("d", "c");
 
     List<ResourceKey> keys =
@@ -33,7 +33,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void callersClusterKeyReplacesTheSharedOne() {
+  void explicitClusterKeyReplacesSharedOne() {
     assertThat(ResourceKeys.normalize(List.of(ResourceKey.exclusiveCluster())))
         .containsExactly(ResourceKey.exclusiveCluster());
   }
@@ -47,7 +47,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void exclusiveWaitsForEveryHolderAndHoldsOffLaterShared() {
+  void exclusiveWaiterBlocksLaterSharedRequests() {
     ResourceLockTable.Request a = acquire("a", SHARED);
     ResourceLockTable.Request b = acquire("b", SHARED);
     ResourceLockTable.Request c = acquire("c", EXCLUSIVE);
@@ -64,7 +64,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void waiterThatLeavesLetsThoseBehindItPass() {
+  void cancelledWaiterUnblocksQueue() {
     acquire("a", SHARED);
     ResourceLockTable.Request b = acquire("b", EXCLUSIVE);
     acquire("c", SHARED);
@@ -75,7 +75,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void waiterThatLeavesFreesWhatItHeldAlready() {
+  void cancelledWaiterReleasesAcquiredKeys() {
     ResourceKey collection = ResourceKey.exclusiveCollection("d", "c");
     acquire("a", EXCLUSIVE);
     ResourceLockTable.Request b = acquire("b", collection, SHARED);
@@ -99,7 +99,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void releasingTwiceFreesOnce() {
+  void releaseIsIdempotent() {
     ResourceLockTable.Request a = acquire("a", EXCLUSIVE);
     a.release();
     acquire("b", EXCLUSIVE);
@@ -111,7 +111,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void tableIsEmptyWhenEverybodyLeft() {
+  void removesEntriesWhenAllLocksAreReleased() {
     ResourceLockTable.Request a =
         acquire("a", EXCLUSIVE, ResourceKey.exclusiveCollection("d", "c"));
     ResourceLockTable.Request b = acquire("b", EXCLUSIVE);
@@ -123,7 +123,7 @@ class ResourceLockTableTest {
   }
 
   @Test
-  void randomHoldersNeverConflictAndAllAreServed() {
+  void randomRequestsNeverConflictOrStarve() {
     for (int seed = 0; seed < 200; seed++) {
       runRandom(new Rng(seed));
     }

@@ -49,7 +49,7 @@ class CatalogSimulationTest {
   private static final int SEEDS = 40;
 
   @Test
-  void everySeedLeavesAConsistentCatalog() {
+  void catalogStaysConsistentUnderRandomFaults() {
     for (int seed = 0; seed < SEEDS; seed++) {
       new Run(seed).run();
     }

@@ -83,7 +83,7 @@ class DdlValidationTest {
   // Collections.
 
   @Test
-  void createdCollectionHasIdsPartitionsChannelsTimesAndDefaults() {
+  void createAssignsIdsPartitionsChannelsAndDefaults() {
     CollectionSchema base = schema("c", field("title", DataType.VARCHAR, true));
     CollectionSchema dynamic = new CollectionSchema("c", "", true, 0, base.fields());
 
@@ -109,7 +109,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void sameDefinitionAgainIsSuccessWithoutABroadcast() {
+  void identicalCreateIsNoOp() {
     instance.ddl(newCollection("c"));
     int appended = fixture.wal.log().size();
 
@@ -123,7 +123,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void channelsAreSpreadByFewestVChannels() {
+  void placesShardsOnLeastLoadedPChannels() {
     for (int i = 0; i < 8; i++) {
       instance.ddl(newCollection(schema("c" + i), 2));
     }
@@ -143,7 +143,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void schemaThatHarmsTheCatalogIsRefused() {
+  void rejectsInvalidSchemas() {
     CollectionSchema twice = schema("c", field("vec", DataType.INT64, false));
     assertRejected(newCollection(twice, 1), 1100, "duplicated field name vec found");
     CollectionSchema system = schema("c", field("RowID", DataType.INT64, false));
@@ -163,7 +163,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void unknownDatabaseIsRefusedButDroppingInItIsNot() {
+  void unknownDatabaseFailsCreateButNotDrop() {
     CreateCollection elsewhere =
         new CreateCollection(
             "nope",
@@ -176,7 +176,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void droppingTwiceIsSuccess() {
+  void dropCollectionIsIdempotent() {
     instance.ddl(newCollection("c"));
 
     instance.ddl(drop("c"));
@@ -188,7 +188,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void recreatedCollectionIsAnotherOne() {
+  void recreatedCollectionGetsNewId() {
     instance.ddl(newCollection("c"));
     CollectionMeta before = instance.collection("c");
     instance.ddl(drop("c"));
@@ -201,7 +201,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void limitsAreChecked() {
+  void enforcesCatalogLimits() {
     CoordinatorFixture small = new CoordinatorFixture();
     CoordConfig defaults = CoordConfig.DEFAULT;
     small.config =
@@ -234,7 +234,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void creationsUnderWayCountAgainstTheLimits() {
+  void inFlightCreationsCountAgainstLimits() {
     CoordinatorFixture small = new CoordinatorFixture();
     CoordConfig defaults = CoordConfig.DEFAULT;
     small.config =
@@ -276,7 +276,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void renameRulesAreChecked() {
+  void rejectsInvalidRenames() {
     instance.ddl(newCollection("c"));
     instance.ddl(newCollection("d"));
     instance.ddl(alias("c", "al"));
@@ -305,7 +305,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void renameAndCreateOfOneNameNeverBothSucceed() {
+  void concurrentRenameAndCreateCannotShareName() {
     instance.ddl(newCollection("c"));
 
     var renamed = instance.send(rename("c", "d"));
@@ -320,7 +320,7 @@ class DdlValidationTest {
   // Aliases.
 
   @Test
-  void aliasNamesACollectionUntilItIsDropped() {
+  void createsAltersAndDropsAlias() {
     instance.ddl(newCollection("c"));
     instance.ddl(newCollection("d"));
 
@@ -339,7 +339,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void aliasRulesAreChecked() {
+  void rejectsInvalidAliasRequests() {
     instance.ddl(newCollection("c"));
     instance.ddl(newCollection("d"));
     instance.ddl(alias("c", "al"));
@@ -359,7 +359,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void aliasesAreListed() {
+  void listsAliases() {
     instance.ddl(newCollection("c"));
     instance.ddl(newCollection("d"));
     instance.ddl(alias("c", "b2"));
@@ -383,7 +383,7 @@ class DdlValidationTest {
   // Partitions.
 
   @Test
-  void partitionsComeAndGo() {
+  void createsAndDropsPartitions() {
     instance.ddl(newCollection("c"));
 
     instance.ddl(partition("c", "p"));
@@ -401,7 +401,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void partitionKeyModeMakesItsPartitionsItself() {
+  void partitionKeyModeRejectsManualPartitions() {
     instance.ddl(keyed("k", 0));
     instance.ddl(keyed("k3", 3));
 
@@ -442,7 +442,7 @@ class DdlValidationTest {
   // Databases.
 
   @Test
-  void databaseRulesAreChecked() {
+  void rejectsInvalidDatabaseRequests() {
     instance.ddl(new CreateDatabase("other", Map.of()));
     assertRejected(new CreateDatabase("other", Map.of()), 1100, "database already exist: other");
     assertRejected(new DropDatabase(DB), 1100, "can not drop default database");
@@ -470,7 +470,7 @@ class DdlValidationTest {
   // Properties and fields.
 
   @Test
-  void propertiesAreSetAndDeleted() {
+  void setsAndDeletesProperties() {
     instance.ddl(newCollection("c"));
     instance.ddl(set("c", "collection.ttl.seconds", "60"));
     instance.ddl(set("c", "collection.description", "about"));
@@ -493,7 +493,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void whatTheMetadataStoreCantTakeIsRefusedAndLocksNothing() {
+  void rejectsOversizedChangeAndReleasesLocks() {
     instance.ddl(newCollection("c"));
 
     assertRejected(set("c", "notes", "x".repeat(2_000_000)), 1102, "the limit is 1048576");
@@ -504,7 +504,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void memoryPropertiesChangeOnlyWhileReleased() {
+  void rejectsMmapChangeWhileLoaded() {
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
     instance.ddl(set("c", "mmap.enabled", "true"));
@@ -521,7 +521,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void fieldsSayHowTheyAreLoaded() {
+  void altersFieldMmapAndWarmup() {
     instance.ddl(newCollection("c"));
 
     instance.ddl(
@@ -543,7 +543,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void dynamicFieldCanBeSwitchedOnLater() {
+  void enablesDynamicFieldAfterCreation() {
     instance.ddl(newCollection("c"));
 
     instance.ddl(set("c", "dynamicfield.enabled", "true"));
@@ -561,7 +561,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void addedFieldComesBeforeTheDynamicOneAndMovesTheVersion() {
+  void addFieldPrecedesDynamicFieldAndBumpsVersion() {
     instance.ddl(newCollection(new CollectionSchema("c", "", true, 0, schema("c").fields()), 1));
     CollectionMeta before = instance.collection("c");
 
@@ -584,7 +584,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void theDynamicFieldTakesNoOthersPlace() {
+  void dynamicFieldDoesNotCountTowardFieldLimit() {
     FieldSchema[] many =
         IntStream.range(0, 61)
             .mapToObj(i -> field("f" + i, DataType.INT32, true))
@@ -601,7 +601,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void fieldParametersChangeWithinTheAllowedKeys() {
+  void altersOnlyAllowedFieldParameters() {
     FieldSchema title =
         field("title", DataType.VARCHAR, false).withTypeParams(Map.of("max_length", "10"));
     instance.ddl(newCollection(schema("c", title), 1));
@@ -623,7 +623,7 @@ class DdlValidationTest {
   // Indexes and loads.
 
   @Test
-  void indexRulesAreChecked() {
+  void rejectsInvalidIndexRequests() {
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
     instance.ddl(index("c", "vec", ""));
@@ -655,7 +655,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void indexesHaveFewPropertiesAndTheseFewValues() {
+  void validatesIndexProperties() {
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
 
@@ -704,7 +704,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void loadNeedsAnIndexOnEveryVectorField() {
+  void loadRequiresIndexOnEveryVectorField() {
     FieldSchema second =
         FieldSchema.of(0, "vec2", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "4"));
     instance.ddl(newCollection(schema("c", second), 1));
@@ -719,7 +719,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void loadsGrowAndShrinkByPartition() {
+  void loadsAndReleasesIndividualPartitions() {
     instance.ddl(newCollection("c"));
     instance.ddl(partition("c", "p"));
     instance.ddl(index("c", "vec", ""));
@@ -754,7 +754,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void loadedFieldsMustHoldWhatReadsNeed() {
+  void loadFieldsMustIncludePrimaryKeyAndVector() {
     instance.ddl(newCollection(schema("c", field("title", DataType.VARCHAR, true)), 1));
     instance.ddl(index("c", "vec", ""));
 
@@ -773,7 +773,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void droppedCollectionTakesItsIndexesAndLoadAlong() {
+  void dropCollectionRemovesIndexesAndLoad() {
     instance.ddl(newCollection("c"));
     instance.ddl(index("c", "vec", ""));
     instance.ddl(load("c"));
@@ -791,7 +791,7 @@ class DdlValidationTest {
   }
 
   @Test
-  void aFullCatalogRejectsGrowthUntilSomethingIsDropped() {
+  void fullCatalogRejectsGrowthUntilSpaceIsFreed() {
     CoordinatorFixture small = new CoordinatorFixture();
     small.options = Coordinator.Options.DEFAULT.withMemoryBudget(new MemoryBudget(1 << 20, 0));
     CoordinatorFixture.Instance limited = small.start();

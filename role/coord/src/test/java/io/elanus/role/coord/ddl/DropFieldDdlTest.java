@@ -70,7 +70,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void anIdIsNeverGivenAgainWhicheverFieldGoes() {
+  void neverReusesFieldIds() {
     instance.ddl(newCollection(schema("c", FieldSchema.of(0, "x", DataType.INT64)), 1));
     CollectionMeta before = instance.collection("c");
 
@@ -96,7 +96,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void aStructComesAndGoesWithItsMembers() {
+  void addsAndDropsStructWithItsMembers() {
     StructSchema struct = new StructSchema(new FieldId(0), "s", "", Map.of());
     FieldSchema member = field("s[n]", DataType.ARRAY, false, false, true);
     CollectionSchema dynamic = new CollectionSchema("c", "", true, 0, schema("c").fields());
@@ -116,7 +116,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void theIndexesOfAFieldGoWithItAlsoWhileLoaded() {
+  void dropsIndexesOfFieldEvenWhileLoaded() {
     instance.ddl(newCollection(schema("c", vector("other")), 1));
     instance.ddl(index("c", "vec", "a"));
     instance.ddl(index("c", "other", "b"));
@@ -136,7 +136,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void whatACollectionNeedsStays() {
+  void rejectsDroppingRequiredFields() {
     CollectionSchema base =
         schema(
             "c",
@@ -162,7 +162,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void aStructIsAlteredAndGoesAsAWhole() {
+  void altersAndDropsStructAsAWhole() {
     StructSchema struct = new StructSchema(new FieldId(0), "s", "", Map.of("max_capacity", "9"));
     List<FieldSchema> fields = new ArrayList<>(schema("c").fields());
     fields.add(
@@ -191,7 +191,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void aFunctionGoesWithTheFieldsThatItComputes() {
+  void dropsFunctionWithItsOutputFields() {
     FunctionSchema bm25 =
         new FunctionSchema(
             0, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
@@ -216,7 +216,7 @@ class DropFieldDdlTest {
   }
 
   @Test
-  void theLastVectorsStayWithTheirFunction() {
+  void rejectsDroppingFunctionOfLastVectorField() {
     FieldSchema id = schema("c").fields().getFirst();
     FunctionSchema bm25 =
         new FunctionSchema(

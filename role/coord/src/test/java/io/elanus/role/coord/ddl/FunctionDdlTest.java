@@ -45,7 +45,7 @@ class FunctionDdlTest {
   }
 
   @Test
-  void functionsComeChangeAndGo() {
+  void addsAltersAndDropsFunction() {
     instance.ddl(newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), 1));
     instance.ddl(new AddFunction(DB, "c", function("f", "a")));
 
@@ -74,7 +74,7 @@ class FunctionDdlTest {
   }
 
   @Test
-  void aFunctionComesWithItsFieldAndThatFieldsIndex() {
+  void addsFunctionWithOutputFieldAndIndex() {
     instance.ddl(newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), 1));
 
     instance.ddl(withField("f", "terms", ""));
@@ -102,7 +102,7 @@ class FunctionDdlTest {
   }
 
   @Test
-  void functionsOfFieldsThatWereJustDroppedAreRefused() {
+  void rejectsFunctionWithMissingInputField() {
     instance.ddl(newCollection("c"));
 
     assertThat(instance.expectFailure(withField("f", "terms", "")))
@@ -112,7 +112,7 @@ class FunctionDdlTest {
   }
 
   @Test
-  void whatCantBeIsRefused() {
+  void rejectsInvalidFunctionRequests() {
     instance.ddl(newCollection(schema("c", FieldSchema.of(0, "text", DataType.VARCHAR)), 1));
     instance.ddl(new AddFunction(DB, "c", function("f", "a")));
 

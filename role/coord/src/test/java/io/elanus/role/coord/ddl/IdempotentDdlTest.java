@@ -36,7 +36,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void aRetriedRenameIsAnsweredAsTheFirstOverARestartToo() {
+  void retriedRenameReturnsOriginalAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     DdlReply first = ddl(instance, "k", rename("a", "b"));
@@ -52,7 +52,7 @@ final class IdempotentDdlTest {
 
   /// The last coordinator may have ended between the change and the proxies' confirmation of it.
   @Test
-  void aRetryAfterATakeoverIsAnsweredWhenNoProxyKnowsWhatWasBefore() {
+  void retryAfterFailoverWaitsForCacheInvalidation() {
     Instance first = fixture.start();
     first.ddl(newCollection("a"));
     first.proxies.unresponsive = true;
@@ -75,7 +75,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void aRetriedDropDoesNotTouchWhatWasMadeSince() {
+  void retriedDropKeepsRecreatedCollection() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     DdlReply first = ddl(instance, "k", drop("a"));
@@ -86,7 +86,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void aRetriedCreationDoesNotBringBackWhatWasDroppedSince() {
+  void retriedCreateDoesNotResurrectCollection() {
     Instance instance = fixture.start();
     DdlReply first = ddl(instance, "k", newCollection("a"));
     instance.ddl(drop("a"));
@@ -96,7 +96,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void anotherRequestUnderAKnownKeyIsRefused() {
+  void rejectsDifferentRequestWithSameKey() {
     Instance instance = fixture.start();
     ddl(instance, "k", newCollection("a"));
 
@@ -111,7 +111,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void requestsAtTheSameTimeRunOnce() {
+  void concurrentRequestsWithSameKeyRunOnce() {
     Instance instance = fixture.start();
     CompletableFuture<DdlReply> first = send(instance, "k", newCollection("a"));
     CompletableFuture<DdlReply> second = send(instance, "k", newCollection("a"));
@@ -121,7 +121,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void aRequestThatChangedNothingIsNotRemembered() {
+  void noOpRequestDoesNotRecordKey() {
     Instance instance = fixture.start();
     ddl(instance, "k", drop("a"));
     instance.ddl(newCollection("a"));
@@ -131,7 +131,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void keysOfIndexesAreTheCollectionsOwn() {
+  void indexKeysAreScopedToCollection() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     instance.ddl(newCollection("b"));
@@ -145,7 +145,7 @@ final class IdempotentDdlTest {
   }
 
   @Test
-  void databasesAreTheClusters() {
+  void databaseKeysAreScopedToCluster() {
     Instance instance = fixture.start();
     DdlRequest create = new DdlRequest.CreateDatabase("d", Map.of("a", "1", "b", "2"));
     DdlReply first = ddl(instance, "k", create);

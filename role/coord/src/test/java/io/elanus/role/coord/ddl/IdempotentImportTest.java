@@ -55,7 +55,7 @@ final class IdempotentImportTest {
   }
 
   @Test
-  void aRetryAnswersTheFirstJobUnderTheNewNameAndAfterARestart() {
+  void retryReturnsOriginalJobAcrossRenameAndRestart() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     long job = ddl(instance, "k", importOf("a", "import/1.json")).jobId();
@@ -76,7 +76,7 @@ final class IdempotentImportTest {
   }
 
   @Test
-  void aCollectionMadeAnewHasKeysOfItsOwn() {
+  void recreatedCollectionHasNewKeyScope() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     long job = ddl(instance, "k", importOf("a", "import/1.json")).jobId();
@@ -87,7 +87,7 @@ final class IdempotentImportTest {
   }
 
   @Test
-  void theLimitOfJobsComesBeforeTheKeyAndAFailedJobGoesOnAnswering() {
+  void checksJobLimitFirstAndReturnsFailedOriginal() {
     ImportConfig singleJob =
         ConfigBinder.bind(
             ImportConfig.class, Settings.of(Map.of("dataCoord.import.maxImportJobNum", "1")));
@@ -111,7 +111,7 @@ final class IdempotentImportTest {
   }
 
   @Test
-  void aRetriedIndexIsKnownUnderItsCollectionsNewNameToo() {
+  void deduplicatesCreateIndexAcrossRename() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     DdlReply first = ddl(instance, "k", index("a", "vec", "i"));

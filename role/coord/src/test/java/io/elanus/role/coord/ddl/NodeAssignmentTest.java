@@ -40,7 +40,7 @@ class NodeAssignmentTest {
   }
 
   @Test
-  void groupsGetWhatTheyRequestFromTheDefaultGroup() {
+  void fillsRequestsFromDefaultGroup() {
     rebalance(1, 2, 3, 4);
     assertThat(assignment).isEqualTo(Map.of(DEFAULT, nodes(1, 2, 3, 4)));
 
@@ -51,7 +51,7 @@ class NodeAssignmentTest {
   }
 
   @Test
-  void nodesStayWhereTheyAreWhenOthersComeAndGo() {
+  void keepsAssignmentsStableWhenNodesChange() {
     group("a", 1, 1);
     group("b", 1, 1);
     rebalance(5, 6, 7);
@@ -67,7 +67,7 @@ class NodeAssignmentTest {
   }
 
   @Test
-  void missingNodesComeFromWhereTheGroupSays() {
+  void prefersTransferFromGroups() {
     group("a", 0, 9);
     group("b", 0, 9);
     assignment = Map.of("a", nodes(1, 2, 3), "b", nodes(4), DEFAULT, nodes());
@@ -79,7 +79,7 @@ class NodeAssignmentTest {
   }
 
   @Test
-  void nodesAboveTheLimitGoWhereTheGroupSays() {
+  void prefersTransferToGroups() {
     group("a", 0, 3);
     group("b", 0, 9);
     group("c", 0, 2);
@@ -92,7 +92,7 @@ class NodeAssignmentTest {
   }
 
   @Test
-  void theDefaultGroupKeepsWhatNobodyHasRoomFor() {
+  void defaultGroupTakesOverflow() {
     group(DEFAULT, 0, 0);
     group("a", 1, 3);
 
@@ -105,7 +105,7 @@ class NodeAssignmentTest {
   }
 
   @Test
-  void groupsThatAskForLabelsGetNoNodes() {
+  void groupsWithNodeLabelsGetNoNodes() {
     groups.put(
         "a",
         new ResourceGroupMeta(

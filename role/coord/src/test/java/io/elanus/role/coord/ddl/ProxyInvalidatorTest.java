@@ -39,7 +39,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void aProxyThatIsCutOffButAliveIsAskedUntilItConfirms() {
+  void retriesUnreachableProxyUntilItConfirms() {
     CompletableFuture<Void> invalidated = invalidate();
     threads.advance(Duration.ofSeconds(8));
     assertThat(invalidated).isNotDone();
@@ -52,7 +52,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void aProxyThatRefusesIsAskedAgain() {
+  void retriesAfterProxyError() {
     response = CompletableFuture.failedFuture(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
     CompletableFuture<Void> invalidated = invalidate();
     threads.advance(Duration.ofSeconds(1));
@@ -65,7 +65,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void aProxyWhoseSessionEndedIsNotWaitedFor() {
+  void stopsWaitingWhenProxySessionEnds() {
     CompletableFuture<Void> invalidated = invalidate();
     threads.advance(Duration.ofSeconds(5));
     assertThat(invalidated).isNotDone();
@@ -77,7 +77,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void aProxyThatStaysSilentIsDismissed() {
+  void evictsUnresponsiveProxy() {
     CompletableFuture<Void> invalidated = invalidate();
     threads.advance(Duration.ofSeconds(8));
     assertThat(proxies.nodes()).contains(FAULTY);
@@ -89,7 +89,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void aProxyThatCouldNotBeAskedIsNotDismissed() {
+  void doesNotEvictProxyThatWasNeverContacted() {
     response = CompletableFuture.completedFuture(Done.INSTANCE);
     proxies.refreshFails = true;
     CompletableFuture<Void> invalidated = invalidate();
@@ -104,7 +104,7 @@ class ProxyInvalidatorTest {
   }
 
   @Test
-  void aProxyThatCameJustNowIsAskedToo() {
+  void invalidatesProxyThatJustJoined() {
     proxies.upUnseen(
         FAULTY,
         (_, _) -> {

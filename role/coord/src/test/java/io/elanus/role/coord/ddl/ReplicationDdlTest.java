@@ -65,7 +65,7 @@ class ReplicationDdlTest {
   }
 
   @Test
-  void secondaryRefusesDdlAlsoAfterARestart() {
+  void secondaryRejectsDdlAcrossRestart() {
     assertThat(alter(SECONDARY, false)).isCompleted();
 
     assertThat(instance.expectFailure(newCollection("a")).getMessage())
@@ -78,7 +78,7 @@ class ReplicationDdlTest {
   }
 
   @Test
-  void whatIsInForceIsASuccessOnEveryCluster() {
+  void unchangedConfigSucceedsOnSecondary() {
     assertThat(alter(SECONDARY, false)).isCompleted();
     int before = fixture.wal.log().size();
 
@@ -89,7 +89,7 @@ class ReplicationDdlTest {
   }
 
   @Test
-  void forcePromoteMakesTheClusterPrimaryAndMayBeRepeated() {
+  void forcePromoteIsIdempotent() {
     CompletableFuture<DdlReply> early = alter(ALONE, true);
     assertThat(early.exceptionNow()).hasMessageContaining("cluster is not secondary");
     alter(SECONDARY, false);
@@ -106,7 +106,7 @@ class ReplicationDdlTest {
   }
 
   @Test
-  void idsOfAPromotedClusterAreAboveThoseOfTheLostPrimary() {
+  void promotionAdvancesIdsPastFormerPrimary() {
     alter(SECONDARY, false);
     instance.threads.clock().advance(Duration.ofHours(1));
     long now = instance.threads.clock().wallMs() << 18;
@@ -126,7 +126,7 @@ class ReplicationDdlTest {
   }
 
   @Test
-  void configurationThatCanNotWorkIsRefused() {
+  void rejectsInvalidTopologies() {
     Cluster third = cluster("third", 16);
     Link out = new Link("by-dev", "other");
     Cluster noUri = new Cluster("other", new Connection("", ""), OTHER.pchannels());

@@ -48,7 +48,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void moreGroupsThanATransactionHoldsAreUpdatedAtOnce() {
+  void updatesMoreGroupsThanFitInOneTransaction() {
     Instance instance = fixture.start();
     Map<String, ResourceGroupMeta.Config> configs = new TreeMap<>();
     for (int i = 0; i < 130; i++) {
@@ -64,7 +64,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void groupsOutliveTheCoordinator() {
+  void persistsGroupsAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
     instance.ddl(new CreateResourceGroup("b", nodes(1, 2)));
@@ -82,7 +82,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void nodesStayInTheirGroupsWhenTheCoordinatorRestarts() {
+  void persistsNodeMembershipAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(1, 1)));
     fixture.queryNodes = List.of(N2);
@@ -97,7 +97,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void nodesMoveWithWhatGroupsAskFor() {
+  void transfersNodesBetweenGroups() {
     fixture.queryNodes = List.of(N1, N2);
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
@@ -122,7 +122,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void replicasAreInTheGroupThatTheLoadNames() {
+  void placesReplicasInRequestedGroup() {
     fixture.queryNodes = List.of(N1);
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
@@ -148,7 +148,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void aDatabaseSaysWhereItsCollectionsAreLoaded() {
+  void loadUsesDatabaseReplicaProperties() {
     fixture.queryNodes = List.of(N1, N2);
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
@@ -166,7 +166,7 @@ class ResourceGroupDdlTest {
   }
 
   @Test
-  void whatCantBeIsRefused() {
+  void rejectsInvalidResourceGroupRequests() {
     Instance instance = fixture.start();
     instance.ddl(new CreateResourceGroup("a", nodes(0, 0)));
 

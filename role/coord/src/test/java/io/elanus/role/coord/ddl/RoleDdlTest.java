@@ -72,7 +72,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void theFirstStartMakesTheDefaultRoles() {
+  void createsDefaultRolesOnFirstStart() {
     AccessMeta access = access(fixture.start());
 
     assertThat(access.roles()).containsOnlyKeys(RoleMeta.ADMIN, RoleMeta.PUBLIC);
@@ -83,7 +83,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void rolesAndGrantsOutliveTheCoordinator() {
+  void persistsRolesAndGrantsAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
     instance.ddl(new CreateRole("reader", "reads"));
@@ -102,7 +102,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aRoleWithGrantsIsDroppedByForceOnly() {
+  void droppingRoleWithGrantsRequiresForce() {
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash", ""));
     instance.ddl(new CreateRole("reader", ""));
@@ -121,7 +121,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void grantsFollowTheirCollectionAndEndWithIt() {
+  void grantsFollowCollectionRenameAndDrop() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(new CreateRole("reader", ""));
@@ -136,7 +136,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void grantsOnUsersStayWhenACollectionOfTheirNameGoes() {
+  void keepsGrantsOnUserNamedLikeDroppedCollection() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("ann"));
     instance.ddl(new CreateRole("reader", ""));
@@ -150,7 +150,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void grantsInADatabaseEndWithIt() {
+  void dropDatabaseRevokesItsGrants() {
     Instance instance = fixture.start();
     instance.ddl(new CreateDatabase("d", Map.of()));
     instance.ddl(new CreateRole("reader", ""));
@@ -163,7 +163,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void grantsOfTheAdministratorStay() {
+  void rejectsChangingAdminGrants() {
     Instance instance = fixture.start();
     for (String role : List.of(RoleMeta.ADMIN, RoleMeta.PUBLIC)) {
       GrantMeta.Scope everywhere = new GrantMeta.Scope("*", Privileges.COLLECTION, "*");
@@ -181,7 +181,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aPrivilegeGroupMayHoldAnotherOfItsLevel() {
+  void allowsNestedPrivilegeGroupsOfSameLevel() {
     Instance instance = fixture.start();
     instance.ddl(new CreateRole("reader", ""));
     for (String name : List.of("outer", "inner", "cluster")) {
@@ -199,7 +199,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void whatCantBeIsRefused() {
+  void rejectsInvalidRoleRequests() {
     Instance instance = fixture.start();
     instance.ddl(new CreateRole("reader", ""));
 
@@ -230,7 +230,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aPrivilegeGroupHoldsOneLevelAndStaysWhileItIsGranted() {
+  void validatesPrivilegeGroupLevelAndUsage() {
     Instance instance = fixture.start();
     instance.ddl(new CreateRole("reader", ""));
     instance.ddl(new CreatePrivilegeGroup("mine"));
@@ -254,7 +254,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aBackupIsRestoredAsAWholeOrNotAtAll() {
+  void restoresBackupAtomically() {
     Instance instance = fixture.start();
     RestoreRBAC backup =
         new RestoreRBAC(
@@ -271,7 +271,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void rolesAndGroupsOfTheSettingsAreThereAndStay() {
+  void builtInRolesAndGroupsFollowSettings() {
     fixture.config =
         CoordConfig.bind(
             Settings.of(
@@ -306,7 +306,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void rolesOfTheSettingsMayLeaveOutTheirDatabaseAndPrivileges() {
+  void builtInRoleMayOmitDatabaseAndPrivileges() {
     Instance instance =
         startWithRoles(
             """
@@ -324,13 +324,13 @@ class RoleDdlTest {
   }
 
   @Test
-  void aPrivilegeOfTheSettingsHasToSayWhatItIsFor() {
+  void rejectsIncompleteBuiltInPrivilege() {
     assertThatThrownBy(() -> startWithRoles("{\"reader\": {\"privileges\": [{}]}}"))
         .hasMessageContaining("a privilege of role [reader] lacks its object_type");
   }
 
   @Test
-  void grantsOfTheSettingsStayWhereTheyAre() {
+  void builtInGrantsIgnoreRenameAndDrop() {
     String roles =
         """
         {"reader": {"privileges": [
@@ -354,7 +354,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aRestoredPrivilegeGroupIsNotNamedLikeAPrivilege() {
+  void rejectsRestoredGroupNamedLikePrivilege() {
     RestoreRBAC backup =
         new RestoreRBAC(
             List.of(),
@@ -367,7 +367,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void noGrantOutlivesItsRoleUnderItsCollectionsNewName() {
+  void serializesDropRoleWithCollectionRename() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("c"));
     instance.ddl(new CreateRole("reader", ""));
@@ -410,7 +410,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void moreGrantsThanATransactionHoldsAreRestoredMovedAndDropped() {
+  void handlesMoreGrantsThanFitInOneTransaction() {
     long all = largeBackup().grants().size();
     assertThat(all).isGreaterThan(130);
     Instance instance = fixture.start();
@@ -430,7 +430,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aLargeRenameThatIsCutOffAnywhereIsFinishedByTheNextCoordinator() {
+  void completesLargeRenameAfterCrashAtAnyStep() {
     long all = largeBackup().grants().size();
     boolean finished = false;
     boolean sawPartialWrite = false;
@@ -457,7 +457,7 @@ class RoleDdlTest {
   }
 
   @Test
-  void aBackupMayNameAGrantTwice() {
+  void acceptsDuplicateGrantInBackup() {
     Instance instance = fixture.start();
     GrantMeta grant = grant("Search", "default", "c").grant();
 

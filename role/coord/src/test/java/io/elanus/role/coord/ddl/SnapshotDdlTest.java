@@ -82,7 +82,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void aSnapshotIsKnownUntilItIsDroppedAlsoAfterATakeover() {
+  void persistsSnapshotsAcrossFailover() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     instance.ddl(newCollection("b"));
@@ -106,7 +106,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void namesAreTheCollectionsOwnAndTakenOnce() {
+  void snapshotNamesAreUniquePerCollection() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     instance.ddl(alias("a", "other"));
@@ -128,7 +128,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void aSnapshotFitsIntoATransactionOfTheStore() {
+  void rejectsOversizedSnapshotMetadata() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     CompletableFuture<DdlReply> reply =
@@ -140,7 +140,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void snapshotsEndWithTheirCollection() {
+  void dropCollectionRemovesSnapshots() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     snapshot(instance, "a", "s");
@@ -158,7 +158,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void aPinnedSnapshotStaysUntilEachPinIsTakenBackOrHasRunOut() {
+  void pinsBlockDropUntilRemovedOrExpired() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     snapshot(instance, "a", "s");
@@ -189,7 +189,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void aRestoredCollectionComesWithItsPartitionsAndIndexes() {
+  void restoresPartitionsAndIndexes() {
     Instance instance = fixture.start();
     instance.ddl(newCollection(schema("a"), 2));
     instance.ddl(partition("a", "p"));
@@ -221,7 +221,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void namesThatAreTakenAreNotRestoredTo() {
+  void rejectsRestoreToExistingName() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     instance.ddl(newCollection("b"));
@@ -238,7 +238,7 @@ class SnapshotDdlTest {
   }
 
   @Test
-  void anExportedSnapshotIsRestoredWithoutItsCollection() {
+  void restoresExportAfterSourceIsDropped() {
     Instance instance = fixture.start();
     instance.ddl(newCollection("a"));
     instance.ddl(index("a", "vec", "i"));

@@ -43,7 +43,7 @@ class SnapshotDirectoryTest {
   }
 
   @Test
-  void aSnapshotIsReadFromItsFolderWhenTheFirstFilesAreGone() {
+  void readsExportAfterSourceFilesAreDeleted() {
     SnapshotMeta snapshot = snapshot();
     SnapshotDirectory directory = SnapshotDirectory.of(objects, "backups/monday/");
     directory.write(snapshot);
@@ -61,7 +61,7 @@ class SnapshotDirectoryTest {
   }
 
   @Test
-  void filesOfAnalyzersAreExportedToo() {
+  void exportsFileResources() {
     SnapshotMeta snapshot = snapshot();
     CollectionMeta collection = snapshot.collection();
     FieldSchema field =
@@ -83,7 +83,7 @@ class SnapshotDirectoryTest {
   }
 
   @Test
-  void anExportThatMissesFilesHasNoManifest() {
+  void incompleteExportWritesNoManifest() {
     SnapshotMeta snapshot = snapshot();
     objects.deleteAll("deltas/");
     SnapshotDirectory directory = SnapshotDirectory.of(objects, "b");
@@ -95,7 +95,7 @@ class SnapshotDirectoryTest {
   }
 
   @Test
-  void aFolderHoldsSnapshotsOfOneCollection() {
+  void rejectsDirectoryOfAnotherCollection() {
     SnapshotMeta snapshot = snapshot();
     SnapshotDirectory directory = SnapshotDirectory.of(objects, "b");
     CollectionMeta before = snapshot.collection();
@@ -117,7 +117,7 @@ class SnapshotDirectoryTest {
   }
 
   @Test
-  void foldersOfTheServerAndOtherVersionsAreRefused() {
+  void rejectsReservedDirectoriesAndUnknownVersion() {
     for (String taken :
         List.of("", "/", "segments/1", "deltas", "file-resources", "import/x", "s3://bucket/x")) {
       assertThatThrownBy(() -> SnapshotDirectory.of(objects, taken))

@@ -35,7 +35,7 @@ class UserDdlTest {
   }
 
   @Test
-  void theFirstStartMakesRootWithThePasswordOfTheSettings() {
+  void createsRootWithConfiguredPasswordOnFirstStart() {
     UserMeta root = requireNonNull(users(fixture.start()).get(UserMeta.ROOT));
 
     assertThat(Bcrypt.matches("Milvus", root.passwordHash())).isTrue();
@@ -43,7 +43,7 @@ class UserDdlTest {
   }
 
   @Test
-  void usersOutliveTheCoordinator() {
+  void persistsUsersAcrossRestart() {
     Instance instance = fixture.start();
     instance.ddl(new CreateCredential("ann", "hash 1", "first"));
     instance.ddl(new CreateCredential("bob", "hash 2", ""));
@@ -60,7 +60,7 @@ class UserDdlTest {
   }
 
   @Test
-  void aChangeIsAnsweredWhenNoProxyKnowsWhatWasBefore() {
+  void respondsOnlyAfterProxyCachesAreInvalidated() {
     Instance instance = fixture.start();
     instance.proxies.invalidated.clear();
     instance.proxies.unresponsive = true;
@@ -76,7 +76,7 @@ class UserDdlTest {
   }
 
   @Test
-  void whatCantBeIsRefused() {
+  void rejectsInvalidUserRequests() {
     CoordConfig defaults = CoordConfig.DEFAULT;
     fixture.config =
         new CoordConfig(
@@ -108,7 +108,7 @@ class UserDdlTest {
 
   /// Its hash has another salt each time.
   @Test
-  void aRetryUnderAKeyIsTheSameRequestWhateverItsHash() {
+  void idempotentRetryIgnoresPasswordHash() {
     Instance instance = fixture.start();
     CallContext keyed = new CallContext(Deadline.NONE, "test", "k");
 

@@ -64,7 +64,7 @@ class TsoTest {
   }
 
   @Test
-  void aCoordinatorThatMayNotLeadGrantsNothing() {
+  void grantsNothingWithoutLeadership() {
     AtomicBoolean held = new AtomicBoolean(true);
     FencedStore store = new FencedStore(meta);
     threads.await(store.acquireTerm());
@@ -95,7 +95,7 @@ class TsoTest {
   }
 
   @Test
-  void clockStepBackwardsGoesOnAboveTheLastGrant() {
+  void staysMonotonicWhenClockStepsBack() {
     Tso tso = open();
     HybridTs before = alloc(tso, 10).plus(9);
 
@@ -106,7 +106,7 @@ class TsoTest {
   }
 
   @Test
-  void moreThanAMillisecondHoldsMovesThePhysicalPart() {
+  void logicalOverflowAdvancesPhysicalTime() {
     Tso tso = open();
     int all = 1 << HybridTs.LOGICAL_BITS;
 
@@ -118,7 +118,7 @@ class TsoTest {
   }
 
   @Test
-  void demandBeyondTheWindowWaitsForItAndGoesOn() {
+  void extendsWindowOnDemand() {
     Tso tso = open();
     int all = 1 << HybridTs.LOGICAL_BITS;
     HybridTs last = HybridTs.ZERO;
@@ -132,7 +132,7 @@ class TsoTest {
   }
 
   @Test
-  void restartGrantsAboveEverythingGrantedBefore() {
+  void staysMonotonicAcrossRestart() {
     HybridTs last = alloc(open(), 1 << HybridTs.LOGICAL_BITS).plus((1 << 18) - 1);
 
     threads.clock().setWallMs(ManualClock.START_WALL_MS - 86_400_000);
@@ -167,7 +167,7 @@ class TsoTest {
   }
 
   @Test
-  void failedWindowWriteIsRepeatedForThoseWhoWait() {
+  void retriesFailedWindowWrite() {
     Tso tso = open();
     alloc(tso, 1);
     meta.failNext(3, DbException.of(ErrorCode.TOO_MANY_REQUESTS));
@@ -182,7 +182,7 @@ class TsoTest {
   }
 
   @Test
-  void tickIsRefusedOnceAHigherTermExists() {
+  void rejectsTimeTickForStaleTerm() {
     Tso tso = open();
     terms.raise(CHANNEL, 4);
     AllocTimestamp request = new AllocTimestamp(1, new ChannelTerm(CHANNEL, 4));
@@ -197,7 +197,7 @@ class TsoTest {
   }
 
   @Test
-  void idsAreNeverGrantedTwiceOverRestarts() {
+  void neverReusesIdsAcrossRestarts() {
     Tso first = open();
     IdRange a = threads.await(first.allocId(CONTEXT, new AllocId(5)));
     IdRange b = threads.await(first.allocId(CONTEXT, new AllocId(3_000_000)));
