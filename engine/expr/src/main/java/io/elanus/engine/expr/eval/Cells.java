@@ -7,6 +7,7 @@ import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndex.Form;
 import io.elanus.engine.expr.index.ValueIndexBuilder;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
+import io.elanus.engine.expr.tree.Geometries;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
@@ -41,7 +42,7 @@ final class Cells {
       Envelope box =
           column.isNull(row)
               ? new Envelope()
-              : SpatialNode.read(column.bytesAt(row)).getEnvelopeInternal();
+              : Geometries.readWkb(column.bytesAt(row)).getEnvelopeInternal();
       all.expandToInclude(box);
       bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row, box.getMinX());
       bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 1, box.getMaxX());

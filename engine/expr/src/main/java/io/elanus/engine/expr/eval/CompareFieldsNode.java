@@ -1,6 +1,5 @@
 package io.elanus.engine.expr.eval;
 
-import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.tree.CompareOp;
 import java.util.Arrays;
 
@@ -43,13 +42,9 @@ final class CompareFieldsNode extends Node {
     frame.giveBack(valid);
   }
 
-  private static boolean isReal(DataType type) {
-    return type.isFloating();
-  }
-
   private void numbers(Frame frame, long[] out) {
-    boolean leftReal = isReal(frame.type(left));
-    boolean rightReal = isReal(frame.type(right));
+    boolean leftReal = frame.type(left).isFloating();
+    boolean rightReal = frame.type(right).isFloating();
     int rows = frame.rows();
     Arrays.fill(out, 0, frame.words(), 0);
     if (leftReal && rightReal) {

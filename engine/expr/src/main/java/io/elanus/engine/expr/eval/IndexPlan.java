@@ -19,7 +19,7 @@ public final class IndexPlan {
 
   /// The rows found, a bit each.
   public long[] rows() {
-    long[] bits = new long[Predicate.words(rows)];
+    long[] bits = new long[Math.ceilDiv(rows, Long.SIZE)];
     access.addTo(bits);
     return bits;
   }

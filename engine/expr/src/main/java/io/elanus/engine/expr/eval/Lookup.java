@@ -143,7 +143,7 @@ final class Lookup {
 
   /// The rows in which a field isn't null.
   private long[] present(int slot) {
-    long[] bits = new long[Predicate.words(rows())];
+    long[] bits = new long[Math.ceilDiv(rows(), Long.SIZE)];
     Column column = source.column(fields.get(slot).id());
     MemorySegment validity = column == null ? null : column.validity();
     if (validity == null) {

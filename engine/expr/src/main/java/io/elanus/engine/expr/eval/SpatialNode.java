@@ -1,7 +1,5 @@
 package io.elanus.engine.expr.eval;
 
-import io.elanus.base.error.DbException;
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.WellKnownText;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.expr.index.ScalarIndex;
@@ -14,20 +12,17 @@ import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.geom.Coordinate;
 import org.locationtech.jts.geom.Envelope;
 import org.locationtech.jts.geom.Geometry;
-import org.locationtech.jts.geom.GeometryFactory;
 import org.locationtech.jts.geom.Point;
 import org.locationtech.jts.geom.TopologyException;
 import org.locationtech.jts.geom.prep.PreparedGeometry;
 import org.locationtech.jts.geom.prep.PreparedGeometryFactory;
-import org.locationtech.jts.io.ParseException;
-import org.locationtech.jts.io.WKBReader;
 
 /// How the shapes of a GEOMETRY column (well-known binary) lie to the shape of the filter, or
 /// whether they are valid. Those of which that can't be said don't pass.
 ///
 /// Thread-safe: the prepared shape guards itself.
 final class SpatialNode extends TextNodes.RowTest {
-  private static final GeometryFactory FACTORY = new GeometryFactory();
+
   private static final double EARTH_RADIUS_METRES = 6_371_000;
   private static final double METRES_A_DEGREE = 111_320;
 
@@ -79,19 +74,9 @@ final class SpatialNode extends TextNodes.RowTest {
   boolean test(byte[] bytes, int from, int to) {
     try (var _ = WorkScope.temporary()) {
       WorkScope.reserve(WellKnownText.BINARY_EXPANSION * (to - from));
-      return test.test(read(Arrays.copyOfRange(bytes, from, to)));
+      return test.test(Geometries.readWkb(Arrays.copyOfRange(bytes, from, to)));
     } catch (IllegalArgumentException | TopologyException e) {
       return false; // Collections cross nothing, and areas that overlap themselves have no inside.
-    }
-  }
-
-  /// A stored shape.
-  static Geometry read(byte[] bytes) {
-    try {
-      return new WKBReader(FACTORY).read(bytes);
-    } catch (ParseException e) {
-      throw DbException.described(ErrorCode.DATA_INTEGRITY, "stored geometry: " + e.getMessage())
-          .causedBy(e);
     }
   }
 

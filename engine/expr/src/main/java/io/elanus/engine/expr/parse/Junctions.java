@@ -37,10 +37,6 @@ final class Junctions {
     };
   }
 
-  void first(Operand operand) {
-    add(operand);
-  }
-
   void add(Operand operand) {
     Expr test = asTest(operand);
     if (test == null) {

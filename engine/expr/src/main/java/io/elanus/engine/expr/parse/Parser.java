@@ -212,7 +212,7 @@ final class Parser {
   private Operand junction(Operand first, int power) {
     TokenKind kind = power == AND ? TokenKind.AND : TokenKind.OR;
     Junctions junction = new Junctions(power == AND);
-    junction.first(first);
+    junction.add(first);
     while (takeIf(kind)) {
       junction.add(parse(power + 1));
     }
