@@ -70,11 +70,11 @@ final class FileCopier {
   /// Renames a file atomically and syncs its directory.
   static void moveDurably(Path from, Path to) throws IOException {
     Files.move(from, to, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-    parentDirectory(to).forceFolder();
+    parentDirectory(to).sync();
   }
 
   private static LocalDirectory parentDirectory(Path file) throws IOException {
-    return LocalDirectory.at(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    return LocalDirectory.openOrCreate(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 
   private static String read(Path from, OutputStream to) throws IOException {

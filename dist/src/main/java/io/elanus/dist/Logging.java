@@ -38,7 +38,8 @@ final class Logging {
 
   private Logging() {}
 
-  /// Suppresses the INFO messages of the temporary server in a [StandbyWarmup].
+  /// Suppresses the INFO messages of the temporary server in a
+  /// [io.elanus.server.node.StandbyWarmup].
   private static final class WarmupFilter extends TurboFilter {
     @Override
     public FilterReply decide(

@@ -8,15 +8,15 @@ import java.util.List;
 /// Thread-safe: callable from any thread.
 public interface FileDirectory {
   /// The sub-folder `name`, created when it is missing and durable in this one.
-  FileDirectory folder(String name) throws IOException;
+  FileDirectory subdirectory(String name) throws IOException;
 
   /// Whole name, for messages.
-  String describe(String name);
+  String pathOf(String name);
 
   /// Names of the files, in no particular order.
-  List<String> names() throws IOException;
+  List<String> listFiles() throws IOException;
 
-  /// A new, empty file; fails when the name is taken. The name is durable after [#forceFolder].
+  /// A new, empty file; fails when the name is taken. The name is durable after [#sync].
   FileHandle create(String name) throws IOException;
 
   /// An existing file, for reading and writing.
@@ -26,5 +26,5 @@ public interface FileDirectory {
   void delete(String name) throws IOException;
 
   /// Makes creations and deletions of names durable.
-  void forceFolder() throws IOException;
+  void sync() throws IOException;
 }

@@ -22,31 +22,31 @@ public final class LocalDirectory implements FileDirectory {
   }
 
   /// The files of `root`, which is created when it is missing. Its name is durable afterwards.
-  public static LocalDirectory at(Path root) throws IOException {
+  public static LocalDirectory openOrCreate(Path root) throws IOException {
     if (Files.isDirectory(root)) {
-      forceName(root);
+      syncParent(root);
     } else {
-      createFolders(root);
+      createDirectories(root);
     }
     return new LocalDirectory(root);
   }
 
   /// A process that was killed may have made the folder and not synced its name. In a parent that
   /// can't be read it was made by somebody else.
-  private static void forceName(Path directory) throws IOException {
+  private static void syncParent(Path directory) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (parent != null && Files.isReadable(parent)) {
       force(parent);
     }
   }
 
-  private static void createFolders(Path directory) throws IOException {
+  private static void createDirectories(Path directory) throws IOException {
     if (Files.isDirectory(directory)) {
       return;
     }
     Path parent = directory.toAbsolutePath().getParent();
     if (parent != null) {
-      createFolders(parent);
+      createDirectories(parent);
     }
     try {
       Files.createDirectory(directory);
@@ -67,17 +67,17 @@ public final class LocalDirectory implements FileDirectory {
   }
 
   @Override
-  public FileDirectory folder(String name) throws IOException {
-    return at(root.resolve(name));
+  public FileDirectory subdirectory(String name) throws IOException {
+    return openOrCreate(root.resolve(name));
   }
 
   @Override
-  public String describe(String name) {
+  public String pathOf(String name) {
     return root.resolve(name).toString();
   }
 
   @Override
-  public List<String> names() throws IOException {
+  public List<String> listFiles() throws IOException {
     List<String> names = new ArrayList<>();
     try (Stream<Path> files = Files.list(root)) {
       files.filter(Files::isRegularFile).forEach(file -> names.add(file.getFileName().toString()));
@@ -87,7 +87,7 @@ public final class LocalDirectory implements FileDirectory {
 
   @Override
   public FileHandle create(String name) throws IOException {
-    return new DiskFile(
+    return new LocalFile(
         FileChannel.open(
             root.resolve(name),
             StandardOpenOption.CREATE_NEW,
@@ -97,7 +97,7 @@ public final class LocalDirectory implements FileDirectory {
 
   @Override
   public FileHandle open(String name) throws IOException {
-    return new DiskFile(
+    return new LocalFile(
         FileChannel.open(root.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE));
   }
 
@@ -107,11 +107,11 @@ public final class LocalDirectory implements FileDirectory {
   }
 
   @Override
-  public void forceFolder() throws IOException {
+  public void sync() throws IOException {
     force(root);
   }
 
-  private record DiskFile(FileChannel channel) implements FileHandle {
+  private record LocalFile(FileChannel channel) implements FileHandle {
     @Override
     public long size() throws IOException {
       return channel.size();
@@ -124,9 +124,9 @@ public final class LocalDirectory implements FileDirectory {
 
     @Override
     public void write(ByteBuffer source, long position) throws IOException {
-      long at = position;
+      long offset = position;
       while (source.hasRemaining()) {
-        at += channel.write(source, at);
+        offset += channel.write(source, offset);
       }
     }
 

@@ -122,7 +122,7 @@ public final class ClusterNode implements AutoCloseable {
     process.lost().whenComplete((_, cause) -> lost.completeExceptionally(cause));
     if (roles.contains(Role.STREAMING_NODE)) {
       WalBackend wal = engines.wal();
-      await(wal.reach(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
+      await(wal.checkReachable(Duration.ofSeconds(STARTUP_TIMEOUT_SECONDS)), "the WAL");
       runtime.monitorWal(wal);
     }
     await(process.start(internalAddress), "the cluster");

@@ -23,7 +23,7 @@ public final class PrivateDirectory {
   /// use keeps its mode, which an operator may have chosen. File systems without POSIX permissions
   /// keep their defaults.
   public static void create(Path directory) throws IOException {
-    LocalDirectory.at(directory);
+    LocalDirectory.openOrCreate(directory);
     if (!directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       return;
     }

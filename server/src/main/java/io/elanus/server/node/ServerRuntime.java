@@ -307,7 +307,7 @@ final class ServerRuntime implements AutoCloseable {
   /// Probes the WAL periodically and reports the result through [#health].
   void monitorWal(WalBackend wal) {
     SystemThreads running = threads();
-    wal.reach(WAL_PROBE_INTERVAL)
+    wal.checkReachable(WAL_PROBE_INTERVAL)
         .whenComplete((_, failure) -> {
           walFailure = failure == null ? null : WireStatus.classify(failure);
           running

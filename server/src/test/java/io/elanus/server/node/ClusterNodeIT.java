@@ -316,7 +316,7 @@ class ClusterNodeIT {
   }
 
   private List<String> paths(String name) {
-    return traces.named(name).stream().map(RecordedTraces.Recorded::path).distinct().toList();
+    return traces.named(name).stream().map(RecordedTraces.RecordedSpan::path).distinct().toList();
   }
 
   @Test
@@ -400,7 +400,7 @@ class ClusterNodeIT {
     }
 
     @Override
-    public CompletableFuture<Void> reach(Duration limit) {
+    public CompletableFuture<Void> checkReachable(Duration limit) {
       return probes.getAndIncrement() == 0
           ? CompletableFuture.completedFuture(null)
           : CompletableFuture.failedFuture(

@@ -48,13 +48,13 @@ class TracingIT {
       assertThat(Sdk.nearest(client.client(), "traced", new float[] {1, 0}, 1)).hasSize(1);
     }
 
-    assertThat(traces.spans().stream().map(RecordedTraces.Recorded::path).distinct())
+    assertThat(traces.spans().stream().map(RecordedTraces.RecordedSpan::path).distinct())
         .contains(
             "Proxy-CreateCollection/wal.broadcast/wal.append/wal.appendimpl",
             "Proxy-CreateCollection/wal.broadcast/wal.bc_callback",
             "Proxy-Upsert/wal.txn/wal.append/wal.appendimpl",
             "Proxy-Search/Delegator-Search");
-    assertThat(traces.named("Proxy-Search")).allMatch(RecordedTraces.Recorded::isEnded);
+    assertThat(traces.named("Proxy-Search")).allMatch(RecordedTraces.RecordedSpan::isEnded);
     assertThat(slowLog.list)
         .isNotEmpty()
         .allSatisfy(line ->

@@ -181,8 +181,8 @@ final class SimStandalone implements Deployment {
     switch (faults.nextInt(4)) {
       case 0 -> disk.failForces(1 + faults.nextInt(3));
       case 1 -> {
-        disk.leaveRoomFor(faults.nextInt(3_000));
-        scheduler.after(faults.nextInt(1_000) * 1_000_000L, disk::makeRoom);
+        disk.limitFreeSpace(faults.nextInt(3_000));
+        scheduler.after(faults.nextInt(1_000) * 1_000_000L, disk::clearSpaceLimit);
       }
       default -> changesUntilCut = faults.nextInt(60);
     }
@@ -192,7 +192,7 @@ final class SimStandalone implements Deployment {
   public void mend() {
     changesUntilCut = -1;
     disk.failForces(0);
-    disk.makeRoom();
+    disk.clearSpaceLimit();
   }
 
   @Override

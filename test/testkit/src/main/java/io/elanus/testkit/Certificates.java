@@ -19,7 +19,7 @@ public final class Certificates {
   private static final String PASSWORD = "changeit";
   private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
 
-  private final Path folder;
+  private final Path directory;
   private final Path store;
 
   /// Where a certificate and its key are.
@@ -27,24 +27,25 @@ public final class Certificates {
 
   /// Makes the authority.
   public Certificates(Path directory) {
-    this.folder = directory;
+    this.directory = directory;
     this.store = directory.resolve("store.p12");
-    make("authority", "EC", "-ext", "bc:c");
+    generate("authority", "EC", "-ext", "bc:c");
   }
 
   /// The authority's certificate.
   public Path authority() {
-    return folder.resolve("authority.pem");
+    return directory.resolve("authority.pem");
   }
 
   /// A certificate for `localhost` and 127.0.0.1, signed by the authority.
   ///
   /// @param algorithm `EC`, `RSA` or `Ed25519`
   public Pair issue(String name, String algorithm) {
-    return make(name, algorithm, "-signer", "authority", "-ext", "san=dns:localhost,ip:127.0.0.1");
+    return generate(
+        name, algorithm, "-signer", "authority", "-ext", "san=dns:localhost,ip:127.0.0.1");
   }
 
-  private Pair make(String name, String algorithm, String... more) {
+  private Pair generate(String name, String algorithm, String... extraArguments) {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -66,16 +67,16 @@ public final class Certificates {
                 "CN=" + name,
                 "-keyalg",
                 algorithm));
-    command.addAll(List.of(more));
+    command.addAll(List.of(extraArguments));
     if (algorithm.equals("RSA")) {
       command.addAll(List.of("-keysize", "2048")); // The default size takes seconds.
     }
-    Pair pair = new Pair(folder.resolve(name + ".pem"), folder.resolve(name + ".key"));
+    Pair pair = new Pair(directory.resolve(name + ".pem"), directory.resolve(name + ".key"));
     try {
       Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
       if (process.waitFor() != 0) {
-        throw new IllegalStateException(said);
+        throw new IllegalStateException(output);
       }
       KeyStore keys = KeyStore.getInstance("PKCS12");
       try (InputStream in = Files.newInputStream(store)) {

@@ -7,14 +7,14 @@ import org.jspecify.annotations.Nullable;
 /// A real etcd for tests, a process of its own on free ports of this machine: the program that
 /// `ELANUS_ETCD` names, or `etcd` on the path. Tests fail where there is none.
 public final class EtcdServer implements AutoCloseable {
-  private final Path folder;
+  private final Path directory;
   private final String program;
   private final int clientPort;
   private final int peerPort;
   private @Nullable Process process;
 
   private EtcdServer(Path directory, String program) throws IOException {
-    this.folder = directory;
+    this.directory = directory;
     this.program = program;
     this.clientPort = ServerProcesses.freePort();
     this.peerPort = ServerProcesses.freePort();
@@ -22,7 +22,8 @@ public final class EtcdServer implements AutoCloseable {
 
   /// Starts one that keeps its data in `directory`.
   public static EtcdServer start(Path directory) throws IOException, InterruptedException {
-    String program = ServerProcesses.program("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
+    String program =
+        ServerProcesses.findProgram("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
     EtcdServer server = new EtcdServer(directory, program);
     server.start();
     return server;
@@ -31,12 +32,12 @@ public final class EtcdServer implements AutoCloseable {
   /// Starts it again after [#kill], on the same port with the same data.
   public void start() throws IOException, InterruptedException {
     String peers = "http://" + ServerProcesses.HOST + ":" + peerPort;
-    Path output = folder.resolve("etcd.log");
+    Path output = directory.resolve("etcd.log");
     Process started =
         new ProcessBuilder(
                 program,
                 "--name=one",
-                "--data-dir=" + folder.resolve("etcd"),
+                "--data-dir=" + directory.resolve("etcd"),
                 "--listen-client-urls=http://" + endpoint(),
                 "--advertise-client-urls=http://" + endpoint(),
                 "--listen-peer-urls=" + peers,

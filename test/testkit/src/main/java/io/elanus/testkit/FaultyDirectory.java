@@ -46,7 +46,7 @@ public final class FaultyDirectory implements FileDirectory {
   /// An unsynced change of a file's content; `bytes` null means a cut to `position`.
   private record Change(long position, byte @Nullable [] bytes) {}
 
-  private static final class Node {
+  private static final class Inode {
     byte[] content = new byte[0];
     byte[] synced = new byte[0];
     final List<Change> pending = new ArrayList<>();
@@ -73,9 +73,9 @@ public final class FaultyDirectory implements FileDirectory {
   }
 
   private static final class Disk {
-    final TreeMap<String, Node> names = new TreeMap<>();
-    final TreeMap<String, Node> syncedNames = new TreeMap<>();
-    long room = Long.MAX_VALUE;
+    final TreeMap<String, Inode> names = new TreeMap<>();
+    final TreeMap<String, Inode> syncedNames = new TreeMap<>();
+    long freeBytes = Long.MAX_VALUE;
     int failForces;
     int failTruncates;
     int failCreates;
@@ -93,22 +93,22 @@ public final class FaultyDirectory implements FileDirectory {
   }
 
   /// Ends the process or the machine: every open handle is dead, content is what survived.
-  public void crash(Crash how, Rng rng) {
+  public void crash(Crash mode, Rng rng) {
     synchronized (disk) {
       disk.generation++;
       disk.failForces = 0;
       disk.failTruncates = 0;
       disk.failCreates = 0;
-      if (how == Crash.PROCESS) {
+      if (mode == Crash.PROCESS) {
         return;
       }
-      boolean tear = how == Crash.TEAR_UNSYNCED;
-      Map<String, Node> after = survivingNames(tear, rng);
+      boolean tear = mode == Crash.TEAR_UNSYNCED;
+      Map<String, Inode> after = survivingNames(tear, rng);
       disk.names.clear();
       disk.names.putAll(after);
       disk.syncedNames.clear();
       disk.syncedNames.putAll(after);
-      for (Node node : after.values()) {
+      for (Inode node : after.values()) {
         node.content = tear ? torn(node, rng) : node.synced;
         node.synced = node.content.clone();
         node.pending.clear();
@@ -116,8 +116,8 @@ public final class FaultyDirectory implements FileDirectory {
     }
   }
 
-  private Map<String, Node> survivingNames(boolean tear, Rng rng) {
-    TreeMap<String, Node> after = new TreeMap<>(disk.syncedNames);
+  private Map<String, Inode> survivingNames(boolean tear, Rng rng) {
+    TreeMap<String, Inode> after = new TreeMap<>(disk.syncedNames);
     if (!tear) {
       return after;
     }
@@ -134,7 +134,7 @@ public final class FaultyDirectory implements FileDirectory {
     return after;
   }
 
-  private static byte[] torn(Node node, Rng rng) {
+  private static byte[] torn(Inode node, Rng rng) {
     byte[] content = node.synced.clone();
     for (Change change : node.pending) {
       byte[] bytes = change.bytes();
@@ -144,28 +144,28 @@ public final class FaultyDirectory implements FileDirectory {
         }
         continue;
       }
-      for (int at = 0; at < bytes.length; ) {
-        long start = change.position() + at;
-        int length = (int) Math.min(bytes.length - at, SECTOR_BYTES - start % SECTOR_BYTES);
+      for (int offset = 0; offset < bytes.length; ) {
+        long start = change.position() + offset;
+        int length = (int) Math.min(bytes.length - offset, SECTOR_BYTES - start % SECTOR_BYTES);
         if (rng.nextInt(3) > 0) {
-          content = applied(content, start, Arrays.copyOfRange(bytes, at, at + length));
+          content = applied(content, start, Arrays.copyOfRange(bytes, offset, offset + length));
         }
-        at += length;
+        offset += length;
       }
     }
     return content;
   }
 
   /// Writes beyond `bytes` more bytes fail as on a full disk, after a part of them was written.
-  public void leaveRoomFor(long bytes) {
+  public void limitFreeSpace(long bytes) {
     synchronized (disk) {
-      disk.room = bytes;
+      disk.freeBytes = bytes;
     }
   }
 
   /// The disk has room again.
-  public void makeRoom() {
-    leaveRoomFor(Long.MAX_VALUE);
+  public void clearSpaceLimit() {
+    limitFreeSpace(Long.MAX_VALUE);
   }
 
   /// The next `count` syncs of file content fail.
@@ -212,7 +212,7 @@ public final class FaultyDirectory implements FileDirectory {
   /// Replaces a file's content, synced.
   public void setContent(String filePath, byte[] content) {
     synchronized (disk) {
-      Node node = node(filePath);
+      Inode node = node(filePath);
       node.content = content.clone();
       node.force();
     }
@@ -224,7 +224,7 @@ public final class FaultyDirectory implements FileDirectory {
     setContent(filePath, content);
   }
 
-  public void cut(String filePath, int size) {
+  public void truncate(String filePath, int size) {
     setContent(filePath, Arrays.copyOf(content(filePath), size));
   }
 
@@ -235,8 +235,8 @@ public final class FaultyDirectory implements FileDirectory {
     }
   }
 
-  private Node node(String filePath) {
-    Node node = disk.names.get(filePath);
+  private Inode node(String filePath) {
+    Inode node = disk.names.get(filePath);
     if (node == null) {
       throw new IllegalArgumentException("no file " + filePath + " among " + disk.names.keySet());
     }
@@ -244,17 +244,17 @@ public final class FaultyDirectory implements FileDirectory {
   }
 
   @Override
-  public FileDirectory folder(String name) {
+  public FileDirectory subdirectory(String name) {
     return new FaultyDirectory(disk, path + name + "/");
   }
 
   @Override
-  public String describe(String name) {
+  public String pathOf(String name) {
     return path + name;
   }
 
   @Override
-  public List<String> names() {
+  public List<String> listFiles() {
     synchronized (disk) {
       List<String> names = new ArrayList<>();
       for (String name : disk.names.keySet()) {
@@ -277,7 +277,7 @@ public final class FaultyDirectory implements FileDirectory {
       if (disk.names.containsKey(path + name)) {
         throw new FileAlreadyExistsException(path + name);
       }
-      Node node = new Node();
+      Inode node = new Inode();
       disk.names.put(path + name, node);
       return new Handle(disk, node);
     }
@@ -286,7 +286,7 @@ public final class FaultyDirectory implements FileDirectory {
   @Override
   public FileHandle open(String name) throws IOException {
     synchronized (disk) {
-      Node node = disk.names.get(path + name);
+      Inode node = disk.names.get(path + name);
       if (node == null) {
         throw new NoSuchFileException(path + name);
       }
@@ -303,29 +303,31 @@ public final class FaultyDirectory implements FileDirectory {
   }
 
   @Override
-  public void forceFolder() {
+  public void sync() {
     synchronized (disk) {
       disk.beforeChange.run();
-      disk.syncedNames.keySet().removeIf(name -> isHere(name) && !disk.names.containsKey(name));
+      disk.syncedNames
+          .keySet()
+          .removeIf(name -> isDirectChild(name) && !disk.names.containsKey(name));
       disk.names.forEach((name, node) -> {
-        if (isHere(name)) {
+        if (isDirectChild(name)) {
           disk.syncedNames.put(name, node);
         }
       });
     }
   }
 
-  private boolean isHere(String name) {
+  private boolean isDirectChild(String name) {
     return name.startsWith(path) && name.indexOf('/', path.length()) < 0;
   }
 
   private static final class Handle implements FileHandle {
     private final Disk disk;
-    private final Node node;
+    private final Inode node;
     private final long generation;
     private boolean closed;
 
-    Handle(Disk disk, Node node) {
+    Handle(Disk disk, Inode node) {
       this.disk = disk;
       this.node = node;
       this.generation = disk.generation;
@@ -364,11 +366,11 @@ public final class FaultyDirectory implements FileDirectory {
         check();
         disk.beforeChange.run();
         long growth = Math.max(0, position + source.remaining() - node.content.length);
-        int fits = (int) Math.max(0, source.remaining() - Math.max(0, growth - disk.room));
+        int fits = (int) Math.max(0, source.remaining() - Math.max(0, growth - disk.freeBytes));
         byte[] bytes = new byte[fits];
         source.get(bytes);
-        if (disk.room != Long.MAX_VALUE) {
-          disk.room -= Math.min(growth, disk.room);
+        if (disk.freeBytes != Long.MAX_VALUE) {
+          disk.freeBytes -= Math.min(growth, disk.freeBytes);
         }
         node.apply(new Change(position, bytes));
         if (source.hasRemaining()) {

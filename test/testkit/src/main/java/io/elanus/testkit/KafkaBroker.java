@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 public final class KafkaBroker implements AutoCloseable {
   private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 
-  private final Path folder;
+  private final Path directory;
   private final int port;
   private final int controllerPort;
   private @Nullable Process process;
 
   private KafkaBroker(Path directory) throws IOException {
-    this.folder = directory;
+    this.directory = directory;
     this.port = ServerProcesses.freePort();
     this.controllerPort = ServerProcesses.freePort();
   }
@@ -42,7 +42,7 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private Path settings() {
-    return folder.resolve("server.properties");
+    return directory.resolve("server.properties");
   }
 
   private Path writeSettings() throws IOException {
@@ -70,7 +70,7 @@ public final class KafkaBroker implements AutoCloseable {
                 + controllerPort,
             "controller.listener.names=CONTROLLER",
             "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT",
-            "log.dirs=" + folder.resolve("logs"),
+            "log.dirs=" + directory.resolve("logs"),
             "default.replication.factor=1",
             "offsets.topic.replication.factor=1",
             "offsets.topic.num.partitions=2",
@@ -99,7 +99,7 @@ public final class KafkaBroker implements AutoCloseable {
     command.addAll(List.of(arguments));
     return new ProcessBuilder(command)
         .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.appendTo(folder.resolve("kafka.log").toFile()))
+        .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve("kafka.log").toFile()))
         .start();
   }
 
@@ -107,7 +107,7 @@ public final class KafkaBroker implements AutoCloseable {
   public void start() throws IOException, InterruptedException {
     Process started = run("kafka.Kafka", settings().toString());
     process = started;
-    ServerProcesses.awaitListening(started, port, folder.resolve("kafka.log"));
+    ServerProcesses.awaitListening(started, port, directory.resolve("kafka.log"));
   }
 
   /// `host:port` for clients.

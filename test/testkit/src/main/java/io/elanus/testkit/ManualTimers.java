@@ -31,13 +31,13 @@ public final class ManualTimers implements Timers {
   @Override
   public synchronized Cancellable after(Duration delay, Executor executor, Runnable task) {
     long now = clock.nanoTime();
-    long at;
+    long dueNanos;
     try {
-      at = Math.addExact(now, Math.max(0, delay.toNanos()));
+      dueNanos = Math.addExact(now, Math.max(0, delay.toNanos()));
     } catch (ArithmeticException e) {
-      at = Long.MAX_VALUE;
+      dueNanos = Long.MAX_VALUE;
     }
-    Key key = new Key(at, ++lastNumber);
+    Key key = new Key(dueNanos, ++lastNumber);
     armed.put(key, new Armed(executor, task));
     return () -> cancel(key);
   }

@@ -18,23 +18,23 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: concurrent maps.
 public final class RecordedTraces implements Tracer {
-  private final AtomicLong numbers = new AtomicLong();
-  private final ConcurrentSkipListMap<Long, Recorded> spans = new ConcurrentSkipListMap<>();
+  private final AtomicLong spanIds = new AtomicLong();
+  private final ConcurrentSkipListMap<Long, RecordedSpan> spans = new ConcurrentSkipListMap<>();
 
   /// A step as recorded. `parent` is 0 for the first one of a trace.
-  public final class Recorded implements Span {
+  public final class RecordedSpan implements Span {
     private final long trace;
-    private final long number = numbers.incrementAndGet();
+    private final long id = spanIds.incrementAndGet();
     private final long parent;
     private final String name;
-    private final Map<String, Object> facts = new ConcurrentHashMap<>();
+    private final Map<String, Object> attributes = new ConcurrentHashMap<>();
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    private Recorded(long trace, long parent, String name) {
-      this.trace = trace == 0 ? number : trace;
+    private RecordedSpan(long trace, long parent, String name) {
+      this.trace = trace == 0 ? id : trace;
       this.parent = parent;
       this.name = name;
-      spans.put(number, this);
+      spans.put(id, this);
     }
 
     public String name() {
@@ -45,42 +45,42 @@ public final class RecordedTraces implements Tracer {
       return ended.get();
     }
 
-    public @Nullable Object fact(String key) {
-      return facts.get(key);
+    public @Nullable Object attribute(String key) {
+      return attributes.get(key);
     }
 
     /// The names from the trace's first step to this one: `a/b/c`.
     public String path() {
-      Recorded within = spans.get(parent);
-      return within == null ? name : within.path() + "/" + name;
+      RecordedSpan parentSpan = spans.get(parent);
+      return parentSpan == null ? name : parentSpan.path() + "/" + name;
     }
 
     @Override
     public Span child(String childName) {
-      return new Recorded(trace, number, childName);
+      return new RecordedSpan(trace, id, childName);
     }
 
     @Override
     public Span with(String key, String value) {
-      facts.put(key, value);
+      attributes.put(key, value);
       return this;
     }
 
     @Override
     public Span with(String key, long value) {
-      facts.put(key, value);
+      attributes.put(key, value);
       return this;
     }
 
     @Override
     public Span failed(Throwable cause) {
-      facts.put("error", String.valueOf(cause.getMessage()));
+      attributes.put("error", String.valueOf(cause.getMessage()));
       return this;
     }
 
     @Override
     public String traceparent() {
-      return String.format(Locale.ROOT, "00-%032x-%016x-01", trace, number);
+      return String.format(Locale.ROOT, "00-%032x-%016x-01", trace, id);
     }
 
     @Override
@@ -92,7 +92,7 @@ public final class RecordedTraces implements Tracer {
   @Override
   public Span begin(String name, @Nullable String traceparent) {
     return traceparent == null || traceparent.isEmpty()
-        ? new Recorded(0, 0, name)
+        ? new RecordedSpan(0, 0, name)
         : resume(traceparent).child(name);
   }
 
@@ -107,12 +107,12 @@ public final class RecordedTraces implements Tracer {
   }
 
   /// Every step, in the order in which they began.
-  public List<Recorded> spans() {
+  public List<RecordedSpan> spans() {
     return new ArrayList<>(spans.values());
   }
 
   /// The steps of this name.
-  public List<Recorded> named(String name) {
+  public List<RecordedSpan> named(String name) {
     return spans().stream().filter(span -> span.name().equals(name)).toList();
   }
 }

@@ -24,7 +24,7 @@ public final class S3Server implements AutoCloseable {
   /// Starts one that keeps its objects in `directory`.
   public static S3Server start(Path directory) throws IOException, InterruptedException {
     String program =
-        ServerProcesses.program(
+        ServerProcesses.findProgram(
             "ELANUS_VERSITYGW",
             "versitygw",
             "go install github.com/versity/versitygw/cmd/versitygw@v1.8.0");

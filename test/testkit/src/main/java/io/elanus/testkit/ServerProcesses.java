@@ -20,7 +20,7 @@ public final class ServerProcesses {
   static final String HOST = "127.0.0.1";
 
   /// A minute, in twentieths of a second.
-  private static final int START_TRIES = 1200;
+  private static final int START_ATTEMPTS = 1200;
 
   /// Systems give outgoing connections ports from 32768 on, or higher ones.
   private static final int FIRST_PORT = 20_000;
@@ -50,7 +50,7 @@ public final class ServerProcesses {
 
   /// The program that `variable` of the environment names, or the one called `name` on the path.
   /// Throws with `installHint` when there is none.
-  static String program(String variable, String name, String installHint) throws IOException {
+  static String findProgram(String variable, String name, String installHint) throws IOException {
     String named = System.getenv(variable);
     if (named != null) {
       return named;
@@ -69,7 +69,7 @@ public final class ServerProcesses {
   /// Waits until `process` listens on `port`; fails with what it said in `output` when it ends.
   static void awaitListening(Process process, int port, Path output)
       throws IOException, InterruptedException {
-    for (int i = 0; i < START_TRIES; i++) {
+    for (int i = 0; i < START_ATTEMPTS; i++) {
       try (Socket socket = new Socket()) {
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1000);
         return;

@@ -16,10 +16,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// [io.elanus.base.loop.Threads] without threads: tasks wait until the test pumps them, on the
-/// test's own thread, and time stands still until the test moves it. Without a seed tasks run in
-/// the order of arrival; with one, the next loop, pool or blocking task is drawn from it (each loop
-/// keeps its own order), so that one seed is one interleaving.
+/// [Threads] without threads: tasks wait until the test pumps them, on the test's own thread, and
+/// time stands still until the test moves it. Without a seed tasks run in the order of arrival;
+/// with one, the next loop, pool or blocking task is drawn from it (each loop keeps its own order),
+/// so that one seed is one interleaving.
 ///
 /// A task that throws fails the pump.
 ///
@@ -31,11 +31,11 @@ public final class TestThreads implements Threads {
 
   private final ManualClock clock = new ManualClock();
   private final ManualTimers timers = new ManualTimers(clock);
-  private final List<Source> sources = new ArrayList<>();
+  private final List<TaskQueue> sources = new ArrayList<>();
   private final @Nullable Rng rng;
   private long arrivals;
-  private long ran;
-  private @Nullable Source running;
+  private long tasksRun;
+  private @Nullable TaskQueue running;
 
   /// Tasks run in the order of arrival.
   public TestThreads() {
@@ -48,18 +48,18 @@ public final class TestThreads implements Threads {
   }
 
   /// A queue of tasks of which any order of execution that the real thing could have may be tried.
-  private final class Source implements Loop, WorkPool {
+  private final class TaskQueue implements Loop, WorkPool {
     private final String name;
     private final int bound;
-    private final int width;
+    private final int parallelism;
     private final boolean serial;
     private final ArrayDeque<Task> queue = new ArrayDeque<>();
     private boolean closed;
 
-    Source(String name, int bound, int width, boolean serial) {
+    TaskQueue(String name, int bound, int parallelism, boolean serial) {
       this.name = name;
       this.bound = bound;
-      this.width = width;
+      this.parallelism = parallelism;
       this.serial = serial;
     }
 
@@ -88,7 +88,7 @@ public final class TestThreads implements Threads {
 
     @Override
     public int threads() {
-      return width;
+      return parallelism;
     }
 
     @Override
@@ -138,25 +138,25 @@ public final class TestThreads implements Threads {
     }
   }
 
-  private void runFrom(Source source) {
+  private void runFrom(TaskQueue source) {
     Runnable task;
     synchronized (this) {
       task = source.take();
     }
-    Source outer = running;
+    TaskQueue outer = running;
     running = source;
     try {
       task.run();
     } finally {
       running = outer;
     }
-    if (++ran > TASK_LIMIT) {
+    if (++tasksRun > TASK_LIMIT) {
       throw new AssertionError("more than " + TASK_LIMIT + " tasks: a loop feeds itself");
     }
   }
 
-  private synchronized Source source(String name, int bound, int width, boolean serial) {
-    Source source = new Source(name, bound, width, serial);
+  private synchronized TaskQueue source(String name, int bound, int parallelism, boolean serial) {
+    TaskQueue source = new TaskQueue(name, bound, parallelism, serial);
     sources.add(source);
     return source;
   }
@@ -197,7 +197,7 @@ public final class TestThreads implements Threads {
 
   /// Runs one task; false when none waits.
   public boolean step() {
-    Source next = choose();
+    TaskQueue next = choose();
     if (next == null) {
       return false;
     }
@@ -205,10 +205,10 @@ public final class TestThreads implements Threads {
     return true;
   }
 
-  private synchronized @Nullable Source choose() {
-    List<Source> ready = new ArrayList<>();
-    Source oldest = null;
-    for (Source source : sources) {
+  private synchronized @Nullable TaskQueue choose() {
+    List<TaskQueue> ready = new ArrayList<>();
+    TaskQueue oldest = null;
+    for (TaskQueue source : sources) {
       Task head = source.queue.peekFirst();
       if (head == null) {
         continue;
@@ -233,10 +233,10 @@ public final class TestThreads implements Threads {
     } while (more);
   }
 
-  /// Moves time forward by `by`, stopping at each timer on the way to run what it starts.
-  public void advance(Duration by) {
+  /// Moves time forward by `duration`, stopping at each timer on the way to run what it starts.
+  public void advance(Duration duration) {
     pump();
-    long target = clock.nanoTime() + by.toNanos();
+    long target = clock.nanoTime() + duration.toNanos();
     while (true) {
       OptionalLong next = timers.nextAtNanos();
       if (next.isEmpty() || next.getAsLong() > target) {

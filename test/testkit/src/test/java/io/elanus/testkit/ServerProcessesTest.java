@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class ServerProcessesTest {
   @Test
-  void noOutgoingConnectionTakesAFreePort() throws IOException {
+  void freePortsAreBelowEphemeralRange() throws IOException {
     Path range = Path.of("/proc/sys/net/ipv4/ip_local_port_range");
     String ends = Files.readAllLines(range).getFirst();
     int firstOutgoing = Integer.parseInt(ends.split("\\s+", -1)[0]);
@@ -26,7 +26,7 @@ class ServerProcessesTest {
   }
 
   @Test
-  void skipsPortsThatSomebodyListensOn() throws IOException {
+  void skipsPortsInUse() throws IOException {
     int next = ServerProcesses.freePort() + 1;
     try (ServerSocket taken = new ServerSocket(next, 1, InetAddress.getLoopbackAddress())) {
       assertThat(ServerProcesses.freePort()).isNotEqualTo(taken.getLocalPort());
@@ -34,10 +34,10 @@ class ServerProcessesTest {
   }
 
   @Test
-  void aMissingProgramFailsWithAnInstallHint() {
+  void missingProgramFailsWithInstallHint() {
     assertThatIOException()
-        .isThrownBy(
-            () -> ServerProcesses.program("ELANUS_ABSENT", "elanus-absent", "apt-get install it"))
+        .isThrownBy(() ->
+            ServerProcesses.findProgram("ELANUS_ABSENT", "elanus-absent", "apt-get install it"))
         .withMessageContainingAll("elanus-absent", "$ELANUS_ABSENT", "apt-get install it");
   }
 }

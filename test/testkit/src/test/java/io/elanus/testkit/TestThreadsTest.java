@@ -36,7 +36,7 @@ class TestThreadsTest {
   }
 
   @Test
-  void aSeedIsOneInterleavingAndLoopsKeepTheirOrder() {
+  void seedDeterminesInterleavingAndLoopsStayOrdered() {
     TreeSet<String> traces = new TreeSet<>();
     for (int seed = 0; seed < 20; seed++) {
       List<String> first = interleaving(new TestThreads(new Rng(seed)));
@@ -49,7 +49,7 @@ class TestThreadsTest {
   }
 
   @Test
-  void loopKnowsWhenItRuns() {
+  void loopIsCurrentOnlyInsideItsTasks() {
     TestThreads threads = new TestThreads();
     Loop loop = threads.loop("a", 10);
     boolean[] inside = new boolean[1];
@@ -62,7 +62,7 @@ class TestThreadsTest {
   }
 
   @Test
-  void fullOrClosedQueuesRefuse() {
+  void fullOrClosedQueueRejectsTasks() {
     TestThreads threads = new TestThreads();
     Loop loop = threads.loop("a", 1);
     List<String> ran = new ArrayList<>();

@@ -17,28 +17,28 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: guarded by `lock`; used for one request at a time.
 final class ClientEpoch implements AutoCloseable {
   private static final long TTL_S = 60;
-  private static final ByteSequence NOTHING = EtcdKeys.bytes("");
+  private static final ByteSequence EMPTY_VALUE = EtcdKeys.bytes("");
 
   private final KV kv;
   private final Lease leases;
   private final ByteSequence key;
-  private final TxnPipeline.Timed timed;
+  private final TxnPipeline.RequestSender sender;
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private @Nullable Held held;
+  private @Nullable ActiveLease activeLease;
 
   @GuardedBy("lock")
   private long revision;
 
-  private record Held(long lease, CloseableClient keeper) {}
+  private record ActiveLease(long lease, CloseableClient keepAlive) {}
 
   /// @param key nobody else's
-  ClientEpoch(KV kv, Lease leases, ByteSequence key, TxnPipeline.Timed timed) {
+  ClientEpoch(KV kv, Lease leases, ByteSequence key, TxnPipeline.RequestSender sender) {
     this.kv = kv;
     this.leases = leases;
     this.key = key;
-    this.timed = timed;
+    this.sender = sender;
   }
 
   ByteSequence key() {
@@ -46,7 +46,7 @@ final class ClientEpoch implements AutoCloseable {
   }
 
   /// The next request writes the key first.
-  void renew() {
+  void invalidate() {
     synchronized (lock) {
       revision = 0;
     }
@@ -54,30 +54,32 @@ final class ClientEpoch implements AutoCloseable {
 
   /// What requests compare now.
   CompletableFuture<Long> revision() {
-    Held lease;
+    ActiveLease lease;
     synchronized (lock) {
       if (revision > 0) {
         return CompletableFuture.completedFuture(revision);
       }
-      lease = held;
+      lease = activeLease;
     }
     return lease == null
-        ? begin()
+        ? grantAndWrite()
         : write(lease)
             .exceptionallyCompose(failure -> {
-              if (!EtcdErrors.isNoLease(failure)) {
+              if (!EtcdErrors.isLeaseNotFound(failure)) {
                 return CompletableFuture.failedFuture(failure);
               }
-              forget(lease.lease); // It ran out while this process stood still.
-              return begin();
+              onLeaseLost(lease.lease); // It ran out while this process stood still.
+              return grantAndWrite();
             });
   }
 
-  private CompletableFuture<Long> begin() {
-    return timed.within(() -> leases.grant(TTL_S)).thenCompose(grant -> write(keep(grant.getID())));
+  private CompletableFuture<Long> grantAndWrite() {
+    return sender
+        .sendWithTimeout(() -> leases.grant(TTL_S))
+        .thenCompose(grant -> write(startKeepAlive(grant.getID())));
   }
 
-  private Held keep(long lease) {
+  private ActiveLease startKeepAlive(long lease) {
     StreamObserver<LeaseKeepAliveResponse> observer =
         new StreamObserver<>() {
           @Override
@@ -85,53 +87,53 @@ final class ClientEpoch implements AutoCloseable {
 
           @Override
           public void onError(Throwable failure) {
-            forget(lease);
+            onLeaseLost(lease);
           }
 
           @Override
           public void onCompleted() {
-            forget(lease);
+            onLeaseLost(lease);
           }
         };
-    Held now = new Held(lease, leases.keepAlive(lease, observer));
+    ActiveLease current = new ActiveLease(lease, leases.keepAlive(lease, observer));
     synchronized (lock) {
-      held = now;
+      activeLease = current;
     }
-    return now;
+    return current;
   }
 
-  private void forget(long lease) {
+  private void onLeaseLost(long lease) {
     synchronized (lock) {
-      if (held != null && held.lease == lease) {
-        held = null;
+      if (activeLease != null && activeLease.lease == lease) {
+        activeLease = null;
         revision = 0;
       }
     }
   }
 
-  private CompletableFuture<Long> write(Held lease) {
+  private CompletableFuture<Long> write(ActiveLease lease) {
     PutOption option = PutOption.builder().withLeaseId(lease.lease).build();
-    return timed
-        .within(() -> kv.put(key, NOTHING, option))
+    return sender
+        .sendWithTimeout(() -> kv.put(key, EMPTY_VALUE, option))
         .thenApply(written -> {
-          long now = written.getHeader().getRevision();
+          long current = written.getHeader().getRevision();
           synchronized (lock) {
-            revision = now;
+            revision = current;
           }
-          return now;
+          return current;
         });
   }
 
   /// Removes the key, as far as etcd can be reached.
   @Override
   public void close() {
-    Held lease;
+    ActiveLease lease;
     synchronized (lock) {
-      lease = held;
-      held = null;
+      lease = activeLease;
+      activeLease = null;
     }
     if (lease != null) {
-      lease.keeper.close();
+      lease.keepAlive.close();
       leases.revoke(lease.lease);
     }
   }

@@ -56,7 +56,7 @@ public record EtcdConfig(
   }
 
   /// The same with other endpoints and another root.
-  public EtcdConfig at(String otherEndpoints, String otherRoot) {
+  public EtcdConfig withLocation(String otherEndpoints, String otherRoot) {
     return new EtcdConfig(
         otherEndpoints,
         otherRoot,

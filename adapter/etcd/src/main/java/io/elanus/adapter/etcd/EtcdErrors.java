@@ -17,27 +17,27 @@ final class EtcdErrors {
     return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the metadata store is closed");
   }
 
-  static DbException late(String endpoints, Object limit) {
+  static DbException timedOut(String endpoints, Object timeout) {
     return DbException.described(
-            ErrorCode.IO_FAILED, "etcd at " + endpoints + " did not answer within " + limit)
+            ErrorCode.IO_FAILED, "etcd at " + endpoints + " did not answer within " + timeout)
         .asRetriable();
   }
 
   /// The error that callers see.
-  static DbException of(Throwable failure) {
+  static DbException translate(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     if (cause instanceof DbException known) {
       return known;
     }
-    String text = "etcd: " + cause.getMessage();
+    String message = "etcd: " + cause.getMessage();
     ErrorCode code = ErrorCode.IO_FAILED;
-    if (isNoLease(cause)) {
+    if (isLeaseNotFound(cause)) {
       code = ErrorCode.IO_KEY_NOT_FOUND;
-    } else if (text.contains("too large") || text.contains("too many operations")) {
+    } else if (message.contains("too large") || message.contains("too many operations")) {
       code = ErrorCode.PARAMETER_TOO_LARGE;
     }
-    DbException error = DbException.described(code, text).causedBy(cause);
-    return isRefused(cause) ? error : error.asRetriable();
+    DbException error = DbException.described(code, message).causedBy(cause);
+    return isRejected(cause) ? error : error.asRetriable();
   }
 
   /// gRPC's code of an error; the library's own exceptions use the same names.
@@ -48,14 +48,14 @@ final class EtcdErrors {
         : Status.fromThrowable(cause).getCode();
   }
 
-  static boolean isNoLease(Throwable failure) {
+  static boolean isLeaseNotFound(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return codeOf(cause) == Status.Code.NOT_FOUND
         || String.valueOf(cause.getMessage()).contains("requested lease not found");
   }
 
   /// Whether etcd looked at the request and changed nothing.
-  static boolean isRefused(Throwable failure) {
+  static boolean isRejected(Throwable failure) {
     return switch (codeOf(failure)) {
       case NOT_FOUND, INVALID_ARGUMENT, PERMISSION_DENIED, UNAUTHENTICATED, FAILED_PRECONDITION ->
           true;

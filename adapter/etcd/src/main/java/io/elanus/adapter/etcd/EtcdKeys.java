@@ -30,27 +30,27 @@ final class EtcdKeys {
     return ByteSequence.from(value);
   }
 
-  ByteSequence of(String key) {
+  ByteSequence encode(String key) {
     return bytes(root + key);
   }
 
-  ByteSequence from(KeyRange range) {
-    return of(range.from());
+  ByteSequence rangeStart(KeyRange range) {
+    return encode(range.from());
   }
 
   /// First key behind the range.
-  ByteSequence end(KeyRange range) {
+  ByteSequence rangeEnd(KeyRange range) {
     String to = range.to();
-    return to == null ? end : of(to);
+    return to == null ? end : encode(to);
   }
 
-  String keyOf(ByteSequence stored) {
+  String decode(ByteSequence stored) {
     return stored.substring(rootBytes).toString(StandardCharsets.UTF_8);
   }
 
   KeyValue entry(io.etcd.jetcd.KeyValue stored) {
     return new KeyValue(
-        keyOf(stored.getKey()),
+        decode(stored.getKey()),
         stored.getValue().getBytes(),
         stored.getCreateRevision(),
         stored.getModRevision(),

@@ -35,8 +35,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The [io.elanus.engine.storage.meta.MetaStore] of a cluster: etcd, version 3.4 or later, through
-/// jetcd.
+/// The [MetaStore] of a cluster: etcd, version 3.4 or later, through jetcd.
 ///
 /// Transactions go through a [TxnPipeline], which keeps their order. Each request has a time limit;
 /// a transaction whose answer was lost fails with IO_FAILED, is never sent again by this class, and
@@ -48,9 +47,9 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 public final class EtcdMetaStore implements MetaStore {
   private static final Logger log = LoggerFactory.getLogger(EtcdMetaStore.class);
-  private static final int PAGE = 1000;
-  private static final int MAX_ANSWER_BYTES = 512 << 20;
-  private static final Duration PING_EVERY = Duration.ofSeconds(3);
+  private static final int PAGE_SIZE = 1000;
+  private static final int MAX_RESPONSE_BYTES = 512 << 20;
+  private static final Duration PING_INTERVAL = Duration.ofSeconds(3);
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(2);
 
   private final EtcdConfig config;
@@ -66,12 +65,13 @@ public final class EtcdMetaStore implements MetaStore {
     this.threads = threads;
     this.keys = new EtcdKeys(config.root());
     this.client = client;
-    String own =
+    String epochKey =
         config.rootPath() + "/clients/" + String.format(Locale.ROOT, "%016x", rng.nextLong());
-    TxnPipeline.Timed timed = this::within;
+    TxnPipeline.RequestSender sender = this::sendWithTimeout;
     this.epoch =
-        new ClientEpoch(client.getKVClient(), client.getLeaseClient(), EtcdKeys.bytes(own), timed);
-    this.txns = new TxnPipeline(client.getKVClient(), keys, epoch, timed);
+        new ClientEpoch(
+            client.getKVClient(), client.getLeaseClient(), EtcdKeys.bytes(epochKey), sender);
+    this.txns = new TxnPipeline(client.getKVClient(), keys, epoch, sender);
   }
 
   /// A store over the etcd that `config` names. Connecting is lazy: requests fail with IO_FAILED
@@ -82,8 +82,8 @@ public final class EtcdMetaStore implements MetaStore {
     ClientBuilder builder =
         Client.builder()
             .endpoints(config.uris())
-            .maxInboundMessageSize(MAX_ANSWER_BYTES)
-            .keepaliveTime(PING_EVERY)
+            .maxInboundMessageSize(MAX_RESPONSE_BYTES)
+            .keepaliveTime(PING_INTERVAL)
             .keepaliveTimeout(PING_TIMEOUT)
             .keepaliveWithoutCalls(true)
             .interceptor(new UnaryDeadlineInterceptor(config.requestTimeout()));
@@ -94,7 +94,7 @@ public final class EtcdMetaStore implements MetaStore {
   }
 
   /// The answer of `request`, with the errors of this interface, within the time limit.
-  private <T> CompletableFuture<T> within(Supplier<CompletableFuture<T>> request) {
+  private <T> CompletableFuture<T> sendWithTimeout(Supplier<CompletableFuture<T>> request) {
     if (closed) {
       return CompletableFuture.failedFuture(EtcdErrors.closed());
     }
@@ -107,7 +107,7 @@ public final class EtcdMetaStore implements MetaStore {
                 Runnable::run,
                 () ->
                     answer.completeExceptionally(
-                        EtcdErrors.late(config.endpoints(), config.requestTimeout())));
+                        EtcdErrors.timedOut(config.endpoints(), config.requestTimeout())));
     CompletableFuture<T> sent;
     try {
       sent = request.get();
@@ -125,9 +125,9 @@ public final class EtcdMetaStore implements MetaStore {
     return answer;
   }
 
-  private static <T> CompletableFuture<T> classified(CompletableFuture<T> answer) {
-    return answer.exceptionallyCompose(
-        failure -> CompletableFuture.failedFuture(EtcdErrors.of(failure)));
+  private static <T> CompletableFuture<T> translateErrors(CompletableFuture<T> result) {
+    return result.exceptionallyCompose(
+        failure -> CompletableFuture.failedFuture(EtcdErrors.translate(failure)));
   }
 
   @Override
@@ -137,28 +137,29 @@ public final class EtcdMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<RangeResult> range(KeyRange range, int limit) {
-    return page(range, limit, new ArrayList<>(), 0);
+    return readPages(range, limit, new ArrayList<>(), 0);
   }
 
-  private CompletableFuture<RangeResult> page(
+  private CompletableFuture<RangeResult> readPages(
       KeyRange rest, int limit, List<KeyValue> found, long revision) {
-    int size = Math.min(PAGE, limit - found.size());
+    int size = Math.min(PAGE_SIZE, limit - found.size());
     GetOption option =
         GetOption.builder()
-            .withRange(keys.end(rest))
+            .withRange(keys.rangeEnd(rest))
             .withLimit(size)
             .withRevision(revision)
             .build();
     CompletableFuture<GetResponse> read =
-        within(() -> client.getKVClient().get(keys.from(rest), option));
-    return classified(read)
+        sendWithTimeout(() -> client.getKVClient().get(keys.rangeStart(rest), option));
+    return translateErrors(read)
         .thenCompose(response -> {
           response.getKvs().forEach(entry -> found.add(keys.entry(entry)));
-          long at = revision > 0 ? revision : response.getHeader().getRevision();
+          long readRevision = revision > 0 ? revision : response.getHeader().getRevision();
           if (!response.isMore() || found.size() >= limit) {
-            return CompletableFuture.completedFuture(new RangeResult(found, at, response.isMore()));
+            return CompletableFuture.completedFuture(
+                new RangeResult(found, readRevision, response.isMore()));
           }
-          return page(rest.after(found.getLast().key()), limit, found, at);
+          return readPages(rest.after(found.getLast().key()), limit, found, readRevision);
         });
   }
 
@@ -181,21 +182,21 @@ public final class EtcdMetaStore implements MetaStore {
   public CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener) {
     KeyRange range = KeyRange.prefix(prefix);
     WatchOption.Builder option =
-        WatchOption.builder().withRange(keys.end(range)).withCreateNotify(true);
+        WatchOption.builder().withRange(keys.rangeEnd(range)).withCreateNotify(true);
     EtcdWatch watch =
         new EtcdWatch(
             keys,
             new WatchQueue(executor, listener),
-            (revision, to) ->
+            (revision, attempt) ->
                 client
                     .getWatchClient()
-                    .watch(keys.from(range), option.withRevision(revision).build(), to));
+                    .watch(keys.rangeStart(range), option.withRevision(revision).build(), attempt));
     CompletableFuture<Watch> started =
-        within(() -> {
-          watch.run(0);
+        sendWithTimeout(() -> {
+          watch.start(0);
           return watch.started();
         });
-    return classified(started)
+    return translateErrors(started)
         .whenComplete((_, failure) -> {
           if (failure != null) {
             watch.close();
@@ -209,24 +210,25 @@ public final class EtcdMetaStore implements MetaStore {
       return CompletableFuture.failedFuture(DbException.invalid("lease time", "above zero", ttl));
     }
     long seconds = ttl.plusSeconds(1).minusNanos(1).toSeconds();
-    return classified(within(() -> client.getLeaseClient().grant(seconds)))
+    return translateErrors(sendWithTimeout(() -> client.getLeaseClient().grant(seconds)))
         .thenApply(grant -> new LeaseId(grant.getID()));
   }
 
   @Override
   public CompletableFuture<Void> keepAlive(LeaseId lease) {
-    return classified(within(() -> client.getLeaseClient().keepAliveOnce(lease.value())))
+    return translateErrors(
+            sendWithTimeout(() -> client.getLeaseClient().keepAliveOnce(lease.value())))
         .thenAccept(_ -> {});
   }
 
   @Override
   public CompletableFuture<Void> revokeLease(LeaseId lease) {
-    return within(() -> client.getLeaseClient().revoke(lease.value()))
+    return sendWithTimeout(() -> client.getLeaseClient().revoke(lease.value()))
         .thenAccept(_ -> {})
         .exceptionallyCompose(failure ->
-            EtcdErrors.isNoLease(failure)
+            EtcdErrors.isLeaseNotFound(failure)
                 ? CompletableFuture.completedFuture(null)
-                : CompletableFuture.failedFuture(EtcdErrors.of(failure)));
+                : CompletableFuture.failedFuture(EtcdErrors.translate(failure)));
   }
 
   @Override

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 final class EtcdWatch implements Watch {
   private final EtcdKeys keys;
   private final WatchQueue queue;
-  private final Begin begin;
+  private final WatchStarter starter;
   private final CompletableFuture<Watch> started = new CompletableFuture<>();
   private volatile io.etcd.jetcd.Watch.@Nullable Watcher watcher;
   private volatile @Nullable Attempt current;
@@ -29,16 +29,16 @@ final class EtcdWatch implements Watch {
   private volatile boolean closed;
   private long seenRevision;
 
-  EtcdWatch(EtcdKeys keys, WatchQueue queue, Begin begin) {
+  EtcdWatch(EtcdKeys keys, WatchQueue queue, WatchStarter starter) {
     this.keys = keys;
     this.queue = queue;
-    this.begin = begin;
+    this.starter = starter;
   }
 
   /// Begins to watch at a revision, 0 for the present one.
   @FunctionalInterface
-  interface Begin {
-    io.etcd.jetcd.Watch.Watcher at(long revision, io.etcd.jetcd.Watch.Listener listener);
+  interface WatchStarter {
+    io.etcd.jetcd.Watch.Watcher start(long revision, io.etcd.jetcd.Watch.Listener listener);
   }
 
   /// Completes once etcd has confirmed the watch.
@@ -46,10 +46,10 @@ final class EtcdWatch implements Watch {
     return started;
   }
 
-  void run(long revision) {
+  void start(long revision) {
     Attempt attempt = new Attempt();
     current = attempt;
-    io.etcd.jetcd.Watch.Watcher running = begin.at(revision, attempt);
+    io.etcd.jetcd.Watch.Watcher running = starter.start(revision, attempt);
     watcher = running;
     if (closed) {
       running.close();
@@ -61,26 +61,26 @@ final class EtcdWatch implements Watch {
     @Override
     public void onNext(WatchResponse response) {
       if (this == current) {
-        received(response);
+        onResponse(response);
       }
     }
 
     @Override
     public void onError(Throwable failure) {
       if (this == current) {
-        failed(failure);
+        onFailure(failure);
       }
     }
 
     @Override
     public void onCompleted() {
       if (this == current) {
-        end(DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "etcd ended the watch"));
+        terminate(DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "etcd ended the watch"));
       }
     }
   }
 
-  private void received(WatchResponse response) {
+  private void onResponse(WatchResponse response) {
     if (response.isCreatedNotify() && !started.isDone()) {
       startRevision = response.getHeader().getRevision();
       seenRevision = startRevision;
@@ -97,7 +97,7 @@ final class EtcdWatch implements Watch {
       if (event.getEventType() == EventType.PUT) {
         events.add(new WatchEvent.Updated(keys.entry(event.getKeyValue())));
       } else {
-        events.add(new WatchEvent.Deleted(keys.keyOf(event.getKeyValue().getKey()), revision));
+        events.add(new WatchEvent.Deleted(keys.decode(event.getKeyValue().getKey()), revision));
       }
     }
     seenRevision = last;
@@ -107,23 +107,24 @@ final class EtcdWatch implements Watch {
   }
 
   /// Told of lost connections too, behind which the library goes on by itself.
-  private void failed(Throwable failure) {
+  private void onFailure(Throwable failure) {
     Status.Code code = EtcdErrors.codeOf(failure);
     boolean resumes = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
     if (resumes || closed) {
       return;
     }
     if (started.isDone() && String.valueOf(failure.getMessage()).contains("channel closed")) {
-      run(seenRevision + 1); // A connection that broke while it was written to: no code of its own.
+      start(
+          seenRevision + 1); // A connection that broke while it was written to: no code of its own.
     } else {
-      end(EtcdErrors.of(failure));
+      terminate(EtcdErrors.translate(failure));
     }
   }
 
-  private void end(DbException why) {
-    started.completeExceptionally(why);
+  private void terminate(DbException reason) {
+    started.completeExceptionally(reason);
     if (!closed) {
-      queue.lose(why);
+      queue.fail(reason);
     }
   }
 

@@ -35,21 +35,21 @@ final class TxnBatch {
   private final Set<String> puts = new HashSet<>();
   private final List<KeyRange> deletes = new ArrayList<>();
   private long bytes;
-  private int widest;
+  private int maxOperations;
 
   TxnBatch(EtcdKeys keys) {
     this.keys = keys;
   }
 
   /// Takes `txn` in unless it has to wait for those before it.
-  boolean add(Txn txn) {
+  boolean tryAdd(Txn txn) {
     long size = sizeOf(txn);
-    int wide = Math.max(widest, operations(txn));
-    boolean fits = txns.size() + 1 + wide <= MAX_NESTED && bytes + size <= MAX_BYTES;
-    if (!txns.isEmpty() && (!fits || meets(txn))) {
+    int newMaxOperations = Math.max(maxOperations, operations(txn));
+    boolean fits = txns.size() + 1 + newMaxOperations <= MAX_NESTED && bytes + size <= MAX_BYTES;
+    if (!txns.isEmpty() && (!fits || conflictsWith(txn))) {
       return false;
     }
-    widest = wide;
+    maxOperations = newMaxOperations;
     txns.add(txn);
     bytes += size;
     txn.puts().forEach(put -> puts.add(put.key()));
@@ -73,7 +73,7 @@ final class TxnBatch {
     return size + 128L * txn.deletes().size();
   }
 
-  private boolean meets(Txn txn) {
+  private boolean conflictsWith(Txn txn) {
     for (Compare compare : txn.compares()) {
       if (isChanged(compare.key())) {
         return true;
@@ -108,11 +108,11 @@ final class TxnBatch {
     List<Op> then = new ArrayList<>();
     for (Put put : txn.puts()) {
       PutOption option = PutOption.builder().withLeaseId(put.lease().value()).build();
-      then.add(Op.put(keys.of(put.key()), EtcdKeys.bytes(put.value()), option));
+      then.add(Op.put(keys.encode(put.key()), EtcdKeys.bytes(put.value()), option));
     }
     for (Delete delete : txn.deletes()) {
-      DeleteOption option = DeleteOption.builder().withRange(keys.end(delete.range())).build();
-      then.add(Op.delete(keys.from(delete.range()), option));
+      DeleteOption option = DeleteOption.builder().withRange(keys.rangeEnd(delete.range())).build();
+      then.add(Op.delete(keys.rangeStart(delete.range()), option));
     }
     return Op.txn(compares.toArray(new Cmp[0]), then.toArray(new Op[0]), new Op[0]);
   }
@@ -120,22 +120,23 @@ final class TxnBatch {
   private void addTo(List<Cmp> compares, Compare compare) {
     switch (compare) {
       case Compare.Absent(String key) ->
-          compares.add(new Cmp(keys.of(key), Cmp.Op.EQUAL, CmpTarget.version(0)));
+          compares.add(new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.version(0)));
       case Compare.Exists(String key) -> compares.add(exists(key));
       case Compare.ModRevision(String key, long revision) -> {
         compares.add(exists(key));
-        compares.add(new Cmp(keys.of(key), Cmp.Op.EQUAL, CmpTarget.modRevision(revision)));
+        compares.add(new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.modRevision(revision)));
       }
       case Compare.CreateRevision(String key, long revision) -> {
         compares.add(exists(key));
-        compares.add(new Cmp(keys.of(key), Cmp.Op.EQUAL, CmpTarget.createRevision(revision)));
+        compares.add(new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.createRevision(revision)));
       }
       case Compare.Value(String key, byte[] value) ->
-          compares.add(new Cmp(keys.of(key), Cmp.Op.EQUAL, CmpTarget.value(EtcdKeys.bytes(value))));
+          compares.add(
+              new Cmp(keys.encode(key), Cmp.Op.EQUAL, CmpTarget.value(EtcdKeys.bytes(value))));
     }
   }
 
   private Cmp exists(String key) {
-    return new Cmp(keys.of(key), Cmp.Op.GREATER, CmpTarget.version(0));
+    return new Cmp(keys.encode(key), Cmp.Op.GREATER, CmpTarget.version(0));
   }
 }

@@ -30,41 +30,41 @@ final class TxnPipeline {
   private static final int MAX_WAITING = 65_536;
 
   /// What is sent and told apart from reads: requests with a time limit.
-  interface Timed {
-    <T> CompletableFuture<T> within(Supplier<CompletableFuture<T>> request);
+  interface RequestSender {
+    <T> CompletableFuture<T> sendWithTimeout(Supplier<CompletableFuture<T>> request);
   }
 
   private final KV kv;
   private final EtcdKeys keys;
   private final ClientEpoch epoch;
-  private final Timed timed;
+  private final RequestSender sender;
   private final Object lock = new Object();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
 
   @GuardedBy("lock")
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+  private final ArrayDeque<PendingTxn> waiting = new ArrayDeque<>();
 
   @GuardedBy("lock")
-  private boolean busy;
+  private boolean inFlight;
 
   @GuardedBy("lock")
   private boolean closed;
 
   /// So many of those that wait go alone, because a request that carried them was refused.
   @GuardedBy("lock")
-  private int alone;
+  private int unbatchedCount;
 
-  private record Waiting(Txn txn, CompletableFuture<TxnResult> answer) {}
+  private record PendingTxn(Txn txn, CompletableFuture<TxnResult> result) {}
 
-  TxnPipeline(KV kv, EtcdKeys keys, ClientEpoch epoch, Timed timed) {
+  TxnPipeline(KV kv, EtcdKeys keys, ClientEpoch epoch, RequestSender sender) {
     this.kv = kv;
     this.keys = keys;
     this.epoch = epoch;
-    this.timed = timed;
+    this.sender = sender;
   }
 
   CompletableFuture<TxnResult> submit(Txn txn) {
-    Waiting call = new Waiting(txn, new CompletableFuture<>());
+    PendingTxn call = new PendingTxn(txn, new CompletableFuture<>());
     synchronized (lock) {
       if (closed) {
         return CompletableFuture.failedFuture(EtcdErrors.closed());
@@ -75,20 +75,20 @@ final class TxnPipeline {
       }
       waiting.add(call);
     }
-    pump();
-    return call.answer;
+    sendNext();
+    return call.result;
   }
 
-  private void pump() {
-    List<Waiting> calls = new ArrayList<>();
+  private void sendNext() {
+    List<PendingTxn> calls = new ArrayList<>();
     TxnBatch batch = new TxnBatch(keys);
     synchronized (lock) {
-      if (busy) {
+      if (inFlight) {
         return;
       }
-      int most = alone > 0 ? 1 : Integer.MAX_VALUE;
-      for (Waiting next = waiting.peek();
-          next != null && calls.size() < most && batch.add(next.txn);
+      int max = unbatchedCount > 0 ? 1 : Integer.MAX_VALUE;
+      for (PendingTxn next = waiting.peek();
+          next != null && calls.size() < max && batch.tryAdd(next.txn);
           next = waiting.peek()) {
         calls.add(waiting.remove());
       }
@@ -98,25 +98,25 @@ final class TxnPipeline {
         }
         return;
       }
-      alone = Math.max(0, alone - 1);
-      busy = true;
+      unbatchedCount = Math.max(0, unbatchedCount - 1);
+      inFlight = true;
     }
     epoch
         .revision()
         .thenCompose(revision -> send(batch, revision))
         .whenComplete((response, failure) -> {
-          Runnable answers = settle(calls, response, failure);
+          Runnable completions = handleResponse(calls, response, failure);
           synchronized (lock) {
-            busy = false;
+            inFlight = false;
           }
-          pump();
-          answers.run();
+          sendNext();
+          completions.run();
         });
   }
 
   private CompletableFuture<TxnResponse> send(TxnBatch batch, long revision) {
     ByteSequence key = epoch.key();
-    return timed.within(() ->
+    return sender.sendWithTimeout(() ->
         kv.txn()
             .If(new Cmp(key, Cmp.Op.EQUAL, CmpTarget.modRevision(revision)))
             .Then(batch.operations())
@@ -124,39 +124,39 @@ final class TxnPipeline {
   }
 
   /// What the callers are to be told; those that have to go again are put back.
-  private Runnable settle(
-      List<Waiting> calls, @Nullable TxnResponse response, @Nullable Throwable failure) {
+  private Runnable handleResponse(
+      List<PendingTxn> calls, @Nullable TxnResponse response, @Nullable Throwable failure) {
     if (response != null && response.isSucceeded()) {
       long revision = response.getHeader().getRevision();
-      List<TxnResponse> each = response.getTxnResponses();
+      List<TxnResponse> responses = response.getTxnResponses();
       return () -> {
         for (int i = 0; i < calls.size(); i++) {
-          calls.get(i).answer.complete(new TxnResult(each.get(i).isSucceeded(), revision));
+          calls.get(i).result.complete(new TxnResult(responses.get(i).isSucceeded(), revision));
         }
       };
     }
     if (response != null) {
       // The epoch ended with its lease; nothing was applied.
-      epoch.renew();
-      putBack(calls, 0);
+      epoch.invalidate();
+      requeue(calls, 0);
       return () -> {};
     }
     Throwable cause = failure == null ? EtcdErrors.closed() : failure;
-    boolean rejected = EtcdErrors.isRefused(cause);
+    boolean rejected = EtcdErrors.isRejected(cause);
     if (!rejected) {
-      epoch.renew();
+      epoch.invalidate();
     } else if (calls.size() > 1) {
-      putBack(calls, calls.size());
+      requeue(calls, calls.size());
       return () -> {};
     }
-    DbException error = EtcdErrors.of(cause);
-    return () -> calls.forEach(call -> call.answer.completeExceptionally(error));
+    DbException error = EtcdErrors.translate(cause);
+    return () -> calls.forEach(call -> call.result.completeExceptionally(error));
   }
 
-  private void putBack(List<Waiting> calls, int one) {
+  private void requeue(List<PendingTxn> calls, int unbatched) {
     synchronized (lock) {
       calls.reversed().forEach(waiting::addFirst);
-      alone = one;
+      unbatchedCount = unbatched;
     }
   }
 
@@ -165,7 +165,7 @@ final class TxnPipeline {
     synchronized (lock) {
       closed = true;
     }
-    pump();
+    sendNext();
     return drained;
   }
 }

@@ -47,19 +47,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class EtcdMetaStoreTest extends PersistentMetaStoreContract {
-  @TempDir static Path folder = Path.of("unset");
+  @TempDir static Path directory = Path.of("unset");
 
   private static final long WAIT_S = 30;
   private static @Nullable EtcdServer server;
-  private static @Nullable SystemThreads stores;
+  private static @Nullable SystemThreads systemThreads;
   private static int roots;
 
   private final String root = "test-" + roots++;
 
   @BeforeAll
   static void startServer() throws IOException, InterruptedException {
-    server = EtcdServer.start(folder);
-    stores = new SystemThreads("stores", (_, _) -> {});
+    server = EtcdServer.start(directory);
+    systemThreads = new SystemThreads("stores", (_, _) -> {});
   }
 
   @AfterAll
@@ -67,8 +67,8 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     if (server != null) {
       server.close();
     }
-    if (stores != null) {
-      stores.close();
+    if (systemThreads != null) {
+      systemThreads.close();
     }
   }
 
@@ -80,8 +80,8 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     EtcdConfig config =
         ConfigBinder.bind(
                 EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", requestTimeout)))
-            .at(server().endpoint(), root);
-    SystemThreads threads = Objects.requireNonNull(stores);
+            .withLocation(server().endpoint(), root);
+    SystemThreads threads = Objects.requireNonNull(systemThreads);
     return EtcdMetaStore.open(config, threads, new Rng(threads.clock().nanoTime()));
   }
 
@@ -91,7 +91,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Override
-  protected boolean isAlone() {
+  protected boolean hasExclusiveRevisions() {
     return false;
   }
 
@@ -116,7 +116,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
 
   /// etcd's clock can't be moved: its leases take their time.
   @Override
-  protected void passTime(Duration time) {
+  protected void advanceTime(Duration time) {
     pause(time);
     threads.pump();
   }
@@ -136,7 +136,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
-  void oneOfManyWritersThatCompareTheSameKeyWins() {
+  void exactlyOneConcurrentCompareAndSetWins() {
     List<MetaStore> clients = List.of(open(), open(), open());
     for (int round = 0; round < 20; round++) {
       String key = "leader/" + round;
@@ -152,7 +152,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
-  void rangesAreReadWholeHoweverLong() {
+  void readsRangesAcrossPages() {
     List<CompletableFuture<TxnResult>> puts = new ArrayList<>();
     for (int i = 0; i < 2500; i++) {
       puts.add(store.txn(Txn.put(String.format("k/%05d", i), bytes("v" + i))));
@@ -165,7 +165,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
-  void aTransactionWithTooManyOperationsIsRefused() {
+  void rejectsTransactionWithTooManyOperations() {
     Txn.Builder txn = Txn.builder();
     for (int i = 0; i < 129; i++) {
       txn.put("k" + i, bytes("1"));
@@ -177,7 +177,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   /// Collects from another thread.
-  private static final class Collecting implements WatchListener {
+  private static final class ConcurrentListener implements WatchListener {
     final ConcurrentLinkedQueue<WatchEvent> events = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Throwable> losses = new ConcurrentLinkedQueue<>();
 
@@ -187,27 +187,27 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     }
 
     @Override
-    public void onLost(Throwable why) {
-      losses.add(why);
+    public void onLost(Throwable reason) {
+      losses.add(reason);
     }
   }
 
   @Test
-  void nothingIsLostWhenTheServerIsKilledAmongWritesAndWatches() throws Exception {
+  void writesAndWatchesSurviveServerKill() throws Exception {
     MetaStore quick = open("2s");
-    Collecting seen = new Collecting();
-    await(quick.watch("w/", Objects.requireNonNull(stores).loop("watcher", 10_000), seen));
+    ConcurrentListener seen = new ConcurrentListener();
+    await(quick.watch("w/", Objects.requireNonNull(systemThreads).loop("watcher", 10_000), seen));
     TreeSet<String> acknowledged = new TreeSet<>();
     int failed = 0;
     for (int i = 0; i < 300; i++) {
       if (i == 100 || i == 200) {
         server().kill();
         // A write that meets no server.
-        failed += isWritten(quick, "w/down" + i) ? 0 : 1;
+        failed += tryPut(quick, "w/down" + i) ? 0 : 1;
         server().start();
       }
       String key = String.format("w/%04d", i);
-      if (isWritten(quick, key)) {
+      if (tryPut(quick, key)) {
         acknowledged.add(key);
       } else {
         failed++;
@@ -238,7 +238,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
         .toList();
   }
 
-  private boolean isWritten(MetaStore store, String key) {
+  private boolean tryPut(MetaStore store, String key) {
     try {
       return await(store.txn(Txn.put(key, key.getBytes(StandardCharsets.UTF_8)))).succeeded();
     } catch (DbException e) {
@@ -249,12 +249,12 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
-  void aServerThatIsNotThereIsAnErrorInTime() {
-    EtcdConfig nowhere =
+  void timesOutWhenServerIsUnreachable() {
+    EtcdConfig unreachable =
         ConfigBinder.bind(EtcdConfig.class, Settings.of(Map.of("etcd.requestTimeout", "300ms")))
-            .at("127.0.0.1:1", root);
+            .withLocation("127.0.0.1:1", root);
     try (MetaStore store =
-        EtcdMetaStore.open(nowhere, Objects.requireNonNull(stores), new Rng(1))) {
+        EtcdMetaStore.open(unreachable, Objects.requireNonNull(systemThreads), new Rng(1))) {
       assertThatThrownBy(() -> await(store.get("a")))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED));
@@ -266,7 +266,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
 
   /// As after a pause of the whole process.
   @Test
-  void aProcessWhoseLeaseRanOutGoesOnWriting() {
+  void keepsWritingAfterClientLeaseExpires() {
     await(store.txn(Txn.put("a", bytes("1"))));
     ByteSequence clients = EtcdKeys.bytes(root + "/clients/");
     try (Client etcd = Client.builder().endpoints("http://" + server().endpoint()).build()) {

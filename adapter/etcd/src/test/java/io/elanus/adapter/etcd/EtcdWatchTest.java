@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 final class EtcdWatchTest {
   /// The client's library gives up such a watch and then says that it has ended.
   @Test
-  void aWatchWhoseChannelClosedGoesOnBehindWhatWasSeen() {
+  void resumesAfterLastRevisionWhenChannelCloses() {
     List<Throwable> losses = new ArrayList<>();
     List<Long> revisions = new ArrayList<>();
     List<Watch.Listener> attempts = new ArrayList<>();
@@ -27,20 +27,20 @@ final class EtcdWatchTest {
           public void onEvents(List<WatchEvent> events) {}
 
           @Override
-          public void onLost(Throwable why) {
-            losses.add(why);
+          public void onLost(Throwable reason) {
+            losses.add(reason);
           }
         };
     EtcdWatch watch =
         new EtcdWatch(
             new EtcdKeys("e/"),
             new WatchQueue(Runnable::run, listener),
-            (revision, to) -> {
+            (revision, attempt) -> {
               revisions.add(revision);
-              attempts.add(to);
-              return new Closed();
+              attempts.add(attempt);
+              return new ClosedWatcher();
             });
-    watch.run(0);
+    watch.start(0);
     attempts.getFirst().onNext(created(7));
 
     attempts.getFirst().onError(Status.UNKNOWN.withDescription("channel closed").asException());
@@ -52,7 +52,7 @@ final class EtcdWatchTest {
     assertThat(losses).hasSize(1);
   }
 
-  private static final class Closed implements Watch.Watcher {
+  private static final class ClosedWatcher implements Watch.Watcher {
     @Override
     public void close() {}
 

@@ -26,20 +26,20 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: the consumer belongs to the loop, the set of logs is guarded by `lock`.
 final class FenceMonitor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FenceMonitor.class);
-  private static final Duration POLL = Duration.ofMillis(500);
-  private static final Duration PAUSE = Duration.ofMillis(100);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
+  private static final Duration IDLE_DELAY = Duration.ofMillis(100);
 
-  private record Mark(long epoch, long offset) {}
+  private record Marker(long epoch, long offset) {}
 
   /// A log's view of its own end.
-  interface Follower {
+  interface Listener {
     TopicPartition partition();
 
     /// Where to begin: behind the log's own mark.
-    long start();
+    long startOffset();
 
     /// The mark of `epoch` lies at `offset`. Called before [#onRead] passes it.
-    void onMark(long epoch, long offset);
+    void onMarker(long epoch, long offset);
 
     /// Everything before `offset` was read.
     void onRead(long offset);
@@ -51,68 +51,71 @@ final class FenceMonitor implements AutoCloseable {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final Map<TopicPartition, List<Follower>> followers = new HashMap<>();
+  private final Map<TopicPartition, List<Listener>> listeners = new HashMap<>();
 
   /// Marks met since a partition is read: a log that joins later has to know of those.
   @GuardedBy("lock")
-  private final Map<TopicPartition, List<Mark>> marks = new HashMap<>();
+  private final Map<TopicPartition, List<Marker>> markers = new HashMap<>();
 
   private volatile boolean closed;
 
   FenceMonitor(KafkaClientFactory clients, Threads threads) {
-    this.consumer = clients.consumer(true, POLL);
+    this.consumer = clients.consumer(true, POLL_TIMEOUT);
     this.threads = threads;
     this.loop = threads.blockingLoop("kafka/tail", 1024);
     loop.execute(this::run);
   }
 
-  void add(Follower follower) {
-    List<Mark> met;
+  void add(Listener listener) {
+    List<Marker> seen;
     synchronized (lock) {
-      followers.computeIfAbsent(follower.partition(), _ -> new ArrayList<>()).add(follower);
-      met = List.copyOf(marks.getOrDefault(follower.partition(), List.of()));
+      listeners.computeIfAbsent(listener.partition(), _ -> new ArrayList<>()).add(listener);
+      seen = List.copyOf(markers.getOrDefault(listener.partition(), List.of()));
     }
-    met.forEach(mark -> follower.onMark(mark.epoch, mark.offset));
+    seen.forEach(marker -> listener.onMarker(marker.epoch, marker.offset));
     consumer.wakeup();
   }
 
-  void remove(Follower follower) {
+  void remove(Listener listener) {
     synchronized (lock) {
-      List<Follower> those = followers.get(follower.partition());
-      if (those != null && those.remove(follower) && those.isEmpty()) {
-        followers.remove(follower.partition());
-        marks.remove(follower.partition());
+      List<Listener> partitionListeners = listeners.get(listener.partition());
+      if (partitionListeners != null
+          && partitionListeners.remove(listener)
+          && partitionListeners.isEmpty()) {
+        listeners.remove(listener.partition());
+        markers.remove(listener.partition());
       }
     }
   }
 
-  private Map<TopicPartition, List<Follower>> followersNow() {
+  private Map<TopicPartition, List<Listener>> snapshotListeners() {
     synchronized (lock) {
-      Map<TopicPartition, List<Follower>> now = new HashMap<>();
-      followers.forEach((partition, those) -> now.put(partition, List.copyOf(those)));
-      return now;
+      Map<TopicPartition, List<Listener>> snapshot = new HashMap<>();
+      listeners.forEach((partition, partitionListeners) ->
+          snapshot.put(partition, List.copyOf(partitionListeners)));
+      return snapshot;
     }
   }
 
   /// Reads until there is nothing to read, or the end.
   private void run() {
     while (!closed) {
-      if (!readSome()) {
-        threads.timers().after(PAUSE, loop, this::run);
+      if (!pollOnce()) {
+        threads.timers().after(IDLE_DELAY, loop, this::run);
         return;
       }
     }
     consumer.close();
   }
 
-  private boolean readSome() {
+  private boolean pollOnce() {
     try {
-      Map<TopicPartition, List<Follower>> now = followersNow();
-      assign(now);
-      if (!now.isEmpty()) {
-        deliver(consumer.poll(POLL));
+      Map<TopicPartition, List<Listener>> snapshot = snapshotListeners();
+      assign(snapshot);
+      if (!snapshot.isEmpty()) {
+        deliver(consumer.poll(POLL_TIMEOUT));
       }
-      return !now.isEmpty();
+      return !snapshot.isEmpty();
     } catch (WakeupException e) {
       log.atTrace().log("woken for another log, or to end");
       return true;
@@ -122,43 +125,44 @@ final class FenceMonitor implements AutoCloseable {
     }
   }
 
-  private void assign(Map<TopicPartition, List<Follower>> now) {
+  private void assign(Map<TopicPartition, List<Listener>> snapshot) {
     Set<TopicPartition> before = new HashSet<>(consumer.assignment());
-    if (before.equals(now.keySet())) {
+    if (before.equals(snapshot.keySet())) {
       return;
     }
     Map<TopicPartition, Long> positions = new HashMap<>();
-    for (TopicPartition kept : before) {
-      positions.put(kept, consumer.position(kept));
+    for (TopicPartition retained : before) {
+      positions.put(retained, consumer.position(retained));
     }
-    consumer.assign(now.keySet());
-    now.forEach((partition, those) -> {
-      Long kept = positions.get(partition);
-      consumer.seek(partition, kept != null ? kept : those.getFirst().start());
+    consumer.assign(snapshot.keySet());
+    snapshot.forEach((partition, partitionListeners) -> {
+      Long retained = positions.get(partition);
+      consumer.seek(
+          partition, retained != null ? retained : partitionListeners.getFirst().startOffset());
     });
   }
 
   private void deliver(ConsumerRecords<byte[], byte[]> records) {
     for (ConsumerRecord<byte[], byte[]> record : records) {
-      long epoch = WriterEpoch.markedBy(record.headers());
+      long epoch = WriterEpoch.markerEpochOf(record.headers());
       if (epoch >= 0) {
         TopicPartition partition = new TopicPartition(record.topic(), record.partition());
-        List<Follower> those;
+        List<Listener> partitionListeners;
         synchronized (lock) {
-          marks
+          markers
               .computeIfAbsent(partition, _ -> new ArrayList<>())
-              .add(new Mark(epoch, record.offset()));
-          those = List.copyOf(followers.getOrDefault(partition, List.of()));
+              .add(new Marker(epoch, record.offset()));
+          partitionListeners = List.copyOf(listeners.getOrDefault(partition, List.of()));
         }
-        those.forEach(follower -> follower.onMark(epoch, record.offset()));
+        partitionListeners.forEach(listener -> listener.onMarker(epoch, record.offset()));
       }
     }
     Set<TopicPartition> read = consumer.assignment();
-    followersNow()
-        .forEach((partition, those) -> {
+    snapshotListeners()
+        .forEach((partition, partitionListeners) -> {
           if (read.contains(partition)) {
             long position = consumer.position(partition);
-            those.forEach(follower -> follower.onRead(position));
+            partitionListeners.forEach(listener -> listener.onRead(position));
           }
         });
   }

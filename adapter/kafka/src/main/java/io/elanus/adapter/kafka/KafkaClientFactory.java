@@ -29,7 +29,7 @@ final class KafkaClientFactory {
     this.config = config;
   }
 
-  private Map<String, Object> common() {
+  private Map<String, Object> commonSettings() {
     Map<String, Object> settings = new HashMap<>();
     int timeoutMs = Math.toIntExact(config.requestTimeout().toMillis());
     settings.put("bootstrap.servers", config.brokers());
@@ -50,20 +50,20 @@ final class KafkaClientFactory {
                   ? "org.apache.kafka.common.security.scram.ScramLoginModule"
                   : "org.apache.kafka.common.security.plain.PlainLoginModule")
               + " required username=\""
-              + quoted(config.saslUsername())
+              + escape(config.saslUsername())
               + "\" password=\""
-              + quoted(config.saslPassword())
+              + escape(config.saslPassword())
               + "\";");
     }
     return settings;
   }
 
-  private static String quoted(String text) {
+  private static String escape(String text) {
     return text.replace("\\", "\\\\").replace("\"", "\\\"");
   }
 
-  private Map<String, Object> producing() {
-    Map<String, Object> settings = common();
+  private Map<String, Object> producerSettings() {
+    Map<String, Object> settings = commonSettings();
     settings.remove("default.api.timeout.ms");
     settings.put("acks", "all");
     settings.put("enable.idempotence", true);
@@ -80,12 +80,13 @@ final class KafkaClientFactory {
 
   /// For records: idempotent, in order, without transactions.
   KafkaProducer<byte[], byte[]> producer() {
-    return new KafkaProducer<>(producing(), new ByteArraySerializer(), new ByteArraySerializer());
+    return new KafkaProducer<>(
+        producerSettings(), new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   /// For opening a log: whoever makes the next one for `pchannel` cuts this one off.
-  KafkaProducer<byte[], byte[]> opener(PChannel pchannel) {
-    Map<String, Object> settings = producing();
+  KafkaProducer<byte[], byte[]> transactionalProducer(PChannel pchannel) {
+    Map<String, Object> settings = producerSettings();
     settings.put("transactional.id", "elanus-" + pchannel.name());
     settings.put("transaction.timeout.ms", TRANSACTION_TIMEOUT_MS);
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
@@ -101,7 +102,7 @@ final class KafkaClientFactory {
 
   /// A consumer whose fetches wait at the broker for up to `fetchWait` for new records.
   KafkaConsumer<byte[], byte[]> consumer(boolean committed, Duration fetchWait) {
-    Map<String, Object> settings = common();
+    Map<String, Object> settings = commonSettings();
     settings.put("isolation.level", committed ? "read_committed" : "read_uncommitted");
     settings.put("enable.auto.commit", false);
     settings.put("auto.offset.reset", "none");
@@ -113,7 +114,7 @@ final class KafkaClientFactory {
 
   /// What comes next in `partition`, the only one that `consumer` reads; nothing when only Kafka's
   /// own records lie there. Fails when the brokers don't give it in the time of a request.
-  ConsumerRecords<byte[], byte[]> next(
+  ConsumerRecords<byte[], byte[]> pollOrTimeOut(
       KafkaConsumer<byte[], byte[]> consumer, TopicPartition partition) {
     long from = consumer.position(partition);
     ConsumerRecords<byte[], byte[]> records = consumer.poll(config.requestTimeout());
@@ -124,6 +125,6 @@ final class KafkaClientFactory {
   }
 
   Admin admin() {
-    return Admin.create(common());
+    return Admin.create(commonSettings());
   }
 }

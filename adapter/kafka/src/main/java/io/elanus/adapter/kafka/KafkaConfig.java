@@ -52,7 +52,7 @@ public record KafkaConfig(
             doc = "How long Kafka may take for a request, and for an append with its retries.")
         Duration requestTimeout) {
 
-  private static final int AROUND_RECORD_BYTES = 4096;
+  private static final int RECORD_OVERHEAD_BYTES = 4096;
 
   /// Kafka's limit for a message, which is a record with what Kafka and the log put around it.
   int maxMessageBytes() {
@@ -60,11 +60,11 @@ public record KafkaConfig(
   }
 
   int maxRecordBytes() {
-    return maxMessageBytes() - AROUND_RECORD_BYTES;
+    return maxMessageBytes() - RECORD_OVERHEAD_BYTES;
   }
 
   /// The same with other brokers.
-  public KafkaConfig at(String otherBrokers) {
+  public KafkaConfig withBrokers(String otherBrokers) {
     return new KafkaConfig(
         otherBrokers,
         securityProtocol,

@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
 /// first gap, and nothing behind one is acknowledged.
 ///
 /// Thread-safe: guarded by `lock`; answers are given on one loop, in order.
-final class KafkaLog implements WalLog, FenceMonitor.Follower {
+final class KafkaLog implements WalLog, FenceMonitor.Listener {
   /// Appends that may be unanswered, and their bytes.
   private static final int MAX_IN_FLIGHT = 1 << 16;
 
@@ -50,18 +50,18 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   private static final long NONE = -1;
 
   /// What a log works with.
-  record Parts(
+  record Deps(
       KafkaClientFactory clients,
       KafkaProducer<byte[], byte[]> producer,
       Admin admin,
-      FenceMonitor tail,
-      Loop answers,
+      FenceMonitor monitor,
+      Loop completions,
       Threads threads,
       KafkaConfig config) {}
 
-  private final Parts parts;
+  private final Deps deps;
   private final Executor blocking;
-  private final Loop sends;
+  private final Loop sendLoop;
   private final PChannel pchannel;
   private final long term;
   private final List<WriterEpoch> epochs;
@@ -74,7 +74,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   private final ArrayDeque<Batch> inFlight = new ArrayDeque<>();
 
   @GuardedBy("lock")
-  private final PriorityQueue<Reached> waiting = new PriorityQueue<>();
+  private final PriorityQueue<OffsetWaiter> waiting = new PriorityQueue<>();
 
   @GuardedBy("lock")
   private long bytesInFlight;
@@ -97,21 +97,21 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
 
   /// Why a batch failed: those behind it fail too.
   @GuardedBy("lock")
-  private @Nullable DbException broken;
+  private @Nullable DbException batchError;
 
   @GuardedBy("lock")
-  private @Nullable DbException ended;
+  private @Nullable DbException closeReason;
 
   /// Records sent; of the loop `sends`.
-  private long place;
+  private long nextSequence;
 
   /// @param epochs all of the log, this one's the last
   /// @param first offset of the first record, -1 for none
   /// @param last offset of the last record, -1 for none
-  KafkaLog(Parts parts, PChannel pchannel, List<WriterEpoch> epochs, long first, long last) {
-    this.parts = parts;
-    this.blocking = parts.threads.blocking("kafka/log/" + pchannel);
-    this.sends = parts.threads.blockingLoop("kafka/send/" + pchannel, MAX_IN_FLIGHT);
+  KafkaLog(Deps deps, PChannel pchannel, List<WriterEpoch> epochs, long first, long last) {
+    this.deps = deps;
+    this.blocking = deps.threads.blocking("kafka/log/" + pchannel);
+    this.sendLoop = deps.threads.blockingLoop("kafka/send/" + pchannel, MAX_IN_FLIGHT);
     this.pchannel = pchannel;
     this.epochs = List.copyOf(epochs);
     this.own = epochs.getLast();
@@ -122,10 +122,10 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
     this.read = own.offset() + 1;
   }
 
-  private record Reached(long offset, CompletableFuture<Void> reached)
-      implements Comparable<Reached> {
+  private record OffsetWaiter(long offset, CompletableFuture<Void> reached)
+      implements Comparable<OffsetWaiter> {
     @Override
-    public int compareTo(Reached other) {
+    public int compareTo(OffsetWaiter other) {
       return Long.compare(offset, other.offset);
     }
   }
@@ -133,14 +133,14 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   private static final class Batch {
     final long[] offsets;
     final long bytes;
-    final CompletableFuture<List<MessageId>> answer = new CompletableFuture<>();
-    int unsent;
+    final CompletableFuture<List<MessageId>> result = new CompletableFuture<>();
+    int pendingSends;
     @Nullable Exception failure;
 
     Batch(int records, long bytes) {
       this.offsets = new long[records];
       this.bytes = bytes;
-      this.unsent = records;
+      this.pendingSends = records;
     }
 
     long last() {
@@ -166,59 +166,60 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
     long bytes = 0;
     for (ByteBuffer record : records) {
-      if (record.remaining() > parts.config.maxRecordBytes()) {
+      if (record.remaining() > deps.config.maxRecordBytes()) {
         return CompletableFuture.failedFuture(
-            WalErrors.tooLarge(pchannel, record.remaining(), parts.config.maxRecordBytes()));
+            WalErrors.recordTooLarge(pchannel, record.remaining(), deps.config.maxRecordBytes()));
       }
       bytes += record.remaining();
     }
     Batch batch = new Batch(records.size(), bytes);
     List<ByteBuffer> kept = List.copyOf(records);
     synchronized (lock) {
-      if (ended != null) {
-        return CompletableFuture.failedFuture(ended);
+      if (closeReason != null) {
+        return CompletableFuture.failedFuture(closeReason);
       }
       if (bytesInFlight > 0 && bytesInFlight + bytes > MAX_BYTES_IN_FLIGHT) {
-        return CompletableFuture.failedFuture(WalErrors.tooMany(pchannel));
+        return CompletableFuture.failedFuture(WalErrors.tooManyAppends(pchannel));
       }
       try {
         // Under the lock, so that batches lie in the order of the calls.
-        sends.execute(() -> send(batch, kept));
+        sendLoop.execute(() -> send(batch, kept));
       } catch (RejectedExecutionException e) {
-        return CompletableFuture.failedFuture(WalErrors.tooMany(pchannel).causedBy(e));
+        return CompletableFuture.failedFuture(WalErrors.tooManyAppends(pchannel).causedBy(e));
       }
       inFlight.add(batch);
       bytesInFlight += bytes;
     }
-    return batch.answer;
+    return batch.result;
   }
 
   /// Waits while the client's buffer, which all logs share, is full: never to be called under the
   /// lock, for room comes only after callbacks that take it.
   private void send(Batch batch, List<ByteBuffer> records) {
     for (int i = 0; i < records.size(); i++) {
-      int number = i;
+      int index = i;
       Exception before = failure();
       if (before != null) {
-        sent(batch, number, NONE, before);
+        onSendCompleted(batch, index, NONE, before);
         continue;
       }
       ByteBuffer record = records.get(i);
       byte[] value = new byte[record.remaining()];
       record.duplicate().get(value);
-      ProducerRecord<byte[], byte[]> sent = new ProducerRecord<>(partition.topic(), 0, null, value);
-      own.signInto(sent.headers(), place++, lastOffset());
+      ProducerRecord<byte[], byte[]> producerRecord =
+          new ProducerRecord<>(partition.topic(), 0, null, value);
+      own.addRecordHeaders(producerRecord.headers(), nextSequence++, lastOffset());
       try {
-        parts.producer.send(
-            sent,
+        deps.producer.send(
+            producerRecord,
             (metadata, failure) ->
-                sent(batch, number, failure == null ? metadata.offset() : NONE, failure));
+                onSendCompleted(batch, index, failure == null ? metadata.offset() : NONE, failure));
       } catch (KafkaException | IllegalStateException e) {
-        sent(batch, number, NONE, e);
+        onSendCompleted(batch, index, NONE, e);
       }
     }
     if (records.isEmpty()) {
-      settleSoon();
+      scheduleCompletion();
     }
   }
 
@@ -228,38 +229,38 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
     }
   }
 
-  private void sent(Batch batch, int number, long offset, @Nullable Exception why) {
+  private void onSendCompleted(Batch batch, int index, long offset, @Nullable Exception reason) {
     synchronized (lock) {
-      batch.unsent--;
-      batch.offsets[number] = offset;
-      if (why != null) {
-        batch.failure = why;
-        failure = why;
+      batch.pendingSends--;
+      batch.offsets[index] = offset;
+      if (reason != null) {
+        batch.failure = reason;
+        failure = reason;
       }
-      if (batch.unsent > 0) {
+      if (batch.pendingSends > 0) {
         return;
       }
     }
-    settleSoon();
+    scheduleCompletion();
   }
 
-  private void settleSoon() {
+  private void scheduleCompletion() {
     try {
-      parts.answers.execute(this::settle);
+      deps.completions.execute(this::completeBatches);
     } catch (RejectedExecutionException e) {
-      end(WalErrors.closed(pchannel));
-      settle();
+      markClosed(WalErrors.closed(pchannel));
+      completeBatches();
     }
   }
 
   /// Answers what is decided, in order.
-  private void settle() {
-    List<Runnable> answers = new ArrayList<>();
+  private void completeBatches() {
+    List<Runnable> completions = new ArrayList<>();
     boolean empty;
     synchronized (lock) {
       for (Batch head = inFlight.peek(); head != null; head = inFlight.peek()) {
-        DbException rejected = refusal(head);
-        boolean read = head.unsent == 0 && head.failure == null && head.last() < this.read;
+        DbException rejected = failureOf(head);
+        boolean read = head.pendingSends == 0 && head.failure == null && head.last() < this.read;
         if (rejected == null && !read) {
           break;
         }
@@ -267,7 +268,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
         bytesInFlight -= head.bytes;
         Batch batch = head;
         if (rejected != null) {
-          answers.add(() -> batch.answer.completeExceptionally(rejected));
+          completions.add(() -> batch.result.completeExceptionally(rejected));
           continue;
         }
         if (batch.offsets.length > 0) {
@@ -275,40 +276,40 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
           last = batch.last();
         }
         List<MessageId> ids = batch.ids();
-        answers.add(() -> batch.answer.complete(ids));
+        completions.add(() -> batch.result.complete(ids));
       }
-      for (Reached next = waiting.peek();
+      for (OffsetWaiter next = waiting.peek();
           next != null && next.offset <= this.read;
           next = waiting.peek()) {
-        Reached due = waiting.remove();
-        answers.add(() -> due.reached.complete(null));
+        OffsetWaiter due = waiting.remove();
+        completions.add(() -> due.reached.complete(null));
       }
-      DbException end = ended;
+      DbException end = closeReason;
       empty = inFlight.isEmpty() && end != null;
       if (empty) {
         // The tail tells this log no more.
-        waiting.forEach(late -> answers.add(() -> late.reached.completeExceptionally(end)));
+        waiting.forEach(waiter -> completions.add(() -> waiter.reached.completeExceptionally(end)));
         waiting.clear();
       }
     }
-    answers.forEach(Runnable::run);
+    completions.forEach(Runnable::run);
     if (empty && drained.complete(null)) {
-      parts.tail.remove(this);
+      deps.monitor.remove(this);
     }
   }
 
   /// Why a batch fails; null while it may still succeed.
   @GuardedBy("lock")
-  private @Nullable DbException refusal(Batch batch) {
-    if (batch.unsent > 0) {
+  private @Nullable DbException failureOf(Batch batch) {
+    if (batch.pendingSends > 0) {
       return null; // Where it lies, if anywhere, is not known yet.
     }
-    if (broken != null) {
-      return broken;
+    if (batchError != null) {
+      return batchError;
     }
     if (batch.failure == null && fencedAt < read && batch.last() > fencedAt) {
       DbException fenced = WalErrors.fenced(pchannel, term);
-      ended = ended == null ? fenced : ended;
+      closeReason = closeReason == null ? fenced : closeReason;
       return fenced;
     }
     if (batch.failure != null) {
@@ -317,8 +318,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
                   ErrorCode.CHANNEL_NOT_AVAILABLE,
                   "Kafka gave no answer to an append to " + pchannel + ": " + batch.failure)
               .causedBy(batch.failure);
-      broken = unknown;
-      ended = unknown;
+      batchError = unknown;
+      closeReason = unknown;
       return unknown;
     }
     return null;
@@ -330,12 +331,12 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   }
 
   @Override
-  public long start() {
+  public long startOffset() {
     return own.offset() + 1;
   }
 
   @Override
-  public void onMark(long epoch, long offset) {
+  public void onMarker(long epoch, long offset) {
     synchronized (lock) {
       if (epoch > own.number()) {
         fencedAt = Math.min(fencedAt, offset);
@@ -345,27 +346,27 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
 
   @Override
   public void onRead(long offset) {
-    boolean news;
+    boolean advanced;
     synchronized (lock) {
-      news = offset > read;
+      advanced = offset > read;
       read = Math.max(read, offset);
-      if (fencedAt < read && ended == null) {
-        ended = WalErrors.fenced(pchannel, term);
+      if (fencedAt < read && closeReason == null) {
+        closeReason = WalErrors.fenced(pchannel, term);
       }
     }
-    if (news) {
-      settleSoon();
+    if (advanced) {
+      scheduleCompletion();
     }
   }
 
   @Override
   public WalReader read(MessageId from) {
-    long begin = ends().begin();
+    long begin = offsetFinder().logStartOffset();
     if (!from.isNone() && from.value() < begin) {
       throw WalErrors.truncated(pchannel, from.value(), begin);
     }
     return new KafkaReader(
-        parts.clients, pchannel, epochs, Math.max(begin, from.value()), this::lastOffset);
+        deps.clients, pchannel, epochs, Math.max(begin, from.value()), this::lastOffset);
   }
 
   private long lastOffset() {
@@ -374,44 +375,44 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
     }
   }
 
-  private OffsetFinder ends() {
-    return new OffsetFinder(parts.clients, pchannel, epochs);
+  private OffsetFinder offsetFinder() {
+    return new OffsetFinder(deps.clients, pchannel, epochs);
   }
 
   @Override
   public CompletableFuture<Void> truncate(MessageId before) {
     return CompletableFuture.supplyAsync(this::endOffset, blocking)
-        .thenCompose(this::untilRead)
+        .thenCompose(this::whenReadUpTo)
         .thenRunAsync(() -> truncateNow(before), blocking);
   }
 
   private long endOffset() {
-    return bounded(admin ->
+    return callAdmin(admin ->
         admin
             .listOffsets(Map.of(partition, OffsetSpec.latest()))
             .partitionResult(partition)
-            .get(parts.config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS)
+            .get(deps.config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS)
             .offset());
   }
 
   /// Completes once the tail has read everything before `offset`.
-  CompletableFuture<Void> untilRead(long offset) {
-    Reached reached = new Reached(offset, new CompletableFuture<>());
+  CompletableFuture<Void> whenReadUpTo(long offset) {
+    OffsetWaiter reached = new OffsetWaiter(offset, new CompletableFuture<>());
     synchronized (lock) {
-      if (ended != null) {
-        return CompletableFuture.failedFuture(ended);
+      if (closeReason != null) {
+        return CompletableFuture.failedFuture(closeReason);
       }
       waiting.add(reached);
     }
-    settleSoon();
+    scheduleCompletion();
     return reached.reached;
   }
 
   private void truncateNow(MessageId before) {
     long to;
     synchronized (lock) {
-      if (ended != null) {
-        throw ended;
+      if (closeReason != null) {
+        throw closeReason;
       }
       // The last record stays: behind it the next epoch looks for a gap.
       to = Math.min(before.value(), last);
@@ -419,31 +420,33 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
     if (to <= 0) {
       return;
     }
-    bounded(admin -> {
+    callAdmin(admin -> {
       admin
           .deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(to)))
           .all()
-          .get(parts.config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
+          .get(deps.config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
       return 0L;
     });
-    long found = ends().first(Math.max(to, ends().begin()), lastOffset() + 1);
+    long found =
+        offsetFinder().findFirst(Math.max(to, offsetFinder().logStartOffset()), lastOffset() + 1);
     synchronized (lock) {
       first = Math.max(first, found);
     }
   }
 
-  private interface Request {
+  private interface AdminCall {
     long run(Admin admin) throws InterruptedException, ExecutionException, TimeoutException;
   }
 
-  private long bounded(Request request) {
+  private long callAdmin(AdminCall request) {
     try {
-      return request.run(parts.admin);
+      return request.run(deps.admin);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw WalErrors.closed(pchannel);
     } catch (ExecutionException | TimeoutException | KafkaException e) {
-      throw WalErrors.io(pchannel, "Kafka did not do it", e.getCause() == null ? e : e.getCause());
+      throw WalErrors.ioFailed(
+          pchannel, "Kafka did not do it", e.getCause() == null ? e : e.getCause());
     }
   }
 
@@ -451,16 +454,16 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   /// the next opener brings.
   @Override
   public CompletableFuture<MessageId> persistHighWater() {
-    CompletableFuture<MessageId> answer = new CompletableFuture<>();
+    CompletableFuture<MessageId> result = new CompletableFuture<>();
     CompletableFuture<List<MessageId>> before = append(List.of());
     before.whenComplete((_, failure) -> {
       if (failure != null) {
-        answer.completeExceptionally(failure);
+        result.completeExceptionally(failure);
       } else {
-        answer.complete(lastId());
+        result.complete(lastId());
       }
     });
-    return answer;
+    return result;
   }
 
   @Override
@@ -476,16 +479,16 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
     return known == NONE ? MessageId.NONE : new MessageId(known);
   }
 
-  private void end(DbException why) {
+  private void markClosed(DbException reason) {
     synchronized (lock) {
-      ended = ended == null ? why : ended;
+      closeReason = closeReason == null ? reason : closeReason;
     }
   }
 
   @Override
   public void close() {
-    end(WalErrors.closed(pchannel));
-    settleSoon();
+    markClosed(WalErrors.closed(pchannel));
+    scheduleCompletion();
   }
 
   /// Completes when the log has ended and everything is answered.
@@ -497,11 +500,11 @@ final class KafkaLog implements WalLog, FenceMonitor.Follower {
   void abandon() {
     List<Batch> left;
     synchronized (lock) {
-      ended = ended == null ? WalErrors.closed(pchannel) : ended;
+      closeReason = closeReason == null ? WalErrors.closed(pchannel) : closeReason;
       left = List.copyOf(inFlight);
       inFlight.clear();
     }
-    left.forEach(batch -> batch.answer.completeExceptionally(WalErrors.closed(pchannel)));
-    settle();
+    left.forEach(batch -> batch.result.completeExceptionally(WalErrors.closed(pchannel)));
+    completeBatches();
   }
 }

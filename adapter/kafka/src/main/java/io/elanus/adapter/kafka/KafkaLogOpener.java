@@ -70,25 +70,25 @@ final class KafkaLogOpener {
   }
 
   /// All epochs of the log, this opening's the last.
-  List<WriterEpoch> run(long term, MessageId highWater) {
+  List<WriterEpoch> open(long term, MessageId highWater) {
     try {
       ensureTopics(highWater);
-      refuseOlder(readEpochs(), term);
-      try (KafkaProducer<byte[], byte[]> opener = clients.opener(pchannel)) {
-        opener.initTransactions();
-        return begin(opener, term);
+      rejectStaleTerm(readEpochs(), term);
+      try (KafkaProducer<byte[], byte[]> producer = clients.transactionalProducer(pchannel)) {
+        producer.initTransactions();
+        return commitEpoch(producer, term);
       }
     } catch (ProducerFencedException | InvalidProducerEpochException e) {
       throw WalErrors.fenced(pchannel, term).causedBy(e);
     } catch (KafkaException | ExecutionException | TimeoutException e) {
-      throw failed("can't be opened", e);
+      throw translate("can't be opened", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw WalErrors.closed(pchannel);
     }
   }
 
-  private DbException failed(String what, Exception e) {
+  private DbException translate(String operation, Exception e) {
     Throwable cause = Futures.unwrap(e);
     if (cause instanceof ProducerFencedException
         || cause instanceof InvalidProducerEpochException) {
@@ -96,44 +96,44 @@ final class KafkaLogOpener {
               ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + " was opened by another writer")
           .causedBy(cause);
     }
-    return WalErrors.io(pchannel, what, cause);
+    return WalErrors.ioFailed(pchannel, operation, cause);
   }
 
   /// From the moment of `initTransactions` on no earlier opener can commit, so what is read here is
   /// the last word.
-  private List<WriterEpoch> begin(KafkaProducer<byte[], byte[]> opener, long term)
+  private List<WriterEpoch> commitEpoch(KafkaProducer<byte[], byte[]> producer, long term)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<WriterEpoch> epochs = new ArrayList<>(readEpochs());
-    refuseOlder(epochs, term);
+    rejectStaleTerm(epochs, term);
     long number = epochs.isEmpty() ? 1 : epochs.getLast().number() + 1;
-    opener.beginTransaction();
-    ProducerRecord<byte[], byte[]> mark =
+    producer.beginTransaction();
+    ProducerRecord<byte[], byte[]> marker =
         new ProducerRecord<>(partition(pchannel).topic(), 0, KEY, new byte[0]);
-    WriterEpoch.markInto(mark.headers(), number);
-    RecordMetadata marked =
-        opener.send(mark).get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
+    WriterEpoch.addMarkerHeader(marker.headers(), number);
+    RecordMetadata markerMetadata =
+        producer.send(marker).get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
     if (!epochs.isEmpty()) {
-      long gap = new OffsetFinder(clients, pchannel, epochs).gap(marked.offset());
+      long gap = new OffsetFinder(clients, pchannel, epochs).findGap(markerMetadata.offset());
       if (gap >= 0) {
-        epochs.add(epochs.getLast().cutAt(gap));
+        epochs.add(epochs.getLast().truncatedAt(gap));
       }
     }
-    epochs.add(new WriterEpoch(number, term, marked.offset()));
-    opener.send(
+    epochs.add(new WriterEpoch(number, term, markerMetadata.offset()));
+    producer.send(
         new ProducerRecord<>(
             epochsPartition().topic(), 0, KEY, WriterEpoch.encode(trimmed(epochs))));
-    opener.commitTransaction();
+    producer.commitTransaction();
     return epochs;
   }
 
   /// Without the epochs that lie wholly before the log's beginning.
   private List<WriterEpoch> trimmed(List<WriterEpoch> epochs) {
-    long begin = new OffsetFinder(clients, pchannel, epochs).begin();
+    long begin = new OffsetFinder(clients, pchannel, epochs).logStartOffset();
     int before = (int) epochs.stream().filter(epoch -> epoch.offset() < begin).count();
     return epochs.subList(Math.max(0, before - OLD_EPOCHS), epochs.size());
   }
 
-  private void refuseOlder(List<WriterEpoch> epochs, long term) {
+  private void rejectStaleTerm(List<WriterEpoch> epochs, long term) {
     if (!epochs.isEmpty() && epochs.getLast().term() > term) {
       throw WalErrors.fenced(pchannel, term);
     }
@@ -142,16 +142,16 @@ final class KafkaLogOpener {
   /// Makes the topics of a log that was never written; one that should have records is damaged.
   private void ensureTopics(MessageId highWater)
       throws InterruptedException, ExecutionException, TimeoutException {
-    long limitMs = config.requestTimeout().toMillis();
-    Set<String> present = admin.listTopics().names().get(limitMs, TimeUnit.MILLISECONDS);
+    long timeoutMs = config.requestTimeout().toMillis();
+    Set<String> present = admin.listTopics().names().get(timeoutMs, TimeUnit.MILLISECONDS);
     String topic = partition(pchannel).topic();
-    boolean whole = present.contains(topic) && present.contains(epochsPartition().topic());
-    if (whole) {
-      ensureRoom();
+    boolean bothExist = present.contains(topic) && present.contains(epochsPartition().topic());
+    if (bothExist) {
+      ensureMaxMessageBytes();
       return;
     }
     if (!highWater.isNone()) {
-      throw WalErrors.endsEarly(pchannel, MessageId.NONE.value(), highWater);
+      throw WalErrors.endsBeforeHighWater(pchannel, MessageId.NONE.value(), highWater);
     }
     // The log's topic last: without its epochs it would be read as empty.
     create(
@@ -175,26 +175,30 @@ final class KafkaLogOpener {
 
   /// Raises the topic's limit to that of the settings, which may have grown: a record that Kafka
   /// refuses ends the log. Without the right to do so the log opens all the same.
-  private void ensureRoom() throws InterruptedException, TimeoutException {
-    long limitMs = config.requestTimeout().toMillis();
+  private void ensureMaxMessageBytes() throws InterruptedException, TimeoutException {
+    long timeoutMs = config.requestTimeout().toMillis();
     ConfigResource topic =
         new ConfigResource(ConfigResource.Type.TOPIC, partition(pchannel).topic());
-    ConfigEntry wanted = new ConfigEntry(MAX_BYTES, Integer.toString(config.maxMessageBytes()));
+    ConfigEntry required = new ConfigEntry(MAX_BYTES, Integer.toString(config.maxMessageBytes()));
     try {
       Collection<Config> present =
-          admin.describeConfigs(List.of(topic)).all().get(limitMs, TimeUnit.MILLISECONDS).values();
+          admin
+              .describeConfigs(List.of(topic))
+              .all()
+              .get(timeoutMs, TimeUnit.MILLISECONDS)
+              .values();
       if (Integer.parseInt(present.iterator().next().get(MAX_BYTES).value())
           < config.maxMessageBytes()) {
         admin
             .incrementalAlterConfigs(
-                Map.of(topic, List.of(new AlterConfigOp(wanted, AlterConfigOp.OpType.SET))))
+                Map.of(topic, List.of(new AlterConfigOp(required, AlterConfigOp.OpType.SET))))
             .all()
-            .get(limitMs, TimeUnit.MILLISECONDS);
+            .get(timeoutMs, TimeUnit.MILLISECONDS);
       }
     } catch (ExecutionException e) {
       LOG.atWarn()
           .addKeyValue("topic", topic.name())
-          .addKeyValue(MAX_BYTES, wanted.value())
+          .addKeyValue(MAX_BYTES, required.value())
           .setCause(e.getCause())
           .log("limit of records not ensured");
     }
@@ -229,7 +233,7 @@ final class KafkaLogOpener {
       consumer.seekToBeginning(List.of(partition));
       long end = consumer.endOffsets(List.of(partition)).getOrDefault(partition, 0L);
       while (consumer.position(partition) < end) {
-        for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
+        for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
           newest = WriterEpoch.decode(record.value());
         }
       }

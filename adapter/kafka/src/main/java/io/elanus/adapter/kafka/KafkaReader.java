@@ -65,7 +65,7 @@ final class KafkaReader implements WalReader {
       }
       fetched.remove();
       position = next.offset() + 1;
-      if (WriterEpoch.counts(epochs, next.offset(), WriterEpoch.writerOf(next.headers()))) {
+      if (WriterEpoch.isValid(epochs, next.offset(), WriterEpoch.writerOf(next.headers()))) {
         byte[] value = next.value();
         batch.add(new WalRecord(new MessageId(next.offset()), value, 0, value.length));
         bytes += value.length;
@@ -76,16 +76,16 @@ final class KafkaReader implements WalReader {
 
   private void fetch() {
     try {
-      clients.next(consumer, partition).forEach(fetched::add);
+      clients.pollOrTimeOut(consumer, partition).forEach(fetched::add);
       if (fetched.isEmpty()) {
         // Nothing but Kafka's own records.
         position = Math.max(position, consumer.position(partition));
       }
     } catch (OffsetOutOfRangeException e) {
-      long begin = new OffsetFinder(clients, pchannel, epochs).begin();
+      long begin = new OffsetFinder(clients, pchannel, epochs).logStartOffset();
       throw WalErrors.truncated(pchannel, position, begin).causedBy(e);
     } catch (KafkaException e) {
-      throw WalErrors.io(pchannel, "can't be read", e);
+      throw WalErrors.ioFailed(pchannel, "can't be read", e);
     }
   }
 

@@ -46,7 +46,10 @@ public final class KafkaWal implements WalBackend {
 
   /// Clients that all logs share.
   private record Connection(
-      KafkaProducer<byte[], byte[]> producer, Admin admin, FenceMonitor tail, Loop answers) {}
+      KafkaProducer<byte[], byte[]> producer,
+      Admin admin,
+      FenceMonitor monitor,
+      Loop completions) {}
 
   public KafkaWal(KafkaConfig config, Threads threads) {
     this.config = config;
@@ -95,34 +98,40 @@ public final class KafkaWal implements WalBackend {
   private WalLog openNow(PChannel pchannel, long term, WalOpenOptions options) {
     Connection open = connection();
     List<WriterEpoch> epochs =
-        new KafkaLogOpener(clients, open.admin, config, pchannel).run(term, options.highWater());
+        new KafkaLogOpener(clients, open.admin, config, pchannel).open(term, options.highWater());
     try {
-      OffsetFinder ends = new OffsetFinder(clients, pchannel, epochs);
-      long mark = epochs.getLast().offset();
-      long begin = ends.begin();
-      long last = ends.last(begin, mark);
-      long first = last < 0 ? -1 : ends.first(begin, mark);
+      OffsetFinder offsets = new OffsetFinder(clients, pchannel, epochs);
+      long markerOffset = epochs.getLast().offset();
+      long begin = offsets.logStartOffset();
+      long last = offsets.findLast(begin, markerOffset);
+      long first = last < 0 ? -1 : offsets.findFirst(begin, markerOffset);
       // What was truncated was there.
-      long known = last < 0 && epochs.size() > 1 ? begin - 1 : last;
-      if (options.highWater().value() > known) {
-        throw WalErrors.endsEarly(pchannel, known, options.highWater());
+      long lastKnown = last < 0 && epochs.size() > 1 ? begin - 1 : last;
+      if (options.highWater().value() > lastKnown) {
+        throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.highWater());
       }
       open.producer.partitionsFor(pchannel.name());
-      return kept(
+      return register(
           new KafkaLog(
-              new KafkaLog.Parts(
-                  clients, open.producer, open.admin, open.tail, open.answers, threads, config),
+              new KafkaLog.Deps(
+                  clients,
+                  open.producer,
+                  open.admin,
+                  open.monitor,
+                  open.completions,
+                  threads,
+                  config),
               pchannel,
               epochs,
               first,
-              known),
-          open.tail);
+              lastKnown),
+          open.monitor);
     } catch (KafkaException e) {
-      throw WalErrors.io(pchannel, "can't be opened", e);
+      throw WalErrors.ioFailed(pchannel, "can't be opened", e);
     }
   }
 
-  private KafkaLog kept(KafkaLog log, FenceMonitor tail) {
+  private KafkaLog register(KafkaLog log, FenceMonitor monitor) {
     synchronized (lock) {
       if (closed) {
         throw WalErrors.closed(log.pchannel());
@@ -130,7 +139,7 @@ public final class KafkaWal implements WalBackend {
       logs.removeIf(other -> other.drained().isDone());
       logs.add(log);
     }
-    tail.add(log);
+    monitor.add(log);
     return log;
   }
 
@@ -140,16 +149,16 @@ public final class KafkaWal implements WalBackend {
 
   /// Asks the brokers which cluster they are.
   @Override
-  public CompletableFuture<Void> reach(Duration limit) {
+  public CompletableFuture<Void> checkReachable(Duration timeout) {
     synchronized (lock) {
       if (closed) {
         return CompletableFuture.failedFuture(closed());
       }
     }
-    DescribeClusterOptions within =
-        new DescribeClusterOptions().timeoutMs(Math.toIntExact(limit.toMillis()));
+    DescribeClusterOptions options =
+        new DescribeClusterOptions().timeoutMs(Math.toIntExact(timeout.toMillis()));
     return CompletableFuture.supplyAsync(this::connection, threads.blocking("kafka/reach"))
-        .thenCompose(open -> open.admin.describeCluster(within).clusterId().toCompletionStage())
+        .thenCompose(open -> open.admin.describeCluster(options).clusterId().toCompletionStage())
         .thenAccept(_ -> {})
         .exceptionallyCompose(failure -> {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
@@ -164,30 +173,30 @@ public final class KafkaWal implements WalBackend {
   @Override
   public void close() {
     Connection open;
-    List<KafkaLog> left;
+    List<KafkaLog> openLogs;
     synchronized (lock) {
       if (closed) {
         return;
       }
       closed = true;
       open = connection;
-      left = List.copyOf(logs);
+      openLogs = List.copyOf(logs);
     }
-    left.forEach(KafkaLog::close);
+    openLogs.forEach(KafkaLog::close);
     try {
       CompletableFuture.allOf(
-              left.stream().map(KafkaLog::drained).toArray(CompletableFuture[]::new))
+              openLogs.stream().map(KafkaLog::drained).toArray(CompletableFuture[]::new))
           .get(config.requestTimeout().toMillis(), TimeUnit.MILLISECONDS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      left.forEach(KafkaLog::abandon);
+      openLogs.forEach(KafkaLog::abandon);
     }
     if (open != null) {
-      open.tail.close();
+      open.monitor.close();
       open.producer.close();
       open.admin.close();
-      open.answers.close();
+      open.completions.close();
     }
   }
 }

@@ -32,18 +32,18 @@ final class OffsetFinder {
   }
 
   /// Offset below which everything was truncated.
-  long begin() {
-    return ask(
+  long logStartOffset() {
+    return withConsumer(
         consumer -> consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L));
   }
 
   /// The first record at or behind `from` and before `end`; -1 when there is none.
-  long first(long from, long end) {
-    return ask(consumer -> {
+  long findFirst(long from, long end) {
+    return withConsumer(consumer -> {
       consumer.seek(partition, from);
       while (consumer.position(partition) < end) {
-        for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
-          if (record.offset() < end && counts(record)) {
+        for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
+          if (record.offset() < end && isValid(record)) {
             return record.offset();
           }
         }
@@ -53,11 +53,11 @@ final class OffsetFinder {
   }
 
   /// The last record in `[begin, end)`; -1 when there is none.
-  long last(long begin, long end) {
-    return ask(consumer -> last(consumer, begin, end));
+  long findLast(long begin, long end) {
+    return withConsumer(consumer -> findLast(consumer, begin, end));
   }
 
-  private long last(KafkaConsumer<byte[], byte[]> consumer, long begin, long end) {
+  private long findLast(KafkaConsumer<byte[], byte[]> consumer, long begin, long end) {
     long to = end;
     for (long step = FIRST_STEP_BACK; to > begin; step *= 8) {
       long from = Math.max(begin, to - step);
@@ -72,53 +72,53 @@ final class OffsetFinder {
 
   /// The first record of the last epoch, which ended at `end`, that lies behind a failed send; -1
   /// when there is none. What was acknowledged lies before it, so only what was in flight is read.
-  long gap(long end) {
-    return ask(consumer -> {
+  long findGap(long end) {
+    return withConsumer(consumer -> {
       long start = epochs.getLast().offset() + 1;
       long begin =
           Math.max(
               start, consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L));
-      long last = last(consumer, begin, end);
+      long last = findLast(consumer, begin, end);
       if (last == NONE) {
         return NONE;
       }
       consumer.seek(partition, last);
       long acknowledged =
           WriterEpoch.acknowledgedBefore(
-              clients.next(consumer, partition).iterator().next().headers());
+              clients.pollOrTimeOut(consumer, partition).iterator().next().headers());
       long from = Math.max(begin, acknowledged);
-      return gap(consumer, from, last, from == start ? 0 : NONE);
+      return findGap(consumer, from, last, from == start ? 0 : NONE);
     });
   }
 
   /// @param first place of the first record; -1 for whichever it has
-  private long gap(KafkaConsumer<byte[], byte[]> consumer, long from, long last, long first) {
+  private long findGap(KafkaConsumer<byte[], byte[]> consumer, long from, long last, long first) {
     long expected = first;
     consumer.seek(partition, from);
     while (consumer.position(partition) <= last) {
-      for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
-        if (record.offset() > last || !counts(record)) {
+      for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
+        if (record.offset() > last || !isValid(record)) {
           continue;
         }
-        long place = WriterEpoch.placeOf(record.headers());
-        if (place == NONE) {
+        long sequence = WriterEpoch.sequenceOf(record.headers());
+        if (sequence == NONE) {
           return NONE;
         }
-        if (expected != NONE && place != expected) {
+        if (expected != NONE && sequence != expected) {
           return record.offset();
         }
-        expected = place + 1;
+        expected = sequence + 1;
       }
     }
     return NONE;
   }
 
-  private long ask(ToLongFunction<KafkaConsumer<byte[], byte[]>> question) {
+  private long withConsumer(ToLongFunction<KafkaConsumer<byte[], byte[]>> lookup) {
     try (KafkaConsumer<byte[], byte[]> consumer = clients.consumer(false)) {
       consumer.assign(List.of(partition));
-      return question.applyAsLong(consumer);
+      return lookup.applyAsLong(consumer);
     } catch (KafkaException e) {
-      throw WalErrors.io(pchannel, "can't be read", e);
+      throw WalErrors.ioFailed(pchannel, "can't be read", e);
     }
   }
 
@@ -126,8 +126,8 @@ final class OffsetFinder {
     long found = NONE;
     consumer.seek(partition, from);
     while (consumer.position(partition) < to) {
-      for (ConsumerRecord<byte[], byte[]> record : clients.next(consumer, partition)) {
-        if (record.offset() < to && counts(record)) {
+      for (ConsumerRecord<byte[], byte[]> record : clients.pollOrTimeOut(consumer, partition)) {
+        if (record.offset() < to && isValid(record)) {
           found = record.offset();
         }
       }
@@ -135,7 +135,7 @@ final class OffsetFinder {
     return found;
   }
 
-  private boolean counts(ConsumerRecord<byte[], byte[]> record) {
-    return WriterEpoch.counts(epochs, record.offset(), WriterEpoch.writerOf(record.headers()));
+  private boolean isValid(ConsumerRecord<byte[], byte[]> record) {
+    return WriterEpoch.isValid(epochs, record.offset(), WriterEpoch.writerOf(record.headers()));
   }
 }

@@ -13,16 +13,16 @@ import org.apache.kafka.common.header.Headers;
 /// Immutable.
 record WriterEpoch(long number, long term, long offset) {
   /// On every record: the number of the epoch that wrote it.
-  private static final String WRITER = "e";
+  private static final String WRITER_HEADER = "e";
 
   /// On every record: how many its epoch had before it. A gap is a send that failed.
-  private static final String PLACE = "p";
+  private static final String SEQUENCE_HEADER = "p";
 
   /// On every record: the offset of the last one acknowledged before it was sent.
-  private static final String ACKNOWLEDGED = "a";
+  private static final String ACKNOWLEDGED_HEADER = "a";
 
   /// On marks only: the number of the epoch that begins.
-  private static final String MARK = "m";
+  private static final String MARKER_HEADER = "m";
 
   private static final int BYTES = 3 * Long.BYTES;
   private static final long NONE = -1;
@@ -32,38 +32,38 @@ record WriterEpoch(long number, long term, long offset) {
   }
 
   /// From `offset` on nothing of this epoch counts, for no writer has the number 0.
-  WriterEpoch cutAt(long offset) {
+  WriterEpoch truncatedAt(long offset) {
     return new WriterEpoch(0, term, offset - 1);
   }
 
-  void signInto(Headers headers, long place, long acknowledged) {
-    headers.add(WRITER, bytes(number));
-    headers.add(PLACE, bytes(place));
-    headers.add(ACKNOWLEDGED, bytes(acknowledged));
+  void addRecordHeaders(Headers headers, long sequence, long acknowledged) {
+    headers.add(WRITER_HEADER, bytes(number));
+    headers.add(SEQUENCE_HEADER, bytes(sequence));
+    headers.add(ACKNOWLEDGED_HEADER, bytes(acknowledged));
   }
 
   /// -1 on records of versions that didn't count.
-  static long placeOf(Headers headers) {
-    return number(headers.lastHeader(PLACE));
+  static long sequenceOf(Headers headers) {
+    return number(headers.lastHeader(SEQUENCE_HEADER));
   }
 
   /// -1 when there was none.
   static long acknowledgedBefore(Headers headers) {
-    return number(headers.lastHeader(ACKNOWLEDGED));
+    return number(headers.lastHeader(ACKNOWLEDGED_HEADER));
   }
 
-  static void markInto(Headers headers, long number) {
-    headers.add(MARK, bytes(number));
+  static void addMarkerHeader(Headers headers, long number) {
+    headers.add(MARKER_HEADER, bytes(number));
   }
 
   /// The epoch that wrote a record; -1 on what no log wrote.
   static long writerOf(Headers headers) {
-    return number(headers.lastHeader(WRITER));
+    return number(headers.lastHeader(WRITER_HEADER));
   }
 
   /// The epoch that a mark begins; -1 on other records.
-  static long markedBy(Headers headers) {
-    return number(headers.lastHeader(MARK));
+  static long markerEpochOf(Headers headers) {
+    return number(headers.lastHeader(MARKER_HEADER));
   }
 
   private static long number(Header header) {
@@ -90,7 +90,7 @@ record WriterEpoch(long number, long term, long offset) {
   }
 
   /// Whether a record at `offset` written by epoch `writer` counts, given all epochs in order.
-  static boolean counts(List<WriterEpoch> epochs, long offset, long writer) {
+  static boolean isValid(List<WriterEpoch> epochs, long offset, long writer) {
     for (WriterEpoch epoch : epochs.reversed()) {
       if (epoch.offset < offset) {
         return epoch.number == writer;

@@ -44,12 +44,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class KafkaWalTest extends PersistentWalBackendContract {
-  @TempDir static Path folder = Path.of("unset");
+  @TempDir static Path directory = Path.of("unset");
 
   private static final long WAIT_S = 60;
   private static final int RECORDS = 200;
   private static @Nullable KafkaBroker broker;
-  private static @Nullable SystemThreads stores;
+  private static @Nullable SystemThreads systemThreads;
   private static final Queue<Throwable> faults = new ConcurrentLinkedQueue<>();
   private static int tests;
 
@@ -58,14 +58,14 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   @BeforeAll
   static void startBroker() throws IOException, InterruptedException {
-    broker = KafkaBroker.start(folder);
-    stores = new SystemThreads("stores", (_, fault) -> faults.add(fault));
+    broker = KafkaBroker.start(directory);
+    systemThreads = new SystemThreads("stores", (_, fault) -> faults.add(fault));
   }
 
   @AfterAll
   static void stopBroker() {
     Objects.requireNonNull(broker).close();
-    Objects.requireNonNull(stores).close();
+    Objects.requireNonNull(systemThreads).close();
   }
 
   @Override
@@ -75,7 +75,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   @Override
   protected WalBackend open() {
-    return new KafkaWal(config(104), Objects.requireNonNull(stores));
+    return new KafkaWal(config(104), Objects.requireNonNull(systemThreads));
   }
 
   private static KafkaConfig config(int maxRecordMb) {
@@ -87,7 +87,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
                     "20s",
                     "elanus.kafka.maxRecordMb",
                     Integer.toString(maxRecordMb))))
-        .at(Objects.requireNonNull(broker).address());
+        .withBrokers(Objects.requireNonNull(broker).address());
   }
 
   @Override
@@ -106,10 +106,10 @@ class KafkaWalTest extends PersistentWalBackendContract {
 
   /// Appends texts one by one until the log refuses, and adds what was acknowledged.
   private static CompletableFuture<Void> flood(WalLog log, String name, List<String> acknowledged) {
-    List<CompletableFuture<?>> answers = new ArrayList<>();
+    List<CompletableFuture<?>> completions = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
       String text = name + i;
-      answers.add(
+      completions.add(
           log.appendBytes(List.of(bytes(text)))
               .handle((ids, failure) -> {
                 if (failure == null) {
@@ -120,45 +120,45 @@ class KafkaWalTest extends PersistentWalBackendContract {
                 return ids;
               }));
     }
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
+    return CompletableFuture.allOf(completions.toArray(CompletableFuture[]::new));
   }
 
   @Test
-  void ofTwoOwnersOnlyOneIsAcknowledgedAndEachAcknowledgedRecordIsReadOnce() {
+  void takeoverKeepsAcknowledgedRecordsExactlyOnce() {
     WalLog old = log(1);
     List<String> byOld = new ArrayList<>();
-    List<String> byYoung = new ArrayList<>();
+    List<String> bySuccessor = new ArrayList<>();
     CompletableFuture<Void> flood = flood(old, "old", byOld);
     WalBackend other = open();
-    WalLog young = await(other.open(channel(0), 2, WalOpenOptions.DEFAULT));
+    WalLog successor = await(other.open(channel(0), 2, WalOpenOptions.DEFAULT));
     CompletableFuture<Void> late = flood(old, "late", byOld);
-    CompletableFuture<Void> second = flood(young, "young", byYoung);
+    CompletableFuture<Void> second = flood(successor, "young", bySuccessor);
     await(flood);
     await(late);
     await(second);
 
-    List<String> read = readAll(young, MessageId.NONE);
+    List<String> read = readAll(successor, MessageId.NONE);
 
-    assertThat(byYoung).hasSize(1000);
+    assertThat(bySuccessor).hasSize(1000);
     List<String> acknowledged = new ArrayList<>(byOld);
-    acknowledged.addAll(byYoung);
+    acknowledged.addAll(bySuccessor);
     assertThat(read).containsSubsequence(acknowledged).doesNotHaveDuplicates();
-    assertThat(read.subList(read.size() - 1000, read.size())).isEqualTo(byYoung);
+    assertThat(read.subList(read.size() - 1000, read.size())).isEqualTo(bySuccessor);
     assertThat(byOld).noneMatch(text -> text.startsWith("late"));
     other.close();
   }
 
   @Test
-  void recordsOfADeposedOwnerAreNeverReadHoweverLateTheyCome() {
+  void neverReadsLateRecordsOfFencedWriter() {
     WalLog old = log(1);
     await(append(old, "a"));
     WalBackend other = open();
-    WalLog young = await(other.open(channel(0), 2, WalOpenOptions.DEFAULT));
-    await(append(young, "b"));
+    WalLog successor = await(other.open(channel(0), 2, WalOpenOptions.DEFAULT));
+    await(append(successor, "b"));
 
     CompletableFuture<List<MessageId>> late = append(old, "late");
     assertFails(late, ErrorCode.CHANNEL_NOT_AVAILABLE);
-    await(append(young, "c"));
+    await(append(successor, "c"));
     WalLog third = await(other.open(channel(0), 3, WalOpenOptions.DEFAULT));
 
     assertThat(readAll(third, MessageId.NONE)).containsExactly("a", "b", "c");
@@ -167,7 +167,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
-  void acknowledgedRecordsOutliveTheBroker() throws Exception {
+  void acknowledgedRecordsSurviveBrokerKill() throws Exception {
     WalLog log = log(1);
     List<String> acknowledged = new ArrayList<>();
     await(flood(log, "a", acknowledged));
@@ -185,56 +185,56 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
-  void aRecordThatIsTooLargeIsRefusedAndTheLogGoesOn() {
+  void rejectsOversizedRecordAndStaysOpen() {
     WalLog log = log(1);
 
     assertFails(log.appendBytes(List.of(new byte[105 << 20])), ErrorCode.PARAMETER_TOO_LARGE);
     await(log.appendBytes(List.of(new byte[20 << 20])));
     assertThat(readAll(log, MessageId.NONE)).hasSize(1);
-    assertThat(WalErrors.tooMany(log.pchannel()).isRetriable()).isTrue();
+    assertThat(WalErrors.tooManyAppends(log.pchannel()).isRetriable()).isTrue();
   }
 
   @Test
-  void aRecordOfTheLargestSizeIsTaken() {
+  void acceptsRecordOfMaximumSize() {
     KafkaConfig config = config(1);
-    WalBackend narrow = new KafkaWal(config, Objects.requireNonNull(stores));
-    WalLog log = await(narrow.open(channel(0), 1, WalOpenOptions.DEFAULT));
+    WalBackend limited = new KafkaWal(config, Objects.requireNonNull(systemThreads));
+    WalLog log = await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT));
 
     await(log.appendBytes(List.of(new byte[config.maxRecordBytes()])));
 
     assertThat(readAll(log, MessageId.NONE)).hasSize(1);
-    narrow.close();
+    limited.close();
   }
 
   @Test
-  void aTopicTakesLargerRecordsOnceTheSettingsDo() {
-    WalBackend narrow = new KafkaWal(config(1), Objects.requireNonNull(stores));
-    await(append(await(narrow.open(channel(0), 1, WalOpenOptions.DEFAULT)), "a"));
-    narrow.close();
+  void raisesTopicLimitToConfiguredSize() {
+    WalBackend limited = new KafkaWal(config(1), Objects.requireNonNull(systemThreads));
+    await(append(await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT)), "a"));
+    limited.close();
 
     await(log(2).appendBytes(List.of(new byte[5 << 20])));
   }
 
   @Test
-  void nothingCountsBehindARecordThatKafkaRefused() throws Exception {
+  void discardsRecordsAfterRejectedSend() throws Exception {
     String large = "x".repeat(200_000);
     WalLog log = log(1);
     await(append(log, "a"));
     limitRecordsTo(100_000);
     List<String> expected = new ArrayList<>(List.of("a"));
-    CompletableFuture<List<MessageId>> behind;
+    CompletableFuture<List<MessageId>> following;
     while (true) { // The broker hears of its new limit when it likes.
       CompletableFuture<List<MessageId>> batch = append(log, "begin", large, "commit");
-      behind = append(log, "behind");
+      following = append(log, "behind");
       expected.add("begin");
       if (batch.handle((_, failure) -> failure != null).get(WAIT_S, TimeUnit.SECONDS)) {
         break;
       }
-      await(behind);
+      await(following);
       expected.addAll(List.of(large, "commit", "behind"));
     }
 
-    assertFails(behind, ErrorCode.CHANNEL_NOT_AVAILABLE);
+    assertFails(following, ErrorCode.CHANNEL_NOT_AVAILABLE);
     WalLog next = await(wal.open(channel(0), 2, new WalOpenOptions(log.lastId())));
     await(append(next, "b"));
     expected.add("b");
@@ -255,29 +255,29 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
-  void logsThatFillTheClientsBufferTogetherDontHoldEachOtherUp() {
-    WalBackend narrow = new KafkaWal(config(1), Objects.requireNonNull(stores));
-    List<CompletableFuture<?>> answers = new ArrayList<>();
-    WalLog first = await(narrow.open(channel(0), 1, WalOpenOptions.DEFAULT));
-    WalLog second = await(narrow.open(channel(1), 1, WalOpenOptions.DEFAULT));
+  void fullProducerBufferDoesNotDeadlockLogs() {
+    WalBackend limited = new KafkaWal(config(1), Objects.requireNonNull(systemThreads));
+    List<CompletableFuture<?>> completions = new ArrayList<>();
+    WalLog first = await(limited.open(channel(0), 1, WalOpenOptions.DEFAULT));
+    WalLog second = await(limited.open(channel(1), 1, WalOpenOptions.DEFAULT));
     byte[] record = new byte[1_000_000];
 
     for (int i = 0; i < RECORDS; i++) {
-      answers.add(first.appendBytes(List.of(record)));
-      answers.add(second.appendBytes(List.of(record)));
+      completions.add(first.appendBytes(List.of(record)));
+      completions.add(second.appendBytes(List.of(record)));
     }
 
-    await(CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new)));
-    narrow.close();
+    await(CompletableFuture.allOf(completions.toArray(CompletableFuture[]::new)));
+    limited.close();
   }
 
   @Test
-  void theLogIsReachedWhileTheBrokerAnswers() {
-    await(wal.reach(Duration.ofSeconds(WAIT_S)));
+  void isReachableWhileBrokerIsUp() {
+    await(wal.checkReachable(Duration.ofSeconds(WAIT_S)));
   }
 
   @Test
-  void closingWhileTheEndsAreReadIsNoFault() {
+  void closeDuringMonitorPollReportsNoFault() {
     await(append(log(1), "a"));
 
     wal.close();
@@ -286,9 +286,9 @@ class KafkaWalTest extends PersistentWalBackendContract {
   }
 
   @Test
-  void whoWaitsToTruncateHearsOfTheLogsEnd() {
+  void closeFailsOffsetWaiters() {
     KafkaLog log = (KafkaLog) log(1);
-    CompletableFuture<Void> waiting = log.untilRead(Long.MAX_VALUE);
+    CompletableFuture<Void> waiting = log.whenReadUpTo(Long.MAX_VALUE);
 
     log.close();
 

@@ -34,7 +34,7 @@ class UnreachableKafkaTest {
 
   private final KafkaClientFactory clients = new KafkaClientFactory(CONFIG);
 
-  private static void assertEndsRetriably(ThrowingCallable read) {
+  private static void assertFailsRetriably(ThrowingCallable read) {
     assertThatExceptionOfType(DbException.class)
         .isThrownBy(read)
         .satisfies(failure -> {
@@ -44,28 +44,28 @@ class UnreachableKafkaTest {
   }
 
   @Test
-  void searchingForTheEndsOfALogEndsInARetriableError() {
-    OffsetFinder ends = new OffsetFinder(clients, CHANNEL, EPOCHS);
+  void offsetLookupsFailRetriably() {
+    OffsetFinder offsets = new OffsetFinder(clients, CHANNEL, EPOCHS);
 
-    assertEndsRetriably(ends::begin);
-    assertEndsRetriably(() -> ends.first(0, 5));
-    assertEndsRetriably(() -> ends.last(0, 5));
+    assertFailsRetriably(offsets::logStartOffset);
+    assertFailsRetriably(() -> offsets.findFirst(0, 5));
+    assertFailsRetriably(() -> offsets.findLast(0, 5));
   }
 
   @Test
-  void readingRecordsThatMustBeThereEndsInARetriableError() {
+  void readsFailRetriably() {
     try (KafkaReader reader = new KafkaReader(clients, CHANNEL, EPOCHS, 0, () -> 5)) {
-      assertEndsRetriably(() -> reader.readBatch(1));
+      assertFailsRetriably(() -> reader.readBatch(1));
     }
   }
 
   @Test
-  void theLogSaysThatItCantBeReached() {
+  void reachabilityCheckFailsRetriably() {
     try (SystemThreads threads = new SystemThreads("test", (_, _) -> {});
         KafkaWal wal = new KafkaWal(CONFIG, threads)) {
-      CompletableFuture<Void> reached = wal.reach(Duration.ofSeconds(1));
+      CompletableFuture<Void> reached = wal.checkReachable(Duration.ofSeconds(1));
 
-      assertEndsRetriably(() -> {
+      assertFailsRetriably(() -> {
         try {
           reached.join();
         } catch (CompletionException e) {

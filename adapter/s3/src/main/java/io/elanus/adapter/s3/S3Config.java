@@ -71,7 +71,7 @@ public record S3Config(
   }
 
   /// The same at another address and in another folder.
-  public S3Config at(String otherAddress, String otherRoot) {
+  public S3Config withLocation(String otherAddress, String otherRoot) {
     return new S3Config(
         otherAddress,
         port,

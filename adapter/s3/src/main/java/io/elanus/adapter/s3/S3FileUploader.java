@@ -22,7 +22,7 @@ final class S3FileUploader {
   private static final int PART_BYTES = 32 << 20;
 
   /// Larger parts above this size keep below the limit of 10,000 parts.
-  private static final int MOST_PARTS = 9_000;
+  private static final int MAX_PARTS = 9_000;
 
   private final S3Client client;
   private final String bucket;
@@ -48,18 +48,19 @@ final class S3FileUploader {
   }
 
   private void uploadParts(String key, Path file, long size) throws IOException {
-    String upload =
+    String uploadId =
         client.createMultipartUpload(request -> request.bucket(bucket).key(key)).uploadId();
     try (FileChannel in = FileChannel.open(file)) {
-      int partBytes = Math.toIntExact(Math.max(PART_BYTES, size / MOST_PARTS));
+      int partBytes = Math.toIntExact(Math.max(PART_BYTES, size / MAX_PARTS));
       List<CompletedPart> parts = new ArrayList<>();
-      for (long at = 0; at < size; at += partBytes) {
+      for (long offset = 0; offset < size; offset += partBytes) {
         int number = parts.size() + 1;
-        ByteBuffer part = read(in, at, (int) Math.min(partBytes, size - at));
+        ByteBuffer part = read(in, offset, (int) Math.min(partBytes, size - offset));
         String tag =
             client
                 .uploadPart(
-                    request -> request.bucket(bucket).key(key).uploadId(upload).partNumber(number),
+                    request ->
+                        request.bucket(bucket).key(key).uploadId(uploadId).partNumber(number),
                     RequestBody.fromRemainingByteBuffer(part))
                 .eTag();
         parts.add(CompletedPart.builder().partNumber(number).eTag(tag).build());
@@ -68,26 +69,26 @@ final class S3FileUploader {
           request
               .bucket(bucket)
               .key(key)
-              .uploadId(upload)
-              .multipartUpload(whole -> whole.parts(parts)));
+              .uploadId(uploadId)
+              .multipartUpload(completed -> completed.parts(parts)));
     } catch (SdkException | IOException e) {
-      giveUp(key, upload);
+      abort(key, uploadId);
       throw e;
     }
   }
 
-  private static ByteBuffer read(FileChannel in, long at, int length) throws IOException {
+  private static ByteBuffer read(FileChannel in, long offset, int length) throws IOException {
     ByteBuffer part = ByteBuffer.allocate(length);
     int count = 0;
     while (part.hasRemaining() && count >= 0) {
-      count = in.read(part, at + part.position());
+      count = in.read(part, offset + part.position());
     }
     return part.flip();
   }
 
-  private void giveUp(String key, String upload) {
+  private void abort(String key, String uploadId) {
     try {
-      client.abortMultipartUpload(request -> request.bucket(bucket).key(key).uploadId(upload));
+      client.abortMultipartUpload(request -> request.bucket(bucket).key(key).uploadId(uploadId));
     } catch (SdkException e) {
       log.atWarn().addKeyValue("key", key).setCause(e).log("parts of an upload stay behind");
     }

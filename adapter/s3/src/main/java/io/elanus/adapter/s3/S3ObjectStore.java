@@ -41,8 +41,8 @@ import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/// The [io.elanus.engine.storage.object.ObjectStore] of a cluster: a bucket of S3, or of a service
-/// that speaks its protocol and knows conditional writes.
+/// The [ObjectStore] of a cluster: a bucket of S3, or of a service that speaks its protocol and
+/// knows conditional writes.
 ///
 /// Content that is produced piece by piece goes through a temporary file; large files go in parts,
 /// which are given up when one fails. [#map] copies the object into a file that is deleted as soon
@@ -60,14 +60,14 @@ public final class S3ObjectStore implements ObjectStore {
   private final S3Config config;
   private final TempFiles temp;
   private final S3Client client;
-  private final S3FileUploader multipart;
+  private final S3FileUploader uploader;
   private final String root;
 
   private S3ObjectStore(S3Config config, TempFiles temp, S3Client client) {
     this.config = config;
     this.temp = temp;
     this.client = client;
-    this.multipart = new S3FileUploader(client, config.bucket());
+    this.uploader = new S3FileUploader(client, config.bucket());
     this.root = config.rootPath().isEmpty() ? "" : config.rootPath() + "/";
   }
 
@@ -77,7 +77,7 @@ public final class S3ObjectStore implements ObjectStore {
   /// @param directory a local one for temporary files only, which is made when it is missing
   public static S3ObjectStore open(S3Config config, Path directory) {
     TempFiles temp = openTemp(directory);
-    AwsCredentialsProvider keys =
+    AwsCredentialsProvider credentials =
         config.useIam()
             ? DefaultCredentialsProvider.builder().build()
             : StaticCredentialsProvider.create(
@@ -86,7 +86,7 @@ public final class S3ObjectStore implements ObjectStore {
         S3Client.builder()
             .endpointOverride(config.endpoint())
             .region(Region.of(config.region()))
-            .credentialsProvider(keys)
+            .credentialsProvider(credentials)
             .forcePathStyle(!config.useVirtualHost())
             .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
@@ -97,7 +97,7 @@ public final class S3ObjectStore implements ObjectStore {
             .overrideConfiguration(calls ->
                 calls.retryStrategy(
                     AwsRetryStrategy.standardRetryStrategy().toBuilder()
-                        .retryOnException(S3ObjectStore::isPassingConflict)
+                        .retryOnException(S3ObjectStore::isTransientConflict)
                         .build()))
             .build();
     S3ObjectStore store = new S3ObjectStore(config, temp, client);
@@ -123,7 +123,7 @@ public final class S3ObjectStore implements ObjectStore {
 
   /// Another request for the same key, or folder where a store has folders, was under way: S3 says
   /// 409 then and asks for another try.
-  private static boolean isPassingConflict(Throwable failure) {
+  private static boolean isTransientConflict(Throwable failure) {
     return failure instanceof S3Exception rejected
         && rejected.statusCode() == CONFLICT
         && !(rejected instanceof BucketAlreadyOwnedByYouException)
@@ -135,13 +135,13 @@ public final class S3ObjectStore implements ObjectStore {
       client.headBucket(request -> request.bucket(config.bucket()));
     } catch (SdkException e) {
       if (statusOf(e) != NOT_FOUND) {
-        throw failed("opening", e);
+        throw ioFailed("opening", e);
       }
       try {
         client.createBucket(request -> request.bucket(config.bucket()));
       } catch (SdkException rejected) {
         if (statusOf(rejected) != CONFLICT) {
-          throw failed("making the bucket", rejected);
+          throw ioFailed("making the bucket", rejected);
         }
       }
     }
@@ -151,58 +151,59 @@ public final class S3ObjectStore implements ObjectStore {
     return e instanceof SdkServiceException service ? service.statusCode() : 0;
   }
 
-  private DbException failed(String what, SdkException e) {
+  private DbException ioFailed(String operation, SdkException e) {
     boolean rejected = statusOf(e) >= 400 && statusOf(e) < 500;
-    String why =
+    String reason =
         e instanceof NoSuchBucketException
             ? "the bucket is missing"
             : String.valueOf(e.getMessage());
     DbException error =
-        DbException.described(ErrorCode.IO_FAILED, config + ": " + what + ": " + why).causedBy(e);
+        DbException.described(ErrorCode.IO_FAILED, config + ": " + operation + ": " + reason)
+            .causedBy(e);
     return rejected ? error : error.asRetriable();
   }
 
   private String keyOf(String key) {
-    return root + ObjectKeys.valid(key);
+    return root + ObjectKeys.validate(key);
   }
 
-  private <T> T of(String key, String what, Supplier<T> request) {
+  private <T> T call(String key, String operation, Supplier<T> request) {
     try {
       return request.get();
     } catch (SdkException e) {
       if (statusOf(e) == NOT_FOUND && !(e instanceof NoSuchBucketException)) {
         throw ObjectKeys.notFound(key).causedBy(e);
       }
-      throw failed(what + " object " + key, e);
+      throw ioFailed(operation + " object " + key, e);
     }
   }
 
   @Override
   public void put(String key, ByteBuffer content) {
-    String stored = keyOf(key);
-    of(
+    String s3Key = keyOf(key);
+    call(
         key,
         "storing",
         () ->
             client.putObject(
-                request -> request.bucket(config.bucket()).key(stored),
+                request -> request.bucket(config.bucket()).key(s3Key),
                 RequestBody.fromRemainingByteBuffer(content.duplicate())));
   }
 
   @Override
   public void put(String key, ObjectWriter writer) {
-    String stored = keyOf(key);
+    String s3Key = keyOf(key);
     Path file = temp.next();
     try {
       try (FileChannel out =
           FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
         writer.writeTo(new CloseShieldChannel(out));
       }
-      of(
+      call(
           key,
           "storing",
           () -> {
-            multipart.upload(stored, file);
+            uploader.upload(s3Key, file);
             return true;
           });
     } catch (IOException e) {
@@ -217,7 +218,7 @@ public final class S3ObjectStore implements ObjectStore {
   /// has won or failed.
   @Override
   public boolean putIfAbsent(String key, ByteBuffer content) {
-    String stored = keyOf(key);
+    String s3Key = keyOf(key);
     while (true) {
       try {
         // MinIO closes the connection after a failed precondition; pooled, it would fail a later
@@ -226,7 +227,7 @@ public final class S3ObjectStore implements ObjectStore {
             request ->
                 request
                     .bucket(config.bucket())
-                    .key(stored)
+                    .key(s3Key)
                     .ifNoneMatch("*")
                     .overrideConfiguration(call -> call.putHeader("Connection", "close")),
             RequestBody.fromRemainingByteBuffer(content.duplicate()));
@@ -236,7 +237,7 @@ public final class S3ObjectStore implements ObjectStore {
           return false;
         }
         if (statusOf(e) != CONFLICT) {
-          throw failed("storing object " + key, e);
+          throw ioFailed("storing object " + key, e);
         }
       }
     }
@@ -244,13 +245,13 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public byte[] get(String key) {
-    String stored = keyOf(key);
-    return of(
+    String s3Key = keyOf(key);
+    return call(
         key,
         "reading",
         () ->
             client
-                .getObjectAsBytes(request -> request.bucket(config.bucket()).key(stored))
+                .getObjectAsBytes(request -> request.bucket(config.bucket()).key(s3Key))
                 .asByteArrayUnsafe());
   }
 
@@ -263,7 +264,7 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public void readInto(String key, long offset, MemorySegment target) {
-    String stored = keyOf(key);
+    String s3Key = keyOf(key);
     long length = target.byteSize();
     if (length == 0 || offset < 0) {
       long size = size(key).orElseThrow(() -> ObjectKeys.notFound(key));
@@ -274,7 +275,7 @@ public final class S3ObjectStore implements ObjectStore {
     }
     String range = "bytes=" + offset + "-" + (offset + length - 1);
     try (InputStream in =
-        client.getObject(request -> request.bucket(config.bucket()).key(stored).range(range))) {
+        client.getObject(request -> request.bucket(config.bucket()).key(s3Key).range(range))) {
       byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, length)];
       long done = 0;
       while (done < length) {
@@ -292,7 +293,7 @@ public final class S3ObjectStore implements ObjectStore {
       if (statusOf(e) == NOT_FOUND && !(e instanceof NoSuchBucketException)) {
         throw ObjectKeys.notFound(key).causedBy(e);
       }
-      throw failed("reading object " + key, e);
+      throw ioFailed("reading object " + key, e);
     } catch (IOException e) {
       throw DbException.described(ErrorCode.IO_FAILED, "reading object " + key + ": " + e)
           .causedBy(e)
@@ -310,12 +311,12 @@ public final class S3ObjectStore implements ObjectStore {
               StandardOpenOption.CREATE_NEW,
               StandardOpenOption.READ,
               StandardOpenOption.WRITE)) {
-        String stored = keyOf(key);
+        String s3Key = keyOf(key);
         try (InputStream in =
-            of(
+            call(
                 key,
                 "reading",
-                () -> client.getObject(request -> request.bucket(config.bucket()).key(stored)))) {
+                () -> client.getObject(request -> request.bucket(config.bucket()).key(s3Key)))) {
           in.transferTo(
               java.nio.channels.Channels.newOutputStream(new CloseShieldChannel(channel)));
         }
@@ -337,19 +338,19 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public List<ObjectStat> list(String prefix) {
-    String stored = root + ObjectKeys.validPrefix(prefix);
+    String s3Key = root + ObjectKeys.validatePrefix(prefix);
     List<ObjectStat> found = new ArrayList<>();
     try {
       for (S3Object object :
           client
-              .listObjectsV2Paginator(request -> request.bucket(config.bucket()).prefix(stored))
+              .listObjectsV2Paginator(request -> request.bucket(config.bucket()).prefix(s3Key))
               .contents()) {
         if (!object.key().endsWith("/")) {
           found.add(new ObjectStat(object.key().substring(root.length()), object.size()));
         }
       }
     } catch (SdkException e) {
-      throw failed("listing objects under " + prefix, e);
+      throw ioFailed("listing objects under " + prefix, e);
     }
     found.sort(Comparator.comparing(ObjectStat::key));
     return found;
@@ -357,34 +358,32 @@ public final class S3ObjectStore implements ObjectStore {
 
   @Override
   public boolean delete(String key) {
-    String stored = keyOf(key);
+    String s3Key = keyOf(key);
     if (size(key).isEmpty()) {
       return false;
     }
     try {
-      client.deleteObject(request -> request.bucket(config.bucket()).key(stored));
+      client.deleteObject(request -> request.bucket(config.bucket()).key(s3Key));
       return true;
     } catch (SdkException e) {
       if (statusOf(e) == NOT_FOUND) {
         return false;
       }
-      throw failed("deleting object " + key, e);
+      throw ioFailed("deleting object " + key, e);
     }
   }
 
   @Override
   public OptionalLong size(String key) {
-    String stored = keyOf(key);
+    String s3Key = keyOf(key);
     try {
       return OptionalLong.of(
-          client
-              .headObject(request -> request.bucket(config.bucket()).key(stored))
-              .contentLength());
+          client.headObject(request -> request.bucket(config.bucket()).key(s3Key)).contentLength());
     } catch (SdkException e) {
       if (statusOf(e) == NOT_FOUND) {
         return OptionalLong.empty();
       }
-      throw failed("asking for object " + key, e);
+      throw ioFailed("asking for object " + key, e);
     }
   }
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class S3ObjectStoreTest extends PersistentObjectStoreContract {
-  @TempDir static Path folder = Path.of("unset");
+  @TempDir static Path directory = Path.of("unset");
 
   private static @Nullable S3Server server;
   private static int roots;
@@ -44,7 +44,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
 
   @BeforeAll
   static void startServer() throws IOException, InterruptedException {
-    server = S3Server.start(folder);
+    server = S3Server.start(directory);
   }
 
   @AfterAll
@@ -62,11 +62,11 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
                     "minio.secretAccessKey", S3Server.SECRET_KEY,
                     "minio.bucketName", "elanus"))
             .with(more);
-    return ConfigBinder.bind(S3Config.class, settings).at(address, root);
+    return ConfigBinder.bind(S3Config.class, settings).withLocation(address, root);
   }
 
   private static Path temp() {
-    return folder.resolve("temp");
+    return directory.resolve("temp");
   }
 
   @Override
@@ -76,7 +76,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @AfterEach
-  void noTemporaryFileStays() throws IOException {
+  void assertNoTempFiles() throws IOException {
     store.close();
     try (Stream<Path> left = Files.list(temp())) {
       assertThat(left).isEmpty();
@@ -84,7 +84,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
-  void whatKilledProcessesLeftInTheTemporaryFolderIsRemoved() throws IOException {
+  void deletesOrphanedTempFilesOnOpen() throws IOException {
     Path half = Files.write(temp().resolve("17.1"), new byte[1]);
     Path lock = Files.createFile(temp().resolve("17.lock"));
 
@@ -95,7 +95,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
-  void largeObjectsGoInParts() {
+  void uploadsLargeObjectsInParts() {
     byte[] piece = Seeds.bytes(new Rng(3), 10 << 20);
 
     store.put(
@@ -115,7 +115,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
-  void listsOfMoreThanAPageAreWhole() {
+  void listsAcrossPages() {
     for (int i = 0; i < 1100; i++) {
       store.put("many/" + i, new byte[] {1});
     }
@@ -124,7 +124,7 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
-  void refusedKeysAreAnErrorThatIsNotRetried() {
+  void wrongCredentialsAreNotRetriable() {
     S3Config wrong =
         config(
             Objects.requireNonNull(server).address(),
@@ -142,10 +142,10 @@ class S3ObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
-  void aServiceThatIsNotThereIsAnErrorThatNamesIt() {
-    S3Config nowhere = config("127.0.0.1:1", root, Map.of());
+  void unreachableServiceErrorNamesEndpoint() {
+    S3Config unreachable = config("127.0.0.1:1", root, Map.of());
 
-    assertThatThrownBy(() -> S3ObjectStore.open(nowhere, temp()))
+    assertThatThrownBy(() -> S3ObjectStore.open(unreachable, temp()))
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isTrue())
         .hasMessageContaining("127.0.0.1:1");
   }

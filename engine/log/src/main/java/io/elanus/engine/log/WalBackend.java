@@ -19,8 +19,8 @@ public interface WalBackend extends AutoCloseable {
   CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options);
 
   /// Completes once the service that keeps the logs answers; fails with IO_FAILED (retriable) when
-  /// it doesn't within `limit`. Logs in this process are always reached.
-  default CompletableFuture<Void> reach(Duration limit) {
+  /// it doesn't within `timeout`. Logs in this process are always reached.
+  default CompletableFuture<Void> checkReachable(Duration timeout) {
     return CompletableFuture.completedFuture(null);
   }
 

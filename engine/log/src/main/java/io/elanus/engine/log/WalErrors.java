@@ -28,24 +28,24 @@ public final class WalErrors {
         "log of " + pchannel + " begins at " + first + ", position " + from + " is truncated");
   }
 
-  public static DbException tooMany(PChannel pchannel) {
+  public static DbException tooManyAppends(PChannel pchannel) {
     return DbException.of(ErrorCode.TOO_MANY_REQUESTS, "log of " + pchannel);
   }
 
-  public static DbException tooLarge(PChannel pchannel, long bytes, long limit) {
+  public static DbException recordTooLarge(PChannel pchannel, long bytes, long limit) {
     return DbException.described(
         ErrorCode.PARAMETER_TOO_LARGE,
         "record of " + bytes + " bytes for " + pchannel + ", the limit is " + limit);
   }
 
-  public static DbException io(PChannel pchannel, String what, Throwable cause) {
+  public static DbException ioFailed(PChannel pchannel, String operation, Throwable cause) {
     return DbException.described(
-            ErrorCode.IO_FAILED, "log of " + pchannel + ": " + what + ": " + cause)
+            ErrorCode.IO_FAILED, "log of " + pchannel + ": " + operation + ": " + cause)
         .causedBy(cause)
         .asRetriable();
   }
 
-  public static DbException damaged(String file, long offset, String what) {
+  public static DbException corrupt(String file, long offset, String problem) {
     return DbException.described(
         ErrorCode.DATA_INTEGRITY,
         "log file "
@@ -53,12 +53,12 @@ public final class WalErrors {
             + " at offset "
             + offset
             + ": "
-            + what
+            + problem
             + "; acknowledged records are affected: restore the folder from a copy, or move it away"
             + " to go on without its records");
   }
 
-  public static DbException endsEarly(PChannel pchannel, long last, MessageId highWater) {
+  public static DbException endsBeforeHighWater(PChannel pchannel, long last, MessageId highWater) {
     return DbException.described(
         ErrorCode.DATA_INTEGRITY,
         "log of "

@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A [io.elanus.engine.log.WalBackend] in front of another one whose reads can fail and whose
-/// appends can be refused, or answered late: held appends are written at once, but nobody is told
-/// until [#release].
+/// A [WalBackend] in front of another one whose reads can fail and whose appends can be refused, or
+/// answered late: held appends are written at once, but nobody is told until [#release].
 ///
 /// Thread-safe: guarded by `lock`; futures complete outside of it.
 public final class FaultyWal implements WalBackend {
@@ -57,7 +56,7 @@ public final class FaultyWal implements WalBackend {
   }
 
   /// Answers of appends wait until [#release] or [#releaseOne].
-  public void holdAnswers() {
+  public void holdCompletions() {
     synchronized (lock) {
       holding = true;
     }
@@ -65,14 +64,14 @@ public final class FaultyWal implements WalBackend {
 
   /// Gives the oldest answer that waits; false when none does.
   public boolean releaseOne() {
-    Runnable answer;
+    Runnable completion;
     synchronized (lock) {
       if (held.isEmpty()) {
         return false;
       }
-      answer = held.removeFirst();
+      completion = held.removeFirst();
     }
-    answer.run();
+    completion.run();
     return true;
   }
 
@@ -111,14 +110,14 @@ public final class FaultyWal implements WalBackend {
     wal.close();
   }
 
-  private void answer(Runnable answer) {
+  private void completeOrHold(Runnable completion) {
     synchronized (lock) {
       if (holding) {
-        held.add(answer);
+        held.add(completion);
         return;
       }
     }
-    answer.run();
+    completion.run();
   }
 
   private final class Log implements WalLog {
@@ -151,12 +150,12 @@ public final class FaultyWal implements WalBackend {
       }
       if (error != null) {
         DbException rejected = error;
-        answer(() -> future.completeExceptionally(rejected));
+        completeOrHold(() -> future.completeExceptionally(rejected));
         return future;
       }
       log.append(records)
           .whenComplete((ids, failed) ->
-              answer(() -> {
+              completeOrHold(() -> {
                 if (failed != null) {
                   future.completeExceptionally(failed);
                 } else {

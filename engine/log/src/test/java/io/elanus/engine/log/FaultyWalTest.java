@@ -20,7 +20,7 @@ class FaultyWalTest extends WalBackendContract {
   }
 
   @Test
-  void refusedAppendsWriteNothing() {
+  void failedAppendWritesNothing() {
     WalLog log = log(1);
     faulty.failNextAppends(1, failure);
 
@@ -32,9 +32,9 @@ class FaultyWalTest extends WalBackendContract {
   }
 
   @Test
-  void heldAnswersComeInOrder() {
+  void releasesHeldCompletionsInOrder() {
     WalLog log = log(1);
-    faulty.holdAnswers();
+    faulty.holdCompletions();
     var first = log.appendBytes(List.of(new byte[1]));
     var second = log.appendBytes(List.of(new byte[1]));
 

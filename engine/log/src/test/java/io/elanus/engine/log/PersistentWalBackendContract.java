@@ -11,21 +11,21 @@ import org.junit.jupiter.api.Test;
 /// The contract of every `WalBackend` that still has its data when it is closed and opened again.
 public abstract class PersistentWalBackendContract extends WalBackendContract {
   @Test
-  void recordsOutliveAClose() {
+  void recordsSurviveReopen() {
     WalLog log = log(1);
     List<MessageId> ids = await(append(log, "a", "b"));
 
     reopen();
-    WalLog again = await(wal.open(channel(0), 2, new WalOpenOptions(ids.getLast())));
+    WalLog reopened = await(wal.open(channel(0), 2, new WalOpenOptions(ids.getLast())));
 
-    assertThat(again.firstId()).isEqualTo(ids.getFirst());
-    assertThat(again.lastId()).isEqualTo(ids.getLast());
-    assertThat(readAll(again, MessageId.NONE)).containsExactly("a", "b");
-    assertThat(await(append(again, "c")).getFirst().isAfter(ids.getLast())).isTrue();
+    assertThat(reopened.firstId()).isEqualTo(ids.getFirst());
+    assertThat(reopened.lastId()).isEqualTo(ids.getLast());
+    assertThat(readAll(reopened, MessageId.NONE)).containsExactly("a", "b");
+    assertThat(await(append(reopened, "c")).getFirst().isAfter(ids.getLast())).isTrue();
   }
 
   @Test
-  void fenceOutlivesAClose() {
+  void fenceSurvivesReopen() {
     log(7);
 
     reopen();
@@ -35,7 +35,7 @@ public abstract class PersistentWalBackendContract extends WalBackendContract {
   }
 
   @Test
-  void truncationOutlivesAClose() {
+  void truncationSurvivesReopen() {
     WalLog log = log(1);
     List<MessageId> ids = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
@@ -45,10 +45,10 @@ public abstract class PersistentWalBackendContract extends WalBackendContract {
     MessageId first = log.firstId();
 
     reopen();
-    WalLog again = log(2);
+    WalLog reopened = log(2);
 
-    assertThat(again.firstId()).isEqualTo(first);
-    assertThat(again.lastId()).isEqualTo(ids.getLast());
-    assertThat(readAll(again, ids.get(30))).hasSize(20).startsWith("r30");
+    assertThat(reopened.firstId()).isEqualTo(first);
+    assertThat(reopened.lastId()).isEqualTo(ids.getLast());
+    assertThat(readAll(reopened, ids.get(30))).hasSize(20).startsWith("r30");
   }
 }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [io.elanus.engine.log.WalBackend] has to do. Extend it and answer [#open]; engines
-/// with threads of their own override [#await].
+/// What every [WalBackend] has to do. Extend it and answer [#open]; engines with threads of their
+/// own override [#await].
 public abstract class WalBackendContract {
   protected final TestThreads threads = new TestThreads();
 
@@ -68,9 +68,9 @@ public abstract class WalBackendContract {
   }
 
   /// Appends texts as one batch.
-  protected final CompletableFuture<List<MessageId>> append(WalLog log, String... texts) {
+  protected final CompletableFuture<List<MessageId>> append(WalLog log, String... payloads) {
     List<byte[]> records = new ArrayList<>();
-    for (String text : texts) {
+    for (String text : payloads) {
       records.add(bytes(text));
     }
     return log.appendBytes(records);
@@ -78,20 +78,20 @@ public abstract class WalBackendContract {
 
   /// Every text from `from` on.
   protected static List<String> readAll(WalLog log, MessageId from) {
-    List<String> texts = new ArrayList<>();
+    List<String> payloads = new ArrayList<>();
     try (WalReader reader = log.read(from)) {
-      drain(reader, texts);
+      drain(reader, payloads);
     }
-    return texts;
+    return payloads;
   }
 
-  private static void drain(WalReader reader, List<String> texts) {
+  private static void drain(WalReader reader, List<String> payloads) {
     while (true) {
       List<WalRecord> batch = reader.readBatch(1000);
       if (batch.isEmpty()) {
         return;
       }
-      batch.forEach(record -> texts.add(new String(record.payload(), StandardCharsets.UTF_8)));
+      batch.forEach(record -> payloads.add(new String(record.payload(), StandardCharsets.UTF_8)));
     }
   }
 
@@ -140,7 +140,7 @@ public abstract class WalBackendContract {
   }
 
   @Test
-  void emptyBatchIsAnsweredWithNoIds() {
+  void emptyBatchReturnsNoIds() {
     WalLog log = log(1);
 
     assertThat(await(log.append(List.of()))).isEmpty();
@@ -161,20 +161,20 @@ public abstract class WalBackendContract {
   }
 
   @Test
-  void batchesInFlightAreAnsweredInOrder() {
+  void inFlightBatchesCompleteInOrder() {
     WalLog log = log(1);
-    List<Integer> answered = new ArrayList<>();
+    List<Integer> acknowledged = new ArrayList<>();
     List<CompletableFuture<List<MessageId>>> futures = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       int number = i;
       futures.add(append(log, "r" + i));
-      futures.getLast().thenAccept(_ -> answered.add(number));
+      futures.getLast().thenAccept(_ -> acknowledged.add(number));
     }
 
     List<MessageId> ids = new ArrayList<>();
     futures.forEach(future -> ids.addAll(await(future)));
 
-    assertThat(answered).hasSize(20).isSorted();
+    assertThat(acknowledged).hasSize(20).isSorted();
     assertThat(ids).isSorted().doesNotHaveDuplicates();
     assertThat(readAll(log, MessageId.NONE)).hasSize(20).startsWith("r0", "r1");
   }
@@ -252,14 +252,14 @@ public abstract class WalBackendContract {
 
   @Test
   void logsOfChannelsAreIndependent() {
-    WalLog one = log(channel(0), 1);
-    WalLog two = log(channel(1), 5);
+    WalLog first = log(channel(0), 1);
+    WalLog second = log(channel(1), 5);
 
-    await(append(one, "a"));
-    await(append(two, "x", "y"));
+    await(append(first, "a"));
+    await(append(second, "x", "y"));
 
-    assertThat(readAll(one, MessageId.NONE)).containsExactly("a");
-    assertThat(readAll(two, MessageId.NONE)).containsExactly("x", "y");
+    assertThat(readAll(first, MessageId.NONE)).containsExactly("a");
+    assertThat(readAll(second, MessageId.NONE)).containsExactly("x", "y");
   }
 
   @Test
@@ -267,23 +267,23 @@ public abstract class WalBackendContract {
     WalLog old = log(1);
     await(append(old, "a"));
 
-    WalLog young = log(2);
+    WalLog successor = log(2);
 
     assertFails(append(old, "late"), ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertFails(old.truncate(new MessageId(100)), ErrorCode.CHANNEL_NOT_AVAILABLE);
-    await(append(young, "b"));
-    assertThat(readAll(young, MessageId.NONE)).containsExactly("a", "b");
+    await(append(successor, "b"));
+    assertThat(readAll(successor, MessageId.NONE)).containsExactly("a", "b");
   }
 
   @Test
-  void appendsInFlightAtAFenceAreWhollyBeforeItOrRefused() {
+  void inFlightAppendPrecedesFenceOrFails() {
     WalLog old = log(1);
     var first = append(old, "a");
     var opening = wal.open(channel(0), 2, WalOpenOptions.DEFAULT);
     var second = append(old, "b");
 
-    WalLog young = await(opening);
-    await(append(young, "c"));
+    WalLog successor = await(opening);
+    await(append(successor, "c"));
     await(CompletableFuture.allOf(first, second).handle((_, _) -> true));
 
     List<String> expected = new ArrayList<>();
@@ -294,11 +294,11 @@ public abstract class WalBackendContract {
       expected.add("b");
     }
     expected.add("c");
-    assertThat(readAll(young, MessageId.NONE)).isEqualTo(expected);
+    assertThat(readAll(successor, MessageId.NONE)).isEqualTo(expected);
   }
 
   @Test
-  void lowerTermCantOpen() {
+  void rejectsOpenAtLowerTerm() {
     WalLog log = log(5);
 
     assertFails(wal.open(channel(0), 4, WalOpenOptions.DEFAULT), ErrorCode.CHANNEL_NOT_AVAILABLE);
@@ -318,7 +318,7 @@ public abstract class WalBackendContract {
   }
 
   @Test
-  void closedLogRefusesAppends() {
+  void closedLogRejectsAppends() {
     WalLog log = log(1);
     var accepted = append(log, "a");
 
@@ -331,7 +331,7 @@ public abstract class WalBackendContract {
   }
 
   @Test
-  void closedBackendRefusesUse() {
+  void closedBackendRejectsCalls() {
     WalLog log = log(1);
     var accepted = append(log, "a");
 
@@ -399,7 +399,7 @@ public abstract class WalBackendContract {
   }
 
   @Test
-  void logThatEndsBeforeTheHighWaterIsDamaged() {
+  void detectsLogEndingBeforeHighWater() {
     WalLog log = log(1);
     MessageId last = await(append(log, "a")).getLast();
 

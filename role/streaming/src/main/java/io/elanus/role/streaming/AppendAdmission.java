@@ -33,7 +33,7 @@ final class AppendAdmission {
   private static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   private final WalMemory memory;
-  private final Reservation small;
+  private final Reservation smallAppends;
   private final ChannelTail tail;
   private final PChannelSequencer sequencer;
   private final Threads threads;
@@ -41,7 +41,7 @@ final class AppendAdmission {
   AppendAdmission(
       WalMemory memory, ChannelTail tail, PChannelSequencer sequencer, Threads threads) {
     this.memory = memory;
-    this.small = memory.budget().pool(MemoryUse.WAL).open("small appends");
+    this.smallAppends = memory.budget().pool(MemoryUse.WAL).open("small appends");
     this.tail = tail;
     this.sequencer = sequencer;
     this.threads = threads;
@@ -62,23 +62,24 @@ final class AppendAdmission {
                       MemoryBudget.SETTING)));
     }
     if (bytes <= SMALL_BYTES && !(hasInsert(request) && isBacklogged(request))) {
-      small.force(bytes);
-      return sequencer.append(context, request).whenComplete((_, _) -> small.shrink(bytes));
+      smallAppends.force(bytes);
+      return sequencer.append(context, request).whenComplete((_, _) -> smallAppends.shrink(bytes));
     }
     // An append from another process is in no request's reservation here.
     Reservation received = memory.budget().pool(MemoryUse.REQUESTS).open("a received append");
     if (context.memory().equals(Reservation.UNTRACKED) && !received.tryGrow(bytes)) {
-      return CompletableFuture.failedFuture(busy(request));
+      return CompletableFuture.failedFuture(rateLimited(request));
     }
-    Wait wait = new Wait(context, request, bytes);
-    wait.poll();
-    return wait.admitted
+    Waiter waiter = new Waiter(context, request, bytes);
+    waiter.poll();
+    return waiter
+        .admitted
         .thenCompose(
             permit -> sequencer.append(context, request).whenComplete((_, _) -> permit.close()))
         .whenComplete((_, _) -> received.close());
   }
 
-  private static DbException busy(AppendRequest request) {
+  private static DbException rateLimited(AppendRequest request) {
     return DbException.described(
         ErrorCode.RATE_LIMIT,
         "writes to %s arrive faster than they are stored; retry later or raise %s"
@@ -99,21 +100,22 @@ final class AppendAdmission {
   }
 
   /// One waiting append. Its polls run one after another.
-  private final class Wait {
+  private final class Waiter {
     final CompletableFuture<MemoryGate.Permit> admitted = new CompletableFuture<>();
     private final CallContext context;
     private final AppendRequest request;
     private final long bytes;
-    private final Deadline giveUp;
+    private final Deadline waitDeadline;
     private @Nullable CompletableFuture<MemoryGate.Permit> permit;
 
-    Wait(CallContext context, AppendRequest request, long bytes) {
+    Waiter(CallContext context, AppendRequest request, long bytes) {
       this.context = context;
       this.request = request;
       this.bytes = bytes;
       // The rest of the time is for the error to reach the client.
-      Duration most = context.deadline().left(threads.clock()).dividedBy(10).multipliedBy(9);
-      this.giveUp = Deadline.after(threads.clock(), most.compareTo(MAX_WAIT) < 0 ? most : MAX_WAIT);
+      Duration maxWait = context.deadline().left(threads.clock()).dividedBy(10).multipliedBy(9);
+      this.waitDeadline =
+          Deadline.after(threads.clock(), maxWait.compareTo(MAX_WAIT) < 0 ? maxWait : MAX_WAIT);
     }
 
     void poll() {
@@ -124,10 +126,10 @@ final class AppendAdmission {
       if (admitted.isDone()) {
         return;
       }
-      if (!giveUp.hasPassed(threads.clock()) && !context.cancellation().isCancelled()) {
+      if (!waitDeadline.hasPassed(threads.clock()) && !context.cancellation().isCancelled()) {
         threads.timers().after(POLL_INTERVAL, Runnable::run, this::poll);
       } else if (permit == null || permit.cancel(false)) {
-        admitted.completeExceptionally(busy(request));
+        admitted.completeExceptionally(rateLimited(request));
       }
     }
   }

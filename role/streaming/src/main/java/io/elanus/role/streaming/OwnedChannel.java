@@ -14,7 +14,7 @@ import io.elanus.role.streaming.pchannel.PChannelSequencer;
 import io.elanus.role.streaming.pchannel.SequencerDeps;
 import io.elanus.role.streaming.recovery.LogReplay;
 import io.elanus.role.streaming.recovery.RecoveryStore;
-import io.elanus.role.streaming.recovery.RecoveryStore.Stored;
+import io.elanus.role.streaming.recovery.RecoveryStore.Checkpoint;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.tail.ChannelTail;
 import java.util.concurrent.CompletableFuture;
@@ -66,7 +66,7 @@ final class OwnedChannel {
     MessageId storedPosition = recovered.stored().state().position();
     this.checkpointer =
         new RecoveryCheckpointer(
-            new RecoveryCheckpointer.Parts(log, sequencer, tail, flusher, store),
+            new RecoveryCheckpointer.Deps(log, sequencer, tail, flusher, store),
             storedPosition,
             storedPosition.equals(end),
             threads.blockingLoop("streaming/checkpoint/" + log.pchannel(), 1024),
@@ -74,7 +74,7 @@ final class OwnedChannel {
             node.config().recovery());
   }
 
-  private record Recovered(Stored stored, ChannelState state) {}
+  private record Recovered(Checkpoint stored, ChannelState state) {}
 
   static CompletableFuture<OwnedChannel> open(ChannelDeps node, PChannel pchannel, long term) {
     RecoveryStore store = new RecoveryStore(node.engines().meta(), pchannel, term);
@@ -95,7 +95,7 @@ final class OwnedChannel {
   }
 
   private static OwnedChannel recover(
-      ChannelDeps node, RecoveryStore store, Stored stored, WalLog log, long startNanos) {
+      ChannelDeps node, RecoveryStore store, Checkpoint stored, WalLog log, long startNanos) {
     try {
       ChannelState state = LogReplay.run(stored.state(), log);
       OwnedChannel channel = new OwnedChannel(node, store, log, new Recovered(stored, state));
@@ -136,13 +136,13 @@ final class OwnedChannel {
   }
 
   /// Stops taking appends, answers those in flight, stores the state, ends the log. Idempotent.
-  CompletableFuture<Void> close(String why) {
+  CompletableFuture<Void> close(String reason) {
     if (closing.compareAndSet(false, true)) {
-      DbException reason =
+      DbException error =
           DbException.described(
-              ErrorCode.CHANNEL_NOT_AVAILABLE, log.pchannel() + " was closed: " + why);
+              ErrorCode.CHANNEL_NOT_AVAILABLE, log.pchannel() + " was closed: " + reason);
       sequencer
-          .close(reason)
+          .close(error)
           .thenCompose(_ -> checkpointer.close())
           .thenCompose(_ -> flusher.close())
           .whenComplete((_, failure) -> {

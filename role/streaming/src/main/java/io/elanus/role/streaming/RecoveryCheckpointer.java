@@ -8,7 +8,7 @@ import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.flush.Flusher;
 import io.elanus.role.streaming.pchannel.PChannelSequencer;
-import io.elanus.role.streaming.pchannel.PChannelSequencer.StateAt;
+import io.elanus.role.streaming.pchannel.PChannelSequencer.VersionedState;
 import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.tail.ChannelTail;
 import java.util.concurrent.CompletableFuture;
@@ -30,36 +30,36 @@ final class RecoveryCheckpointer {
   private final RecoveryStore store;
   private final Loop loop;
   private final Timers.Cancellable timer;
-  private long changesStored;
-  private MessageId stored;
-  private MessageId truncated = MessageId.NONE;
+  private long persistedVersion;
+  private MessageId persistedPosition;
+  private MessageId truncatedBefore = MessageId.NONE;
   private @Nullable CompletableFuture<Void> running;
 
   /// What a checkpoint concerns.
-  record Parts(
+  record Deps(
       WalLog log,
       PChannelSequencer sequencer,
       ChannelTail tail,
       Flusher flusher,
-      RecoveryStore store) {}
+      RecoveryStore persist) {}
 
   /// `storedPosition` is that of the state that was recovered from; `isStored` says that nothing
   /// was added to it since.
   RecoveryCheckpointer(
-      Parts parts,
+      Deps deps,
       MessageId storedPosition,
       boolean isStored,
       Loop loop,
       Timers timers,
       RecoveryConfig config) {
-    this.log = parts.log();
-    this.sequencer = parts.sequencer();
-    this.tail = parts.tail();
-    this.flusher = parts.flusher();
-    this.store = parts.store();
-    this.stored = storedPosition;
+    this.log = deps.log();
+    this.sequencer = deps.sequencer();
+    this.tail = deps.tail();
+    this.flusher = deps.flusher();
+    this.store = deps.persist();
+    this.persistedPosition = storedPosition;
     this.loop = loop;
-    this.changesStored = isStored ? 0 : -1;
+    this.persistedVersion = isStored ? 0 : -1;
     this.timer = timers.every(config.persistInterval(), loop, this::onTimer);
   }
 
@@ -72,16 +72,16 @@ final class RecoveryCheckpointer {
   /// One checkpoint; never fails, a failure is logged and made up for by the next one.
   CompletableFuture<Void> checkpoint() {
     return sequencer
-        .stateSince(changesStored)
-        .thenComposeAsync(this::store, loop)
+        .stateSince(persistedVersion)
+        .thenComposeAsync(this::persist, loop)
         .thenComposeAsync(_ -> truncate(), loop)
         .exceptionally(e -> {
-          failed(e.getCause() == null ? e : e.getCause());
+          onFailure(e.getCause() == null ? e : e.getCause());
           return null;
         });
   }
 
-  private void failed(Throwable cause) {
+  private void onFailure(Throwable cause) {
     LOG.atWarn()
         .addKeyValue("pchannel", log.pchannel())
         .log("checkpoint failed: {}", String.valueOf(cause));
@@ -90,7 +90,7 @@ final class RecoveryCheckpointer {
     }
   }
 
-  private CompletableFuture<Void> store(@Nullable StateAt state) {
+  private CompletableFuture<Void> persist(@Nullable VersionedState state) {
     if (state == null) {
       return CompletableFuture.completedFuture(null);
     }
@@ -98,24 +98,24 @@ final class RecoveryCheckpointer {
         .thenComposeAsync(_ -> store.saveState(state.snapshot()), loop)
         .thenRunAsync(
             () -> {
-              changesStored = state.changes();
-              stored = state.snapshot().position();
+              persistedVersion = state.version();
+              persistedPosition = state.snapshot().position();
             },
             loop);
   }
 
   private CompletableFuture<Void> truncate() {
-    MessageId before = stored.next();
-    before = least(before, flusher.needed());
-    before = least(before, tail.needed());
-    if (!before.isAfter(truncated)) {
+    MessageId before = persistedPosition.next();
+    before = min(before, flusher.retentionPosition());
+    before = min(before, tail.retentionPosition());
+    if (!before.isAfter(truncatedBefore)) {
       return CompletableFuture.completedFuture(null);
     }
     MessageId target = before;
-    return log.truncate(target).thenRunAsync(() -> truncated = target, loop);
+    return log.truncate(target).thenRunAsync(() -> truncatedBefore = target, loop);
   }
 
-  private static MessageId least(MessageId a, MessageId b) {
+  private static MessageId min(MessageId a, MessageId b) {
     return a.isAfter(b) ? b : a;
   }
 

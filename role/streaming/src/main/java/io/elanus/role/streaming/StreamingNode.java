@@ -41,7 +41,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   private static final Logger LOG = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
 
-  private final ChannelDeps parts;
+  private final ChannelDeps channelDeps;
   private final Object lock = new Object();
 
   /// The channel of each PChannel that serves; read without the lock.
@@ -57,7 +57,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   private record Slot(long term, CompletableFuture<OwnedChannel> channel) {}
 
   public StreamingNode(StreamingDeps deps) {
-    this.parts = ChannelDeps.of(deps);
+    this.channelDeps = ChannelDeps.of(deps);
   }
 
   // ---- StreamingService
@@ -65,24 +65,24 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   @Override
   public CompletableFuture<ChannelOpened> open(CallContext context, OpenChannel request) {
     PChannel pchannel = request.pchannel();
-    Slot before;
+    Slot previous;
     CompletableFuture<OwnedChannel> opening = new CompletableFuture<>();
     synchronized (lock) {
-      before = slots.get(pchannel);
+      previous = slots.get(pchannel);
       if (closed) {
-        return CompletableFuture.failedFuture(notHere(pchannel, "the node is closing"));
+        return CompletableFuture.failedFuture(notAvailable(pchannel, "the node is closing"));
       }
-      if (before != null && before.term() > request.term()) {
+      if (previous != null && previous.term() > request.term()) {
         return CompletableFuture.failedFuture(
-            notHere(pchannel, "it is open at the later term " + before.term()));
+            notAvailable(pchannel, "it is open at the later term " + previous.term()));
       }
-      if (before != null && before.term() == request.term()) {
-        return before.channel().thenApply(channel -> opened(pchannel, channel));
+      if (previous != null && previous.term() == request.term()) {
+        return previous.channel().thenApply(channel -> opened(pchannel, channel));
       }
       slots.put(pchannel, new Slot(request.term(), opening));
     }
-    closeSlot(before, "term " + request.term() + " takes over")
-        .thenCompose(_ -> OwnedChannel.open(parts, pchannel, request.term()))
+    closeSlot(previous, "term " + request.term() + " takes over")
+        .thenCompose(_ -> OwnedChannel.open(channelDeps, pchannel, request.term()))
         .whenComplete((channel, failure) -> finishOpening(request, opening, channel, failure));
     return opening.thenApply(channel -> opened(pchannel, channel));
   }
@@ -107,28 +107,29 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
           .addKeyValue("pchannel", pchannel)
           .addKeyValue("term", request.term())
           .log("PChannel can't be opened: {}", String.valueOf(cause));
-      opening.completeExceptionally(cause == null ? notHere(pchannel, "opening failed") : cause);
+      opening.completeExceptionally(
+          cause == null ? notAvailable(pchannel, "opening failed") : cause);
       return;
     }
-    boolean wanted;
+    boolean stillAssigned;
     synchronized (lock) {
       Slot current = slots.get(pchannel);
-      wanted = !closed && current != null && current.term() == request.term();
-      if (wanted) {
+      stillAssigned = !closed && current != null && current.term() == request.term();
+      if (stillAssigned) {
         serving.put(pchannel, channel);
       }
     }
-    if (!wanted) {
+    if (!stillAssigned) {
       channel.close("it is not wanted any more");
-      opening.completeExceptionally(notHere(pchannel, "it was closed while it opened"));
+      opening.completeExceptionally(notAvailable(pchannel, "it was closed while it opened"));
       return;
     }
-    channel.sequencer().closed().thenAccept(reason -> lost(request, channel, reason));
+    channel.sequencer().closed().thenAccept(reason -> onChannelClosed(request, channel, reason));
     opening.complete(channel);
   }
 
   /// The channel ended on its own account, or was closed: frees what it held.
-  private void lost(OpenChannel request, OwnedChannel channel, Throwable reason) {
+  private void onChannelClosed(OpenChannel request, OwnedChannel channel, Throwable reason) {
     serving.remove(request.pchannel(), channel);
     LOG.atInfo()
         .addKeyValue("pchannel", request.pchannel())
@@ -151,7 +152,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     }
   }
 
-  private CompletableFuture<?> closeSlot(@Nullable Slot slot, String why) {
+  private CompletableFuture<?> closeSlot(@Nullable Slot slot, String reason) {
     if (slot == null) {
       return CompletableFuture.completedFuture(null);
     }
@@ -160,7 +161,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
         .thenCompose(channel ->
             channel == null
                 ? CompletableFuture.completedFuture(null)
-                : channel.close(why).exceptionally(_ -> null));
+                : channel.close(reason).exceptionally(_ -> null));
   }
 
   @Override
@@ -206,7 +207,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     PChannel pchannel = vchannel.pchannel();
     OwnedChannel channel = serving.get(pchannel);
     return channel == null
-        ? CompletableFuture.failedFuture(notHere(pchannel, "this node does not own it"))
+        ? CompletableFuture.failedFuture(notAvailable(pchannel, "this node does not own it"))
         : call.apply(channel);
   }
 
@@ -227,8 +228,8 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
       OwnedChannel channel = serving.get(pchannel);
       forgotten.add(
           channel == null
-              ? CompletableFuture.failedFuture(notHere(pchannel, "this node does not own it"))
-              : channel.sequencer().forget(request.broadcastId(), vchannels));
+              ? CompletableFuture.failedFuture(notAvailable(pchannel, "this node does not own it"))
+              : channel.sequencer().forgetBroadcast(request.broadcastId(), vchannels));
     });
     return CompletableFuture.allOf(forgotten.toArray(CompletableFuture[]::new))
         .thenApply(_ -> Done.INSTANCE);
@@ -267,16 +268,17 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     PChannel pchannel = vchannel.pchannel();
     OwnedChannel channel = serving.get(pchannel);
     if (channel == null) {
-      throw notHere(pchannel, "this node does not own it");
+      throw notAvailable(pchannel, "this node does not own it");
     }
-    TailCursor cursor = channel.tail().cursor(vchannel, from, loop, new Flattening(listener));
-    channel.sequencer().follow();
+    TailCursor cursor =
+        channel.tail().openCursor(vchannel, from, loop, new FlatteningListener(listener));
+    channel.sequencer().ensurePeriodicTicks();
     cursor.wake();
     return cursor;
   }
 
   /// Hands units over as messages.
-  private record Flattening(Listener listener) implements UnitListener {
+  private record FlatteningListener(Listener listener) implements UnitListener {
     @Override
     public void onUnits(List<WalUnit> units, HybridTs tick, MessageId position) {
       List<WalMessage> messages = new ArrayList<>();
@@ -306,8 +308,8 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
 
   // ---- the node
 
-  private static DbException notHere(PChannel pchannel, String why) {
-    return DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + ": " + why)
+  private static DbException notAvailable(PChannel pchannel, String reason) {
+    return DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + ": " + reason)
         .asRetriable();
   }
 

@@ -22,30 +22,30 @@ final class BackpressureTest {
   private static final int ROWS = 10_000;
 
   private final FlusherTest.FullDisk disk = new FlusherTest.FullDisk();
-  private final StreamingHarness h =
+  private final StreamingHarness harness =
       new StreamingHarness().withObjects(disk).withMemory(8, 8).open();
   private long acknowledged;
 
   @BeforeEach
   void createCollections() {
-    h.createCollection(1);
-    h.createCollection(2);
+    harness.createCollection(1);
+    harness.createCollection(2);
   }
 
   @AfterEach
   void checkFaults() {
-    h.close();
+    harness.close();
   }
 
   private CompletableFuture<?> write() {
-    return h.append(false, insert(1, acknowledged, ROWS)).thenRun(() -> acknowledged += ROWS);
+    return harness.append(false, insert(1, acknowledged, ROWS)).thenRun(() -> acknowledged += ROWS);
   }
 
   private CompletableFuture<?> writeUntilBlocked() {
     disk.full = true;
     for (int i = 0; i < 100; i++) {
       CompletableFuture<?> write = write();
-      h.threads.pump();
+      harness.threads.pump();
       if (!write.isDone()) {
         return write;
       }
@@ -54,9 +54,9 @@ final class BackpressureTest {
   }
 
   private void assertEverythingIsFlushed() {
-    h.appendOne(manualFlush(1));
-    h.threads.advance(Duration.ofSeconds(20));
-    assertThat(h.coord.segments.values().stream().mapToLong(s -> s.stats().rows()).sum())
+    harness.appendOne(manualFlush(1));
+    harness.threads.advance(Duration.ofSeconds(20));
+    assertThat(harness.coord.segments.values().stream().mapToLong(s -> s.stats().rows()).sum())
         .isEqualTo(acknowledged);
   }
 
@@ -65,20 +65,20 @@ final class BackpressureTest {
   }
 
   @Test
-  void aWriterWaitsForTheFlusherAndContinues() {
+  void writerResumesWhenFlusherCatchesUp() {
     CompletableFuture<?> blocked = writeUntilBlocked();
     disk.full = false;
-    h.threads.advance(Duration.ofSeconds(20));
+    harness.threads.advance(Duration.ofSeconds(20));
 
     assertThat(blocked).isCompleted();
     assertEverythingIsFlushed();
-    assertThat(h.memory.reservedBytes()).isZero();
+    assertThat(harness.memory.reservedBytes()).isZero();
   }
 
   @Test
-  void aWriterThatWaitsTooLongGetsARetriableErrorAndWritesNothing() {
+  void blockedWriteTimesOutRetriablyWithoutWriting() {
     CompletableFuture<?> blocked = writeUntilBlocked();
-    h.threads.advance(Duration.ofSeconds(61));
+    harness.threads.advance(Duration.ofSeconds(61));
 
     assertThat(errorOf(blocked).code()).isEqualTo(ErrorCode.RATE_LIMIT);
     assertThat(errorOf(blocked).isRetriable()).isTrue();
@@ -89,35 +89,35 @@ final class BackpressureTest {
   @Test
   void otherCollectionsDeletesAndDdlPassABlockedWriter() {
     CompletableFuture<?> blocked = writeUntilBlocked();
-    h.appendOne(insert(2, 1, 1));
-    h.appendOne(delete(1, 5));
-    h.createCollection(3);
+    harness.appendOne(insert(2, 1, 1));
+    harness.appendOne(delete(1, 5));
+    harness.createCollection(3);
 
     assertThat(blocked).isNotDone();
   }
 
   @Test
   void writesFlushesAndRecoveryProceedWhileOthersHoldAllMemory() {
-    h.memory.pool(MemoryUse.WAL).open("others").force(8 << 20);
-    h.memory.pool(MemoryUse.SEGMENTS).open("others").force(8 << 20);
+    harness.memory.pool(MemoryUse.WAL).open("others").force(8 << 20);
+    harness.memory.pool(MemoryUse.SEGMENTS).open("others").force(8 << 20);
     disk.full = true;
-    h.threads.await(
+    harness.threads.await(
         CompletableFuture.allOf(
             Stream.generate(this::write).limit(5).toArray(CompletableFuture[]::new)));
     for (int i = 0; i < 20; i++) {
-      h.appendTxn(insert(1, i, 1000), delete(1, -i), insert(1, i, 1));
-      h.appendOne(manualFlush(1));
+      harness.appendTxn(insert(1, i, 1000), delete(1, -i), insert(1, i, 1));
+      harness.appendOne(manualFlush(1));
       acknowledged += 1001;
     }
     disk.full = false;
-    h.crash();
+    harness.crash();
 
     assertEverythingIsFlushed();
   }
 
   @Test
-  void anAppendThatCanNeverFitNamesTheSetting() {
-    DbException error = errorOf(h.append(false, insert(1, 0, 30 * ROWS)));
+  void oversizedAppendErrorNamesSetting() {
+    DbException error = errorOf(harness.append(false, insert(1, 0, 30 * ROWS)));
 
     assertThat(error).hasMessageContaining(MemoryBudget.SETTING);
     assertThat(error.isRetriable()).isFalse();
@@ -125,31 +125,31 @@ final class BackpressureTest {
 
   @Test
   void onlyNewSegmentsAreRejectedWhileMetadataIsFull() {
-    h.appendOne(insert(1, 1, 1));
-    h.memory.pool(MemoryUse.METADATA).open("segments").force(8 << 20);
-    CompletableFuture<?> rejected = h.append(false, insert(2, 1, 1));
-    h.appendOne(insert(1, 2, 1));
+    harness.appendOne(insert(1, 1, 1));
+    harness.memory.pool(MemoryUse.METADATA).open("segments").force(8 << 20);
+    CompletableFuture<?> rejected = harness.append(false, insert(2, 1, 1));
+    harness.appendOne(insert(1, 2, 1));
 
     assertThat(errorOf(rejected).code()).isEqualTo(ErrorCode.RATE_LIMIT);
   }
 
   @Test
   void deletesAreFlushedWhenTheyTakeTooMuchMemory() {
-    h.appendOne(delete(1, new long[50_000]));
-    h.threads.pump();
+    harness.appendOne(delete(1, new long[50_000]));
+    harness.threads.pump();
 
-    assertThat(h.coord.deltas).hasSize(1);
-    assertThat(h.memory.reservedBytes()).isZero();
+    assertThat(harness.coord.deltas).hasSize(1);
+    assertThat(harness.memory.reservedBytes()).isZero();
   }
 
   @Test
   void droppingACollectionFreesItsBuffers() {
-    h.appendTxn(insert(1, 1, 2 * ROWS), delete(1, 1));
-    h.threads.pump();
-    assertThat(h.memory.reservedBytes()).isPositive();
+    harness.appendTxn(insert(1, 1, 2 * ROWS), delete(1, 1));
+    harness.threads.pump();
+    assertThat(harness.memory.reservedBytes()).isPositive();
 
-    h.appendOne(drop(1));
-    h.threads.pump();
-    assertThat(h.memory.reservedBytes()).isZero();
+    harness.appendOne(drop(1));
+    harness.threads.pump();
+    assertThat(harness.memory.reservedBytes()).isZero();
   }
 }

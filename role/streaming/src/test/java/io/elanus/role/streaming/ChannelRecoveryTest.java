@@ -68,43 +68,44 @@ final class ChannelRecoveryTest {
     return new String(WireJson.write(state.snapshot()), java.nio.charset.StandardCharsets.UTF_8);
   }
 
-  private static void randomWork(StreamingHarness h, Rng rng, int count) {
+  private static void randomWork(StreamingHarness harness, Rng rng, int count) {
     TreeSet<Long> alive = new TreeSet<>();
     for (int i = 0; i < count; i++) {
       long c = 1L + rng.nextInt(3);
       if (alive.add(c)) {
-        h.appendOne(
+        harness.appendOne(
             broadcast(1000L + i, StreamingFixtures.create(StreamingFixtures.collection(c))));
         continue;
       }
       switch (rng.nextInt(12)) {
         case 0 -> {
-          h.appendOne(broadcast(1000L + i, drop(c)));
+          harness.appendOne(broadcast(1000L + i, drop(c)));
           alive.remove(c);
         }
-        case 1 -> h.appendOne(manualFlush(c));
+        case 1 -> harness.appendOne(manualFlush(c));
         case 2, 3, 4 ->
-            h.appendTxn(
+            harness.appendTxn(
                 delete(c, i),
                 insert(c, 100L * i, 1),
                 insert(c, StreamingFixtures.OTHER_PARTITION, 1, 100L * i + 1, 1));
-        case 5 -> h.appendOne(delete(c, i));
+        case 5 -> harness.appendOne(delete(c, i));
         case 6, 7 -> {
-          WriteHeader name = new WriteHeader(1 + rng.nextInt(2), i, i - rng.nextInt(9));
-          h.appendTxn(write(name, delete(c, i)), write(name, insert(c, 100L * i, 1)));
+          WriteHeader header = new WriteHeader(1 + rng.nextInt(2), i, i - rng.nextInt(9));
+          harness.appendTxn(write(header, delete(c, i)), write(header, insert(c, 100L * i, 1)));
         }
-        default -> h.appendOne(insert(c, 100L * i, 1 + rng.nextInt(3)));
+        default -> harness.appendOne(insert(c, 100L * i, 1 + rng.nextInt(3)));
       }
     }
   }
 
   @Test
-  void recordOfANewerVersionIsRefusedForGoodAndNamed() {
+  void rejectsRecordOfNewerVersion() {
     MemoryWal written = new MemoryWal();
-    try (StreamingHarness h = new StreamingHarness(written, null)) {
-      h.open();
-      h.appendOne(broadcast(1000L, StreamingFixtures.create(StreamingFixtures.collection(1))));
-      h.appendOne(insert(1, 100L, 1));
+    try (StreamingHarness harness = new StreamingHarness(written, null)) {
+      harness.open();
+      harness.appendOne(
+          broadcast(1000L, StreamingFixtures.create(StreamingFixtures.collection(1))));
+      harness.appendOne(insert(1, 100L, 1));
     }
     List<byte[]> records = records(written, 99);
     int last = records.size() - 1;
@@ -133,9 +134,9 @@ final class ChannelRecoveryTest {
         rng -> {
           MemoryWal wal = new MemoryWal();
           List<byte[]> records;
-          try (StreamingHarness h = new StreamingHarness(wal, null)) {
-            h.open();
-            randomWork(h, rng, 60);
+          try (StreamingHarness harness = new StreamingHarness(wal, null)) {
+            harness.open();
+            randomWork(harness, rng, 60);
             records = records(wal, 50);
           }
           ChannelState.Snapshot stored = ChannelState.Snapshot.EMPTY;
@@ -162,24 +163,24 @@ final class ChannelRecoveryTest {
   /// A log that is cut anywhere, a transaction's middle included, shows whole transactions only,
   /// and takes new ones.
   @Test
-  void aTransactionCutByACrashIsNeverSeen() {
+  void partialTransactionIsNeverVisible() {
     MemoryWal wal = new MemoryWal();
     List<byte[]> records;
-    try (StreamingHarness h = new StreamingHarness(wal, null)) {
-      h.open().createCollection(1);
-      h.appendOne(insert(1, 1, 1));
-      h.appendTxn(insert(1, 2, 1), insert(1, 3, 1), insert(1, 4, 1));
-      h.appendOne(insert(1, 5, 1));
+    try (StreamingHarness harness = new StreamingHarness(wal, null)) {
+      harness.open().createCollection(1);
+      harness.appendOne(insert(1, 1, 1));
+      harness.appendTxn(insert(1, 2, 1), insert(1, 3, 1), insert(1, 4, 1));
+      harness.appendOne(insert(1, 5, 1));
       records = records(wal, 50);
     }
     List<List<Long>> seen = new ArrayList<>();
     for (int end = 2; end <= records.size(); end++) {
-      try (StreamingHarness h = new StreamingHarness(prefix(records, end), null)) {
-        h.term = 60;
-        h.threads.clock().advance(Duration.ofSeconds(10));
-        h.open();
-        h.appendOne(insert(1, 9, 1));
-        List<Long> keys = h.readAll(1).insertedKeys();
+      try (StreamingHarness harness = new StreamingHarness(prefix(records, end), null)) {
+        harness.term = 60;
+        harness.threads.clock().advance(Duration.ofSeconds(10));
+        harness.open();
+        harness.appendOne(insert(1, 9, 1));
+        List<Long> keys = harness.readAll(1).insertedKeys();
         assertThat(keys).endsWith(9L);
         seen.add(keys.subList(0, keys.size() - 1));
       }
@@ -195,54 +196,56 @@ final class ChannelRecoveryTest {
         "crashes",
         10,
         rng -> {
-          try (StreamingHarness h = new StreamingHarness(new MemoryWal(), rng.split("threads"))) {
-            h.open().createCollection(1);
+          try (StreamingHarness harness =
+              new StreamingHarness(new MemoryWal(), rng.split("threads"))) {
+            harness.open().createCollection(1);
             List<Long> acknowledged = new ArrayList<>();
             for (long i = 0; i < 60; i++) {
-              h.appendTxn(insert(1, 2 * i, 1), insert(1, 2 * i + 1, 1));
+              harness.appendTxn(insert(1, 2 * i, 1), insert(1, 2 * i + 1, 1));
               acknowledged.add(2 * i);
               acknowledged.add(2 * i + 1);
               switch (rng.nextInt(6)) {
-                case 0 -> h.crash();
-                case 1 -> h.threads.advance(Duration.ofSeconds(rng.nextInt(15)));
+                case 0 -> harness.crash();
+                case 1 -> harness.threads.advance(Duration.ofSeconds(rng.nextInt(15)));
                 default -> {}
               }
             }
-            assertThat(h.readAll(1).insertedKeys()).isEqualTo(acknowledged);
-            AppendResult flush = h.appendOne(manualFlush(1));
-            h.threads.advance(Duration.ofMinutes(2));
-            assertThat(h.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(120);
+            assertThat(harness.readAll(1).insertedKeys()).isEqualTo(acknowledged);
+            AppendResult flush = harness.appendOne(manualFlush(1));
+            harness.threads.advance(Duration.ofMinutes(2));
+            assertThat(harness.coord.segment(flush.sealed().getFirst()).stats().rows())
+                .isEqualTo(120);
           }
         });
   }
 
   @Test
-  void ticksGoOnAboveEverythingTheLogHolds() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      AppendResult before = h.appendOne(insert(1, 1, 1));
-      h.crash();
-      AppendResult after = h.appendOne(insert(1, 2, 1));
+  void ticksKeepIncreasingAfterCrash() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      AppendResult before = harness.appendOne(insert(1, 1, 1));
+      harness.crash();
+      AppendResult after = harness.appendOne(insert(1, 2, 1));
 
       assertThat(after.timeTick()).isGreaterThan(before.timeTick());
     }
   }
 
   @Test
-  void aLogThatLostRecordsIsAnErrorAndNotAShorterLog() {
+  void failsToOpenLogThatLostRecords() {
     MemoryWal wal = new MemoryWal();
-    StreamingHarness h = new StreamingHarness(wal, null).open();
-    h.createCollection(1);
-    h.appendOne(insert(1, 1, 1));
-    h.threads.advance(Duration.ofSeconds(15));
+    StreamingHarness harness = new StreamingHarness(wal, null).open();
+    harness.createCollection(1);
+    harness.appendOne(insert(1, 1, 1));
+    harness.threads.advance(Duration.ofSeconds(15));
     List<byte[]> records = records(wal, 50);
     StreamingNode node =
         new StreamingNode(
             new StreamingDeps(
-                new StreamingDeps.Engines(prefix(records, 1), h.meta, h.objects),
-                new StreamingDeps.Coordinator(h.tso, h.coord, h.coord),
+                new StreamingDeps.Engines(prefix(records, 1), harness.meta, harness.objects),
+                new StreamingDeps.Coordinator(harness.tso, harness.coord, harness.coord),
                 new StreamingDeps.Process(
-                    h.threads,
+                    harness.threads,
                     new Rng(1),
                     (_, _) -> {},
                     new io.micrometer.core.instrument.simple.SimpleMeterRegistry(),
@@ -250,17 +253,17 @@ final class ChannelRecoveryTest {
                 StreamingConfig.defaults()));
 
     assertThatThrownBy(() ->
-            h.threads.await(
+            harness.threads.await(
                 node.open(
-                    StreamingHarness.CALL,
+                    StreamingHarness.CONTEXT,
                     new io.elanus.wire.service.StreamingService.OpenChannel(PCHANNEL, 70))))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY));
   }
 
   @Test
-  void aFailedOpeningCanBeTriedAgainAtTheSameTerm() {
-    try (StreamingHarness h = new StreamingHarness()) {
+  void failedOpenCanBeRetriedAtSameTerm() {
+    try (StreamingHarness harness = new StreamingHarness()) {
       MemoryWal other = new MemoryWal();
       other.close();
       StreamingHarness broken = new StreamingHarness(other, null);
@@ -268,11 +271,11 @@ final class ChannelRecoveryTest {
       assertThatThrownBy(() ->
               broken.threads.await(
                   broken.node.open(
-                      StreamingHarness.CALL,
+                      StreamingHarness.CONTEXT,
                       new io.elanus.wire.service.StreamingService.OpenChannel(
                           PCHANNEL, broken.term))))
           .isInstanceOf(DbException.class);
-      assertThat(h.open().term).isEqualTo(1);
+      assertThat(harness.open().term).isEqualTo(1);
     }
   }
 }

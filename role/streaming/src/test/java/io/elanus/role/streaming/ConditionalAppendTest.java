@@ -31,48 +31,49 @@ import org.junit.jupiter.api.Test;
 final class ConditionalAppendTest {
   private static final Duration LEASE = Duration.ofSeconds(2);
 
-  private final StreamingHarness h = new StreamingHarness().withMemory(64, 64);
+  private final StreamingHarness harness = new StreamingHarness().withMemory(64, 64);
   private final Set<Long> attempted = new TreeSet<>();
 
   @BeforeEach
   void open() {
-    h.open().createCollection(1);
+    harness.open().createCollection(1);
   }
 
   @AfterEach
-  void noFaults() {
-    h.close();
+  void assertNoFaults() {
+    harness.close();
   }
 
-  private static WriteHeader of(long writer) {
+  private static WriteHeader header(long writer) {
     return new WriteHeader(writer, 1, 1);
   }
 
   private HybridTs read() {
-    return h.readAll(1).tick;
+    return harness.readAll(1).tick;
   }
 
   private CompletableFuture<AppendReply> update(
       long writer, HybridTs readTs, long firstKey, int count) {
     List<WalMessage> messages =
         List.of(
-            write(of(writer), delete(1, LongStream.range(firstKey, firstKey + count).toArray())),
-            write(of(writer), insert(1, firstKey, count)));
+            write(
+                header(writer), delete(1, LongStream.range(firstKey, firstKey + count).toArray())),
+            write(header(writer), insert(1, firstKey, count)));
     CompletableFuture<AppendReply> reply =
-        h.node.append(
-            StreamingHarness.CALL,
+        harness.node.append(
+            StreamingHarness.CONTEXT,
             new AppendRequest(
                 vchannel(1),
                 messages,
                 true,
                 new Precondition(readTs, LEASE.toMillis(), !attempted.add(writer))));
-    h.threads.pump();
+    harness.threads.pump();
     return reply;
   }
 
   private CompletableFuture<AppendReply> plain(long writer, WalMessage message) {
-    CompletableFuture<AppendReply> reply = h.append(false, write(of(writer), message));
-    h.threads.pump();
+    CompletableFuture<AppendReply> reply = harness.append(false, write(header(writer), message));
+    harness.threads.pump();
     return reply;
   }
 
@@ -84,29 +85,29 @@ final class ConditionalAppendTest {
 
   private void lock(long writer, long key) {
     HybridTs stale = read();
-    h.appendOne(delete(1, key));
+    harness.appendOne(delete(1, key));
     assertConflict(update(writer, stale, key, 1));
   }
 
   @Test
   void conflictsWithLaterWritesOfItsOwnKeysOnly() {
-    h.createCollection(2);
-    h.appendOne(insert(1, 3, 1));
+    harness.createCollection(2);
+    harness.appendOne(insert(1, 3, 1));
     HybridTs readTs = read();
-    h.appendOne(insert(1, 1, 1));
-    h.appendOne(delete(1, 2));
-    h.appendOne(insert(2, 3, 1));
+    harness.appendOne(insert(1, 1, 1));
+    harness.appendOne(delete(1, 2));
+    harness.appendOne(insert(2, 3, 1));
 
     assertConflict(update(1, readTs, 1, 1));
     assertConflict(update(2, readTs, 2, 1));
     assertThat(update(3, readTs, 3, 1)).isCompleted();
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(3L, 1L, 3L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(3L, 1L, 3L);
   }
 
   @Test
   void conflictsWithAWriteThatIsNotDurableYet() {
     HybridTs readTs = read();
-    h.log.holdAnswers();
+    harness.log.holdCompletions();
     assertThat(plain(1, delete(1, 1))).isNotDone();
 
     assertConflict(update(2, readTs, 1, 1));
@@ -116,7 +117,7 @@ final class ConditionalAppendTest {
   void conflictsWithATruncationEvenUnderALock() {
     lock(1, 1);
     HybridTs readTs = read();
-    h.appendOne(StreamingFixtures.truncate(9, vchannel(1), 1));
+    harness.appendOne(StreamingFixtures.truncate(9, vchannel(1), 1));
 
     assertConflict(update(1, readTs, 1, 1));
     assertConflict(update(2, readTs, 2, 1));
@@ -127,17 +128,17 @@ final class ConditionalAppendTest {
   void theNextOwnerRejectsStaleReadsAndRecognizesAppliedWrites() {
     HybridTs readTs = read();
     AppendReply first = update(1, readTs, 1, 1).join();
-    h.crash();
+    harness.crash();
 
     assertConflict(update(2, readTs, 1, 1));
     assertThat(update(1, readTs, 1, 1)).isCompletedWithValue(first);
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
   }
 
   @Test
   void evictionRejectsAFirstAttemptButNotItsRetry() {
     HybridTs first = read();
-    h.appendOne(delete(1, 1));
+    harness.appendOne(delete(1, 1));
     flood(100);
     assertConflict(update(1, first, 1, 1));
 
@@ -167,17 +168,17 @@ final class ConditionalAppendTest {
     assertThat(update(2, read(), 1, 2)).isCompleted();
 
     assertThat(behindBatch).isCompleted();
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(9L, 1L, 1L, 2L, 2L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(9L, 1L, 1L, 2L, 2L);
   }
 
   @Test
-  void anExpiredLockNeitherBlocksNorProtects() {
+  void expiredLockNeitherBlocksNorProtects() {
     lock(1, 1);
     HybridTs readTs = read();
     CompletableFuture<AppendReply> waiting = plain(2, delete(1, 1));
     assertThat(waiting).isNotDone();
 
-    h.threads.advance(LEASE.plusMillis(1));
+    harness.threads.advance(LEASE.plusMillis(1));
 
     assertThat(waiting).isCompleted();
     assertConflict(update(1, readTs, 1, 1));
@@ -190,25 +191,26 @@ final class ConditionalAppendTest {
     CompletableFuture<AppendReply> first = plain(3, delete(1, 1));
     CompletableFuture<AppendReply> second = plain(4, delete(1, 2));
 
-    h.threads.await(h.node.unlockKeys(StreamingHarness.CALL, new UnlockKeys(vchannel(1), of(1))));
-    h.threads.pump();
+    harness.threads.await(
+        harness.node.unlockKeys(StreamingHarness.CONTEXT, new UnlockKeys(vchannel(1), header(1))));
+    harness.threads.pump();
     assertThat(first).isCompleted();
     assertThat(second).isNotDone();
 
-    h.threads.await(
-        h.node.close(
-            StreamingHarness.CALL,
-            new StreamingService.CloseChannel(StreamingFixtures.PCHANNEL, h.term)));
+    harness.threads.await(
+        harness.node.close(
+            StreamingHarness.CONTEXT,
+            new StreamingService.CloseChannel(StreamingFixtures.PCHANNEL, harness.term)));
     assertThat(second).isCompletedExceptionally();
   }
 
   @Test
-  void aRetryDoesNotWaitForTheMemoryOfWritesThatWaitForItsLock() {
+  void lockHolderBypassesMemoryHeldByWaiters() {
     HybridTs stale = read();
-    h.appendOne(delete(1, 1));
+    harness.appendOne(delete(1, 1));
     assertConflict(update(1, stale, 1, 10_000));
     HybridTs readTs = read();
-    h.memory.pool(MemoryUse.WAL).open("others").force(64 << 20);
+    harness.memory.pool(MemoryUse.WAL).open("others").force(64 << 20);
     CompletableFuture<AppendReply> waiting = plain(2, insert(1, 1, 10_000));
     assertThat(waiting).isNotDone();
 

@@ -24,87 +24,87 @@ class ConsumerAckTest {
   private static final VChannel CONTROL = PCHANNEL.controlChannel();
 
   @Test
-  void aTruncationIsAcknowledgedOnceItsRowsAreGoneAndARestartBeginsBehindIt() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 3));
-      h.appendOne(delete(1, 2));
-      h.coord.failNext(3);
+  void acknowledgesTruncateAfterCheckpointPassesIt() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 3));
+      harness.appendOne(delete(1, 2));
+      harness.coord.failNext(3);
 
-      AppendResult truncated = h.appendOne(truncate(5, vchannel(1), 1));
-      assertThat(h.coord.acks).isEmpty();
-      h.threads.advance(Duration.ofSeconds(5));
+      AppendResult truncated = harness.appendOne(truncate(5, vchannel(1), 1));
+      assertThat(harness.coord.acks).isEmpty();
+      harness.threads.advance(Duration.ofSeconds(5));
 
-      ChannelCheckpoint checkpoint = h.coord.checkpoint(vchannel(1));
+      ChannelCheckpoint checkpoint = harness.coord.checkpoint(vchannel(1));
       assertThat(checkpoint.position()).isGreaterThan(truncated.id());
       assertThat(checkpoint.truncatedTo()).isEqualTo(truncated.timeTick());
-      assertThat(h.coord.acks).extracting(WalMessage::vchannel).containsExactly(vchannel(1));
-      assertThat(h.coord.acks.getFirst().timeTick()).isEqualTo(truncated.timeTick());
-      assertThat(h.coord.segments).isEmpty();
-      assertThat(h.coord.deltas).isEmpty();
+      assertThat(harness.coord.acks).extracting(WalMessage::vchannel).containsExactly(vchannel(1));
+      assertThat(harness.coord.acks.getFirst().timeTick()).isEqualTo(truncated.timeTick());
+      assertThat(harness.coord.segments).isEmpty();
+      assertThat(harness.coord.deltas).isEmpty();
 
-      h.appendOne(insert(1, 1, 2));
-      h.appendOne(manualFlush(1));
-      h.threads.pump();
-      assertThat(h.coord.segments.firstEntry().getValue().stats().rows()).isEqualTo(2);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(manualFlush(1));
+      harness.threads.pump();
+      assertThat(harness.coord.segments.firstEntry().getValue().stats().rows()).isEqualTo(2);
     }
   }
 
   @Test
-  void itIsRepeatedUntilItIsAnsweredAlsoAfterACrash() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.coord.acknowledges = false;
-      h.appendOne(truncate(5, CONTROL, 1));
-      h.appendOne(truncate(5, vchannel(1), 1));
-      h.threads.advance(Duration.ofMinutes(3));
+  void retriesAckAcrossCrash() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.coord.acknowledges = false;
+      harness.appendOne(truncate(5, CONTROL, 1));
+      harness.appendOne(truncate(5, vchannel(1), 1));
+      harness.threads.advance(Duration.ofMinutes(3));
 
-      h.crash();
-      h.threads.advance(Duration.ofMinutes(3));
-      assertThat(h.coord.acks).isEmpty();
-      h.coord.acknowledges = true;
-      h.threads.advance(Duration.ofMinutes(1));
+      harness.crash();
+      harness.threads.advance(Duration.ofMinutes(3));
+      assertThat(harness.coord.acks).isEmpty();
+      harness.coord.acknowledges = true;
+      harness.threads.advance(Duration.ofMinutes(1));
 
-      assertThat(h.coord.acks)
+      assertThat(harness.coord.acks)
           .extracting(WalMessage::vchannel)
           .containsExactly(CONTROL, vchannel(1));
     }
   }
 
   @Test
-  void aCrashBetweenTheCheckpointAndTheAnswerLosesNoAcknowledgement() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.coord.acknowledges = false;
-      AppendResult truncated = h.appendOne(truncate(5, vchannel(1), 1));
-      h.threads.advance(Duration.ofMinutes(1)); // The log is cut meanwhile.
-      HybridTs stored = h.coord.checkpoint(vchannel(1)).truncatedTo();
+  void crashBetweenCheckpointAndAckLosesNoAck() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.coord.acknowledges = false;
+      AppendResult truncated = harness.appendOne(truncate(5, vchannel(1), 1));
+      harness.threads.advance(Duration.ofMinutes(1)); // The log is cut meanwhile.
+      HybridTs stored = harness.coord.checkpoint(vchannel(1)).truncatedTo();
       assertThat(stored).isEqualTo(truncated.timeTick());
-      h.coord.acknowledges = true;
+      harness.coord.acknowledges = true;
 
-      h.crash();
-      h.threads.pump();
+      harness.crash();
+      harness.threads.pump();
 
-      assertThat(h.coord.acks).hasSize(1);
+      assertThat(harness.coord.acks).hasSize(1);
     }
   }
 
   @Test
-  void whatTheBroadcasterForgotIsNotAcknowledgedAgain() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(truncate(5, vchannel(1), 1));
-      h.threads.pump();
-      h.threads.await(
-          h.node.forgetBroadcast(
-              StreamingHarness.CALL,
+  void doesNotAckForgottenBroadcastAgain() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(truncate(5, vchannel(1), 1));
+      harness.threads.pump();
+      harness.threads.await(
+          harness.node.forgetBroadcast(
+              StreamingHarness.CONTEXT,
               new ForgetBroadcast(new BroadcastId(5), List.of(vchannel(1)))));
-      h.threads.advance(Duration.ofMinutes(3));
+      harness.threads.advance(Duration.ofMinutes(3));
 
-      h.crash();
-      h.threads.pump();
+      harness.crash();
+      harness.threads.pump();
 
-      assertThat(h.coord.acks).hasSize(1);
+      assertThat(harness.coord.acks).hasSize(1);
     }
   }
 }

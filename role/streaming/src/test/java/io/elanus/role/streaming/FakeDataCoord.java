@@ -37,8 +37,8 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
 
   boolean acknowledges = true;
   private int failures;
-  private final Set<String> lost = new HashSet<>();
-  private int losing;
+  private final Set<String> lostPaths = new HashSet<>();
+  private int reportsToLose;
 
   synchronized void add(CollectionMeta collection) {
     collection.vchannels().forEach(vchannel -> collections.put(vchannel, collection));
@@ -69,23 +69,23 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
 
   /// The files of the next `count` reports are gone, and stay so.
   synchronized void loseNext(int count) {
-    losing = count;
+    reportsToLose = count;
   }
 
   private boolean isLost(String path) {
-    if (losing > 0) {
-      losing--;
-      lost.add(path);
+    if (reportsToLose > 0) {
+      reportsToLose--;
+      lostPaths.add(path);
     }
-    return lost.contains(path);
+    return lostPaths.contains(path);
   }
 
-  private static CompletableFuture<Done> refusal(String path) {
+  private static CompletableFuture<Done> keyNotFound(String path) {
     return CompletableFuture.failedFuture(
         DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", path));
   }
 
-  private CompletableFuture<Done> answer(VChannel vchannel, Runnable change) {
+  private CompletableFuture<Done> respond(VChannel vchannel, Runnable change) {
     if (failures > 0) {
       failures--;
       return CompletableFuture.failedFuture(DbException.of(ErrorCode.SERVICE_NOT_READY, "coord"));
@@ -102,9 +102,9 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
   public synchronized CompletableFuture<Done> reportFlushed(
       CallContext context, SegmentMeta segment) {
     if (isLost(segment.path())) {
-      return refusal(segment.path());
+      return keyNotFound(segment.path());
     }
-    return answer(
+    return respond(
         segment.place().vchannel(),
         () -> {
           flushReports.add(segment.id());
@@ -124,15 +124,15 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
   @Override
   public synchronized CompletableFuture<Done> reportDelta(CallContext context, DeltaLogMeta delta) {
     if (isLost(delta.path())) {
-      return refusal(delta.path());
+      return keyNotFound(delta.path());
     }
-    return answer(delta.vchannel(), () -> deltas.put(delta.id(), delta));
+    return respond(delta.vchannel(), () -> deltas.put(delta.id(), delta));
   }
 
   @Override
   public synchronized CompletableFuture<Done> reportCheckpoint(
       CallContext context, ChannelCheckpoint checkpoint) {
-    return answer(
+    return respond(
         checkpoint.vchannel(),
         () -> {
           ChannelCheckpoint before = checkpoints.put(checkpoint.vchannel(), checkpoint);

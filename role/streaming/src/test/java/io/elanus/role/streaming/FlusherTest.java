@@ -118,296 +118,297 @@ final class FlusherTest {
 
   @Test
   void manualFlushStoresRowsDeletesAndMovesTheCheckpoint() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      AppendResult first = h.appendOne(insert(1, 1, 3));
-      AppendResult last = h.appendOne(insert(1, 4, 2));
-      h.appendOne(delete(1, 2, 3));
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.pump();
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      AppendResult first = harness.appendOne(insert(1, 1, 3));
+      AppendResult last = harness.appendOne(insert(1, 4, 2));
+      harness.appendOne(delete(1, 2, 3));
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.pump();
 
-      SegmentMeta segment = h.coord.segment(flush.sealed().getFirst());
+      SegmentMeta segment = harness.coord.segment(flush.sealed().getFirst());
       assertThat(segment.stats().rows()).isEqualTo(5);
       assertThat(segment.stats().minTs()).isEqualTo(first.timeTick());
       assertThat(segment.stats().maxTs()).isEqualTo(last.timeTick());
-      assertThat(SealedSegment.open(h.objects, segment.path()).rows()).isEqualTo(5);
-      DeltaLogMeta delta = h.coord.deltas.firstEntry().getValue();
-      assertThat(DeltaLog.read(h.objects, delta.path()).keys()).isEqualTo(PrimaryKeys.of(2L, 3L));
-      ChannelCheckpoint checkpoint = h.coord.checkpoint(vchannel(1));
+      assertThat(SealedSegment.open(harness.objects, segment.path()).rows()).isEqualTo(5);
+      DeltaLogMeta delta = harness.coord.deltas.firstEntry().getValue();
+      assertThat(DeltaLog.read(harness.objects, delta.path()).keys())
+          .isEqualTo(PrimaryKeys.of(2L, 3L));
+      ChannelCheckpoint checkpoint = harness.coord.checkpoint(vchannel(1));
       assertThat(checkpoint.tick().isAtLeast(flush.timeTick())).isTrue();
       assertThat(checkpoint.position()).isGreaterThan(flush.id());
     }
   }
 
   @Test
-  void deletesOfOneWriteAreStoredTogetherHoweverManyTheyAre() {
-    try (StreamingHarness h =
+  void flushesDeletesOfOneWriteTogether() {
+    try (StreamingHarness harness =
         new StreamingHarness().with("streaming.flush.l0.maxRowNum", "2").open()) {
-      h.createCollection(1);
-      h.appendTxn(delete(1, 1, 2), delete(1, 3));
-      h.appendTxn(delete(1, 4, 5), insert(1, 4, 2));
-      h.appendOne(manualFlush(1));
-      h.threads.pump();
+      harness.createCollection(1);
+      harness.appendTxn(delete(1, 1, 2), delete(1, 3));
+      harness.appendTxn(delete(1, 4, 5), insert(1, 4, 2));
+      harness.appendOne(manualFlush(1));
+      harness.threads.pump();
 
       TreeSet<Object> stored = new TreeSet<>();
-      for (DeltaLogMeta delta : h.coord.deltas.values()) {
-        PrimaryKeys keys = DeltaLog.read(h.objects, delta.path()).keys();
+      for (DeltaLogMeta delta : harness.coord.deltas.values()) {
+        PrimaryKeys keys = DeltaLog.read(harness.objects, delta.path()).keys();
         for (int i = 0; i < keys.size(); i++) {
           stored.add(keys.keyAt(i));
         }
       }
       assertThat(stored).containsExactly(1L, 2L, 3L, 4L, 5L);
-      assertThat(h.coord.deltas).hasSize(2);
+      assertThat(harness.coord.deltas).hasSize(2);
     }
   }
 
   @Test
-  void whatTheCoordinatorRemovedBeforeTheReportIsStoredAgain() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 3));
-      h.appendOne(delete(1, 9));
-      h.coord.loseNext(2);
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.pump();
+  void rewritesFilesCollectedBeforeReport() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 3));
+      harness.appendOne(delete(1, 9));
+      harness.coord.loseNext(2);
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.pump();
 
-      SegmentMeta segment = h.coord.segment(flush.sealed().getFirst());
-      assertThat(SealedSegment.open(h.objects, segment.path()).rows()).isEqualTo(3);
-      assertThat(h.coord.deltas).hasSize(1);
-      assertThat(h.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
+      SegmentMeta segment = harness.coord.segment(flush.sealed().getFirst());
+      assertThat(SealedSegment.open(harness.objects, segment.path()).rows()).isEqualTo(3);
+      assertThat(harness.coord.deltas).hasSize(1);
+      assertThat(harness.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
     }
   }
 
   @Test
-  void oneMessageFlushesEveryCollectionOfThePChannel() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.createCollection(2);
-      h.appendOne(insert(1, 1, 3));
-      h.appendOne(insert(2, 1, 2));
-      h.appendOne(delete(2, 7));
+  void flushAllCoversEveryCollectionOfPChannel() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.createCollection(2);
+      harness.appendOne(insert(1, 1, 3));
+      harness.appendOne(insert(2, 1, 2));
+      harness.appendOne(delete(2, 7));
 
       // The control channel's copy stands for the whole PChannel.
       AppendResult flush =
-          h.appendOne(WalMessage.of(PCHANNEL.controlChannel(), new Message.FlushAll()));
-      h.threads.pump();
+          harness.appendOne(WalMessage.of(PCHANNEL.controlChannel(), new Message.FlushAll()));
+      harness.threads.pump();
 
-      assertThat(h.coord.segments.values())
+      assertThat(harness.coord.segments.values())
           .extracting(segment -> segment.stats().rows())
           .containsExactlyInAnyOrder(3, 2);
-      assertThat(h.coord.deltas).hasSize(1);
+      assertThat(harness.coord.deltas).hasSize(1);
       for (long collection = 1; collection <= 2; collection++) {
-        ChannelCheckpoint checkpoint = h.coord.checkpoint(vchannel(collection));
+        ChannelCheckpoint checkpoint = harness.coord.checkpoint(vchannel(collection));
         assertThat(checkpoint.tick().isAtLeast(flush.timeTick())).isTrue();
       }
-      h.appendOne(insert(1, 9, 1));
+      harness.appendOne(insert(1, 9, 1));
     }
   }
 
   @Test
-  void theCheckpointStaysBeforeRowsThatStillGrow() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      AppendResult old = h.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1, 1));
-      h.appendOne(delete(1, 9));
-      h.threads.advance(Duration.ofMinutes(15));
+  void checkpointStaysBeforeGrowingRows() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      AppendResult old = harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1, 1));
+      harness.appendOne(delete(1, 9));
+      harness.threads.advance(Duration.ofMinutes(15));
 
-      ChannelCheckpoint checkpoint = h.coord.checkpoint(vchannel(1));
+      ChannelCheckpoint checkpoint = harness.coord.checkpoint(vchannel(1));
       assertThat(checkpoint.position()).isEqualTo(old.id());
       assertThat(checkpoint.tick().isAtLeast(old.timeTick())).isFalse();
-      assertThat(h.coord.deltas).hasSize(1);
+      assertThat(harness.coord.deltas).hasSize(1);
     }
   }
 
   @Test
-  void theLogIsCutBelowWhatIsStored() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
+  void truncatesLogAfterFlush() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
       for (int i = 0; i < 10; i++) {
-        h.appendOne(insert(1, i, 1));
+        harness.appendOne(insert(1, i, 1));
       }
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.advance(Duration.ofSeconds(90));
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofSeconds(90));
 
-      var log = h.wal.open(PCHANNEL, 99, WalOpenOptions.DEFAULT).join();
+      var log = harness.wal.open(PCHANNEL, 99, WalOpenOptions.DEFAULT).join();
       assertThat(log.firstId().isNone() || log.firstId().isAfter(flush.id())).isTrue();
     }
   }
 
   @Test
-  void afterACrashNothingStoredIsStoredAgain() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1, 1));
-      h.appendOne(insert(1, 2, 1));
-      h.appendOne(delete(1, 7));
-      h.appendOne(manualFlush(1));
-      h.appendOne(insert(1, 3, 1));
-      h.threads.pump();
-      List<SegmentId> reports = List.copyOf(h.coord.flushReports);
-      int deltas = h.coord.deltas.size();
+  void doesNotFlushTwiceAfterCrash() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1, 1));
+      harness.appendOne(insert(1, 2, 1));
+      harness.appendOne(delete(1, 7));
+      harness.appendOne(manualFlush(1));
+      harness.appendOne(insert(1, 3, 1));
+      harness.threads.pump();
+      List<SegmentId> reports = List.copyOf(harness.coord.flushReports);
+      int deltas = harness.coord.deltas.size();
 
-      h.crash();
-      h.threads.advance(Duration.ofMinutes(20));
-      assertThat(h.coord.flushReports).isEqualTo(reports);
-      assertThat(h.coord.deltas).hasSize(deltas);
+      harness.crash();
+      harness.threads.advance(Duration.ofMinutes(20));
+      assertThat(harness.coord.flushReports).isEqualTo(reports);
+      assertThat(harness.coord.deltas).hasSize(deltas);
 
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.pump();
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.pump();
       assertThat(flush.sealed()).hasSize(1);
-      assertThat(h.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(1);
-      assertThat(h.coord.segments).hasSize(3);
+      assertThat(harness.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(1);
+      assertThat(harness.coord.segments).hasSize(3);
     }
   }
 
   @Test
   void noCheckpointPassesALogThatCannotBeReadYet() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 3));
-      h.threads.advance(Duration.ofSeconds(61));
-      AppendResult last = h.appendOne(insert(1, 4, 3));
-      h.threads.advance(Duration.ofSeconds(15)); // The state is stored: opening reads no log.
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 3));
+      harness.threads.advance(Duration.ofSeconds(61));
+      AppendResult last = harness.appendOne(insert(1, 4, 3));
+      harness.threads.advance(Duration.ofSeconds(15)); // The state is stored: opening reads no log.
       DbException unreadable = DbException.of(ErrorCode.IO_FAILED, "too many files").asRetriable();
 
-      h.log.failNextRead(unreadable);
-      h.crash();
+      harness.log.failNextRead(unreadable);
+      harness.crash();
       for (int second = 0; second < 70; second++) {
-        h.log.failNextRead(unreadable);
-        h.threads.advance(Duration.ofSeconds(1));
+        harness.log.failNextRead(unreadable);
+        harness.threads.advance(Duration.ofSeconds(1));
       }
 
-      assertThat(h.coord.checkpoint(vchannel(1)).tick().isAtLeast(last.timeTick())).isFalse();
+      assertThat(harness.coord.checkpoint(vchannel(1)).tick().isAtLeast(last.timeTick())).isFalse();
     }
   }
 
   @Test
-  void rowsThatGrewBeforeACrashAreStoredAfterIt() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendTxn(delete(1, 1), insert(1, 1, 2));
-      h.appendOne(insert(1, 3, 1));
-      h.crash();
-      h.appendOne(insert(1, 4, 1));
+  void flushesRecoveredGrowingRows() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendTxn(delete(1, 1), insert(1, 1, 2));
+      harness.appendOne(insert(1, 3, 1));
+      harness.crash();
+      harness.appendOne(insert(1, 4, 1));
 
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.pump();
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.pump();
 
       assertThat(flush.sealed()).hasSize(1);
-      assertThat(h.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(4);
+      assertThat(harness.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(4);
     }
   }
 
   @Test
-  void aSegmentSealedBeforeACrashIsStoredAfterIt() {
+  void flushesSegmentSealedBeforeCrash() {
     FullDisk disk = new FullDisk();
-    try (StreamingHarness h = new StreamingHarness().withObjects(disk).open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 2));
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
       disk.full = true;
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.pump();
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.pump();
       disk.full = false;
 
-      h.crash();
-      h.threads.pump();
+      harness.crash();
+      harness.threads.pump();
 
-      assertThat(h.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(2);
+      assertThat(harness.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(2);
     }
   }
 
   @Test
-  void aFullDiskIsTriedUntilItHasRoomAndHoldsTheCheckpoint() {
+  void retriesOnFullDiskWithoutAdvancingCheckpoint() {
     FullDisk disk = new FullDisk();
-    try (StreamingHarness h = new StreamingHarness().withObjects(disk).open()) {
-      h.createCollection(1);
-      h.threads.pump();
-      @Nullable ChannelCheckpoint before = h.coord.checkpoints.get(vchannel(1));
-      AppendResult row = h.appendOne(insert(1, 1, 2));
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
+      harness.createCollection(1);
+      harness.threads.pump();
+      @Nullable ChannelCheckpoint before = harness.coord.checkpoints.get(vchannel(1));
+      AppendResult row = harness.appendOne(insert(1, 1, 2));
       disk.full = true;
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.advance(Duration.ofMinutes(3));
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofMinutes(3));
       assertThat(disk.puts).isGreaterThan(5);
-      assertThat(h.coord.checkpoints.get(vchannel(1))).isEqualTo(before);
-      assertThat(h.read(1, row.id())).isNotNull();
-      h.appendOne(insert(1, 3, 1));
+      assertThat(harness.coord.checkpoints.get(vchannel(1))).isEqualTo(before);
+      assertThat(harness.read(1, row.id())).isNotNull();
+      harness.appendOne(insert(1, 3, 1));
 
       disk.full = false;
-      h.threads.advance(Duration.ofMinutes(1));
+      harness.threads.advance(Duration.ofMinutes(1));
 
-      assertThat(h.coord.segments).containsKey(flush.sealed().getFirst());
-      assertThat(h.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
+      assertThat(harness.coord.segments).containsKey(flush.sealed().getFirst());
+      assertThat(harness.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
     }
   }
 
   @Test
-  void aCoordinatorThatIsAwayIsAskedAgain() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 2));
-      h.appendOne(delete(1, 1));
-      h.coord.failNext(7);
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.advance(Duration.ofMinutes(2));
+  void retriesWhileCoordinatorIsUnavailable() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(delete(1, 1));
+      harness.coord.failNext(7);
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofMinutes(2));
 
-      assertThat(h.coord.segments).containsKey(flush.sealed().getFirst());
-      assertThat(h.coord.deltas).hasSize(1);
-      assertThat(h.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
+      assertThat(harness.coord.segments).containsKey(flush.sealed().getFirst());
+      assertThat(harness.coord.deltas).hasSize(1);
+      assertThat(harness.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
     }
   }
 
   @Test
   void rowsThatMemoryCannotHoldAreSpilled() {
-    try (StreamingHarness h = new StreamingHarness().withMemory(64, 64).open()) {
-      h.memory.pool(MemoryUse.SEGMENTS).open("others").force(64 << 20);
-      h.createCollection(1);
-      h.createCollection(2);
+    try (StreamingHarness harness = new StreamingHarness().withMemory(64, 64).open()) {
+      harness.memory.pool(MemoryUse.SEGMENTS).open("others").force(64 << 20);
+      harness.createCollection(1);
+      harness.createCollection(2);
       for (int i = 0; i < 20; i++) {
-        h.appendOne(insert(1, 10L * i, 3));
-        h.appendTxn(insert(2, i, 1), insert(2, 100 + i, 1));
+        harness.appendOne(insert(1, 10L * i, 3));
+        harness.appendTxn(insert(2, i, 1), insert(2, 100 + i, 1));
       }
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.pump();
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.pump();
 
-      assertThat(h.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(60);
+      assertThat(harness.coord.segment(flush.sealed().getFirst()).stats().rows()).isEqualTo(60);
     }
   }
 
   @Test
-  void whatIsDroppedIsNotStored() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      CollectionMeta collection = h.createCollection(1);
-      h.appendOne(insert(1, 1, 2));
-      h.appendOne(drop(1));
-      h.coord.remove(collection);
-      h.threads.advance(Duration.ofMinutes(2));
-      assertThat(h.coord.segments).isEmpty();
+  void doesNotFlushDroppedCollection() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      CollectionMeta collection = harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(drop(1));
+      harness.coord.remove(collection);
+      harness.threads.advance(Duration.ofMinutes(2));
+      assertThat(harness.coord.segments).isEmpty();
 
-      h.crash();
-      h.createCollection(2);
-      h.appendOne(insert(2, 1, 1));
-      AppendResult flush = h.appendOne(manualFlush(2));
-      h.threads.advance(Duration.ofMinutes(2));
+      harness.crash();
+      harness.createCollection(2);
+      harness.appendOne(insert(2, 1, 1));
+      AppendResult flush = harness.appendOne(manualFlush(2));
+      harness.threads.advance(Duration.ofMinutes(2));
 
-      assertThat(h.coord.segments.keySet()).containsExactly(flush.sealed().getFirst());
+      assertThat(harness.coord.segments.keySet()).containsExactly(flush.sealed().getFirst());
     }
   }
 
   @Test
-  void aSchemaChangeSealsAndLaterRowsUseTheNewSchema() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 2));
-      h.appendOne(
+  void schemaChangeSealsGrowingSegments() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(
           WalMessage.of(
               vchannel(1),
               new Message.AlterCollection(StreamingFixtures.collection(1, 2), "c1", true)));
-      h.crash();
-      h.appendOne(insert(1, StreamingFixtures.PARTITION, 2, 3, 4));
-      h.appendOne(manualFlush(1));
-      h.threads.pump();
+      harness.crash();
+      harness.appendOne(insert(1, StreamingFixtures.PARTITION, 2, 3, 4));
+      harness.appendOne(manualFlush(1));
+      harness.threads.pump();
 
-      assertThat(h.coord.segments.values())
+      assertThat(harness.coord.segments.values())
           .extracting(s -> s.stats().rows(), s -> s.stats().schemaVersion())
           .containsExactly(
               org.assertj.core.groups.Tuple.tuple(2, 1), org.assertj.core.groups.Tuple.tuple(4, 2));
@@ -416,82 +417,82 @@ final class FlusherTest {
 
   @Test
   void segmentsAreSealedBySizeIdlenessAndAge() {
-    try (StreamingHarness h =
+    try (StreamingHarness harness =
         new StreamingHarness()
             .with("dataCoord.segment.maxSize", "1")
             .with("dataCoord.segment.minSizeFromIdleToSealed", "0")
             .open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 0, 50_000));
-      h.threads.pump();
-      assertThat(h.coord.segments).hasSize(1);
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 0, 50_000));
+      harness.threads.pump();
+      assertThat(harness.coord.segments).hasSize(1);
 
-      h.appendOne(insert(1, 50_000, 1));
-      h.threads.advance(Duration.ofSeconds(620));
-      assertThat(h.coord.segments).hasSize(2);
+      harness.appendOne(insert(1, 50_000, 1));
+      harness.threads.advance(Duration.ofSeconds(620));
+      assertThat(harness.coord.segments).hasSize(2);
     }
-    try (StreamingHarness h =
+    try (StreamingHarness harness =
         new StreamingHarness()
             .with("dataCoord.segment.maxLife", "60")
             .with("dataCoord.segment.maxIdleTime", "100000")
             .open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 0, 1));
-      h.threads.advance(Duration.ofSeconds(80));
-      assertThat(h.coord.segments).hasSize(1);
-      assertThat(h.coord.segments.firstEntry().getValue().place().collectionId())
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 0, 1));
+      harness.threads.advance(Duration.ofSeconds(80));
+      assertThat(harness.coord.segments).hasSize(1);
+      assertThat(harness.coord.segments.firstEntry().getValue().place().collectionId())
           .isEqualTo(new CollectionId(1));
     }
   }
 
   @Test
-  void aDropEndsTheAttemptsToStoreTheCollection() {
+  void dropStopsFlushRetries() {
     FullDisk disk = new FullDisk();
-    try (StreamingHarness h = new StreamingHarness().withObjects(disk).open()) {
-      h.createCollection(1);
-      h.createCollection(2);
-      h.appendOne(insert(1, 1, 2));
-      h.appendOne(delete(1, 1));
-      h.appendOne(insert(2, 1, 2));
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
+      harness.createCollection(1);
+      harness.createCollection(2);
+      harness.appendOne(insert(1, 1, 2));
+      harness.appendOne(delete(1, 1));
+      harness.appendOne(insert(2, 1, 2));
       disk.full = true;
-      h.appendOne(manualFlush(1));
-      h.threads.advance(Duration.ofMinutes(1));
-      h.appendOne(drop(1));
-      h.threads.advance(Duration.ofMinutes(1));
+      harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofMinutes(1));
+      harness.appendOne(drop(1));
+      harness.threads.advance(Duration.ofMinutes(1));
       int puts = disk.puts;
-      h.threads.advance(Duration.ofMinutes(1));
+      harness.threads.advance(Duration.ofMinutes(1));
       assertThat(disk.puts).isEqualTo(puts);
 
       disk.full = false;
-      AppendResult flush = h.appendOne(manualFlush(2));
-      h.threads.pump();
-      assertThat(h.coord.segments.keySet()).containsExactly(flush.sealed().getFirst());
+      AppendResult flush = harness.appendOne(manualFlush(2));
+      harness.threads.pump();
+      assertThat(harness.coord.segments.keySet()).containsExactly(flush.sealed().getFirst());
     }
   }
 
   @Test
-  void theLargestSegmentsAreSealedWhenGrowingRowsTakeTooMuch() {
-    try (StreamingHarness h = new StreamingHarness().withMemory(4096, 120).open()) {
-      h.createCollection(1);
-      h.createCollection(2);
+  void sealsLargestSegmentsOverGrowingBudget() {
+    try (StreamingHarness harness = new StreamingHarness().withMemory(4096, 120).open()) {
+      harness.createCollection(1);
+      harness.createCollection(2);
       for (int i = 0; i < 4; i++) {
-        h.appendOne(insert(1, 400_000L * i, 400_000));
+        harness.appendOne(insert(1, 400_000L * i, 400_000));
       }
-      h.appendOne(insert(2, 1, 300_000));
-      h.threads.advance(Duration.ofSeconds(12));
+      harness.appendOne(insert(2, 1, 300_000));
+      harness.threads.advance(Duration.ofSeconds(12));
 
-      assertThat(h.coord.segments.values())
+      assertThat(harness.coord.segments.values())
           .extracting(s -> s.place().collectionId())
           .contains(new CollectionId(1))
           .doesNotContain(new CollectionId(2));
-      assertThat(h.appendOne(insert(1, 1, 1))).isNotNull();
+      assertThat(harness.appendOne(insert(1, 1, 1))).isNotNull();
     }
   }
 
   @Test
   void manySegmentsAreStoredWithOneManualFlush() {
     FullDisk disk = new FullDisk();
-    try (StreamingHarness h = new StreamingHarness().withObjects(disk).open()) {
+    try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
       List<io.elanus.wire.meta.PartitionMeta> partitions = new java.util.ArrayList<>();
       for (int i = 0; i < 20; i++) {
         partitions.add(
@@ -501,20 +502,20 @@ final class FlusherTest {
                 io.elanus.base.time.HybridTs.ZERO));
       }
       CollectionMeta collection = StreamingFixtures.collection(1).withPartitions(partitions);
-      h.appendOne(StreamingFixtures.create(collection));
-      h.coord.add(collection);
+      harness.appendOne(StreamingFixtures.create(collection));
+      harness.coord.add(collection);
       for (var partition : partitions) {
-        h.appendOne(insert(1, partition.id(), 1, 1, 3));
+        harness.appendOne(insert(1, partition.id(), 1, 1, 3));
       }
       disk.full = true;
-      AppendResult flush = h.appendOne(manualFlush(1));
-      h.threads.advance(Duration.ofSeconds(5));
+      AppendResult flush = harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofSeconds(5));
       disk.full = false;
-      h.threads.advance(Duration.ofSeconds(30));
+      harness.threads.advance(Duration.ofSeconds(30));
 
       assertThat(flush.sealed()).hasSize(20);
-      assertThat(h.coord.segments.keySet()).containsExactlyElementsOf(flush.sealed());
-      assertThat(h.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
+      assertThat(harness.coord.segments.keySet()).containsExactlyElementsOf(flush.sealed());
+      assertThat(harness.coord.checkpoint(vchannel(1)).tick().isAtLeast(flush.timeTick())).isTrue();
     }
   }
 
@@ -526,45 +527,45 @@ final class FlusherTest {
         25,
         rng -> {
           FullDisk disk = new FullDisk();
-          try (StreamingHarness h =
+          try (StreamingHarness harness =
               new StreamingHarness(new MemoryWal(), rng.split("threads")).withObjects(disk)) {
-            h.open().createCollection(1);
+            harness.open().createCollection(1);
             int rows = 0;
             TreeSet<Long> deleted = new TreeSet<>();
             for (int i = 0; i < 60; i++) {
               switch (rng.nextInt(10)) {
-                case 0 -> h.crash();
+                case 0 -> harness.crash();
                 case 1 -> disk.full = !disk.full;
-                case 2 -> h.append(false, manualFlush(1));
-                case 3 -> h.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
+                case 2 -> harness.append(false, manualFlush(1));
+                case 3 -> harness.threads.advance(Duration.ofSeconds(rng.nextInt(90)));
                 case 4 -> {
-                  h.appendOne(delete(1, i));
+                  harness.appendOne(delete(1, i));
                   deleted.add((long) i);
                 }
                 case 5 -> {
-                  h.appendTxn(
+                  harness.appendTxn(
                       insert(1, i, 2),
                       insert(1, StreamingFixtures.OTHER_PARTITION, 1, 1000 + i, 1));
                   rows += 3;
                 }
                 default -> {
-                  h.appendOne(insert(1, 2000 + i, 1));
+                  harness.appendOne(insert(1, 2000 + i, 1));
                   rows++;
                 }
               }
             }
             disk.full = false;
-            h.appendOne(manualFlush(1));
-            h.threads.advance(Duration.ofMinutes(3));
+            harness.appendOne(manualFlush(1));
+            harness.threads.advance(Duration.ofMinutes(3));
 
             int stored = 0;
-            for (SegmentMeta segment : h.coord.segments.values()) {
-              stored += SealedSegment.open(h.objects, segment.path()).rows();
+            for (SegmentMeta segment : harness.coord.segments.values()) {
+              stored += SealedSegment.open(harness.objects, segment.path()).rows();
             }
             assertThat(stored).isEqualTo(rows);
             TreeSet<Long> storedDeletes = new TreeSet<>();
-            for (DeltaLogMeta delta : h.coord.deltas.values()) {
-              PrimaryKeys keys = DeltaLog.read(h.objects, delta.path()).keys();
+            for (DeltaLogMeta delta : harness.coord.deltas.values()) {
+              PrimaryKeys keys = DeltaLog.read(harness.objects, delta.path()).keys();
               for (int k = 0; k < keys.size(); k++) {
                 storedDeletes.add((Long) keys.keyAt(k));
               }

@@ -22,87 +22,87 @@ import org.junit.jupiter.api.Test;
 final class IdempotentWriteTest {
   private static final WriteHeader FIRST = new WriteHeader(7, 1, 1);
 
-  private final StreamingHarness h = new StreamingHarness();
+  private final StreamingHarness harness = new StreamingHarness();
 
   @AfterEach
-  void noFaults() {
-    h.close();
+  void assertNoFaults() {
+    harness.close();
   }
 
-  private static WalMessage[] upsert(WriteHeader name, long key) {
-    return new WalMessage[] {write(name, delete(1, key)), write(name, insert(1, key, 1))};
+  private static WalMessage[] upsert(WriteHeader header, long key) {
+    return new WalMessage[] {write(header, delete(1, key)), write(header, insert(1, key, 1))};
   }
 
   @Test
-  void isAnsweredWithItsFirstResultOnceThatIsDurable() {
-    h.open().createCollection(1);
-    h.log.holdAnswers();
-    CompletableFuture<AppendReply> first = h.append(true, upsert(FIRST, 1));
-    CompletableFuture<AppendReply> whileInFlight = h.append(true, upsert(FIRST, 1));
-    h.threads.pump();
+  void retryReturnsOriginalResultOnceDurable() {
+    harness.open().createCollection(1);
+    harness.log.holdCompletions();
+    CompletableFuture<AppendReply> first = harness.append(true, upsert(FIRST, 1));
+    CompletableFuture<AppendReply> whileInFlight = harness.append(true, upsert(FIRST, 1));
+    harness.threads.pump();
     assertThat(whileInFlight).isNotDone();
-    h.log.release();
-    h.threads.pump();
+    harness.log.release();
+    harness.threads.pump();
 
-    List<AppendResult> later = h.appendTxn(upsert(FIRST, 1));
+    List<AppendResult> later = harness.appendTxn(upsert(FIRST, 1));
 
     assertThat(whileInFlight.join()).isEqualTo(first.join());
     assertThat(later).isEqualTo(first.join().results()).hasSize(2);
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
   }
 
   @Test
-  void isKnownToTheNextOwnerFromTheLog() {
-    h.open().createCollection(1);
-    h.log.holdAnswers();
-    CompletableFuture<AppendReply> unanswered = h.append(true, upsert(FIRST, 1));
-    h.threads.pump();
-    assertThat(h.log.heldCount()).isEqualTo(1);
+  void nextOwnerDeduplicatesFromLog() {
+    harness.open().createCollection(1);
+    harness.log.holdCompletions();
+    CompletableFuture<AppendReply> unacknowledged = harness.append(true, upsert(FIRST, 1));
+    harness.threads.pump();
+    assertThat(harness.log.heldCount()).isEqualTo(1);
 
-    h.crash();
-    h.log.release();
-    h.appendTxn(upsert(FIRST, 1));
+    harness.crash();
+    harness.log.release();
+    harness.appendTxn(upsert(FIRST, 1));
 
-    assertThat(unanswered).isNotDone();
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L);
+    assertThat(unacknowledged).isNotDone();
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
   }
 
   @Test
-  void isKnownToTheNextOwnerFromTheStoredState() {
-    h.open().createCollection(1);
-    List<AppendResult> first = h.appendTxn(upsert(FIRST, 1));
-    h.threads.advance(Duration.ofSeconds(15));
+  void nextOwnerDeduplicatesFromCheckpoint() {
+    harness.open().createCollection(1);
+    List<AppendResult> first = harness.appendTxn(upsert(FIRST, 1));
+    harness.threads.advance(Duration.ofSeconds(15));
 
-    h.crash();
+    harness.crash();
 
-    assertThat(h.appendTxn(upsert(FIRST, 1))).isEqualTo(first);
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L);
+    assertThat(harness.appendTxn(upsert(FIRST, 1))).isEqualTo(first);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
   }
 
   @Test
-  void isAppendedWhenTheFirstTryFailed() {
-    h.open().createCollection(1);
-    h.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
-    assertThatThrownBy(() -> h.appendTxn(upsert(FIRST, 1))).hasMessageContaining("disk");
+  void appendsRetryOfFailedWrite() {
+    harness.open().createCollection(1);
+    harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
+    assertThatThrownBy(() -> harness.appendTxn(upsert(FIRST, 1))).hasMessageContaining("disk");
 
-    h.appendTxn(upsert(FIRST, 1));
+    harness.appendTxn(upsert(FIRST, 1));
 
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L);
   }
 
   @Test
-  void isRefusedWhenItComesAfterItsWriterHasSettledIt() {
-    h.open().createCollection(1);
-    h.appendTxn(upsert(FIRST, 1));
-    h.appendTxn(upsert(new WriteHeader(7, 3, 3), 3));
-    h.appendTxn(upsert(new WriteHeader(8, 1, 1), 4));
+  void rejectsRetryOfSettledWrite() {
+    harness.open().createCollection(1);
+    harness.appendTxn(upsert(FIRST, 1));
+    harness.appendTxn(upsert(new WriteHeader(7, 3, 3), 3));
+    harness.appendTxn(upsert(new WriteHeader(8, 1, 1), 4));
 
     for (long sequence = 1; sequence < 3; sequence++) {
       WriteHeader late = new WriteHeader(7, sequence, 1);
-      assertThatThrownBy(() -> h.appendTxn(upsert(late, 1)))
+      assertThatThrownBy(() -> harness.appendTxn(upsert(late, 1)))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.CANCELED));
     }
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L, 3L, 4L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L, 3L, 4L);
   }
 }

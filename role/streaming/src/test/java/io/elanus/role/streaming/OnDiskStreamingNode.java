@@ -25,7 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 
 /// A StreamingNode on real threads over embedded engines in a folder.
 final class OnDiskStreamingNode implements AutoCloseable {
-  static final CallContext CALL = CallContext.background("test");
+  static final CallContext CONTEXT = CallContext.background("test");
 
   final ConcurrentLinkedQueue<Throwable> faults = new ConcurrentLinkedQueue<>();
   final SystemThreads threads = new SystemThreads("node", (_, fault) -> faults.add(fault));
@@ -60,11 +60,12 @@ final class OnDiskStreamingNode implements AutoCloseable {
   }
 
   CompletableFuture<ChannelOpened> open(PChannel pchannel, long term) {
-    return node.open(CALL, new OpenChannel(pchannel, term));
+    return node.open(CONTEXT, new OpenChannel(pchannel, term));
   }
 
   CompletableFuture<AppendReply> append(boolean atomic, WalMessage... messages) {
-    return node.append(CALL, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
+    return node.append(
+        CONTEXT, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
   }
 
   @Override

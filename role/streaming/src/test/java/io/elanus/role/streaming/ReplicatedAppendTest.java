@@ -23,15 +23,15 @@ import org.junit.jupiter.api.Test;
 final class ReplicatedAppendTest {
   private static final Cluster OTHER = cluster("other", new PChannel("other-rootcoord-dml_0"));
   private static final Cluster OWN = cluster("by-dev", PCHANNEL);
-  private static final ReplicateConfig COPIES =
+  private static final ReplicateConfig SECONDARY =
       new ReplicateConfig(List.of(OTHER, OWN), List.of(new Link("other", "by-dev")));
-  private static final ReplicateConfig ALONE = new ReplicateConfig(List.of(OWN), List.of());
+  private static final ReplicateConfig STANDALONE = new ReplicateConfig(List.of(OWN), List.of());
 
-  private final StreamingHarness h = new StreamingHarness();
+  private final StreamingHarness harness = new StreamingHarness();
 
   @AfterEach
-  void noFaults() {
-    h.close();
+  void assertNoFaults() {
+    harness.close();
   }
 
   private static Cluster cluster(String id, PChannel pchannel) {
@@ -42,56 +42,56 @@ final class ReplicatedAppendTest {
     return WalMessage.of(PCHANNEL.controlChannel(), new Message.AlterReplicateConfig(after, true));
   }
 
-  private static WalMessage copied(WalMessage message, String cluster, long tick) {
+  private static WalMessage replicated(WalMessage message, String cluster, long tick) {
     ReplicateHeader source =
         new ReplicateHeader(
             cluster, message.vchannel(), new MessageId(tick), MessageId.NONE, new HybridTs(tick));
     return message.withHeader(message.header().replicatedAs(source));
   }
 
-  private void assertRefused(WalMessage message, String why) {
-    assertThatThrownBy(() -> h.appendOne(message)).hasMessageContaining(why);
+  private void assertRejected(WalMessage message, String reason) {
+    assertThatThrownBy(() -> harness.appendOne(message)).hasMessageContaining(reason);
   }
 
   @Test
-  void secondaryTakesTheMessagesOfItsSourceOnlyInOrderAndOnce() {
-    h.open().createCollection(1);
-    h.appendOne(alter(COPIES));
+  void secondaryAcceptsOnlySourceMessagesInOrderOnce() {
+    harness.open().createCollection(1);
+    harness.appendOne(alter(SECONDARY));
 
-    assertRefused(insert(1, 100, 1), "not primary");
-    assertRefused(copied(insert(1, 100, 1), "third", 5), "does not copy cluster third");
-    h.appendOne(copied(insert(1, 1, 1), "other", 5));
-    h.appendOne(copied(insert(1, 2, 1), "other", 7));
-    assertRefused(copied(insert(1, 2, 1), "other", 7), "copied already");
-    assertRefused(copied(insert(1, 3, 1), "other", 6), "copied already");
+    assertRejected(insert(1, 100, 1), "not primary");
+    assertRejected(replicated(insert(1, 100, 1), "third", 5), "does not copy cluster third");
+    harness.appendOne(replicated(insert(1, 1, 1), "other", 5));
+    harness.appendOne(replicated(insert(1, 2, 1), "other", 7));
+    assertRejected(replicated(insert(1, 2, 1), "other", 7), "copied already");
+    assertRejected(replicated(insert(1, 3, 1), "other", 6), "copied already");
 
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L, 2L);
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L, 2L);
   }
 
   @Test
-  void copyingGoesOnAfterACrashWhereItWas() {
-    h.open().createCollection(1);
-    h.appendOne(alter(COPIES));
-    h.appendOne(copied(insert(1, 1, 1), "other", 5));
+  void replicationResumesAfterCrash() {
+    harness.open().createCollection(1);
+    harness.appendOne(alter(SECONDARY));
+    harness.appendOne(replicated(insert(1, 1, 1), "other", 5));
 
-    h.crash();
+    harness.crash();
 
-    assertRefused(insert(1, 100, 1), "not primary");
-    assertRefused(copied(insert(1, 1, 1), "other", 5), "copied already");
-    h.appendOne(copied(insert(1, 2, 1), "other", 6));
+    assertRejected(insert(1, 100, 1), "not primary");
+    assertRejected(replicated(insert(1, 1, 1), "other", 5), "copied already");
+    harness.appendOne(replicated(insert(1, 2, 1), "other", 6));
   }
 
   @Test
-  void promotedChannelRefusesWhatTheOldPrimaryStillSends() {
-    h.open().createCollection(1);
-    h.appendOne(alter(COPIES));
-    h.appendOne(copied(insert(1, 1, 1), "other", 5));
+  void promotedChannelRejectsOldPrimary() {
+    harness.open().createCollection(1);
+    harness.appendOne(alter(SECONDARY));
+    harness.appendOne(replicated(insert(1, 1, 1), "other", 5));
 
-    h.appendOne(alter(ALONE));
+    harness.appendOne(alter(STANDALONE));
 
-    assertRefused(copied(insert(1, 2, 1), "other", 6), "does not copy cluster other");
-    assertRefused(copied(alter(COPIES), "other", 7), "does not copy cluster other");
-    h.appendOne(insert(1, 3, 1));
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(1L, 3L);
+    assertRejected(replicated(insert(1, 2, 1), "other", 6), "does not copy cluster other");
+    assertRejected(replicated(alter(SECONDARY), "other", 7), "does not copy cluster other");
+    harness.appendOne(insert(1, 3, 1));
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L, 3L);
   }
 }

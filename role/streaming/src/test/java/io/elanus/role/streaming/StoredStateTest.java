@@ -42,7 +42,7 @@ class StoredStateTest {
   }
 
   @Test
-  void aChannelOfTenThousandCollectionsFitsIntoOneValue() {
+  void tenThousandCollectionsFitInOneValue() {
     ChannelState.Snapshot state = stateOf(10_000);
     threads.await(store.claim());
     threads.await(store.saveState(state));
@@ -54,7 +54,7 @@ class StoredStateTest {
   }
 
   @Test
-  void aStateFromBeforeWritesHadNamesIsRead() {
+  void readsSnapshotWithoutWriters() {
     ChannelState.Snapshot state = stateOf(2);
     String text = new String(WireJson.write(state), StandardCharsets.UTF_8);
     String earlier = text.replace(",\"writers\":[]", "");
@@ -65,7 +65,7 @@ class StoredStateTest {
   }
 
   @Test
-  void theTextOfEarlierVersionsIsRead() {
+  void readsUncompressedSnapshot() {
     ChannelState.Snapshot state = stateOf(2);
     String key = "streaming/" + StreamingFixtures.PCHANNEL.name() + "/state";
     threads.await(meta.txn(Txn.builder().put(key, WireJson.write(state)).build()));

@@ -26,22 +26,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class StreamingConcurrencyTest {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// A reader that tells when it has seen a tick.
-  private static final class Waiting implements WalTail.Listener {
+  private static final class TickAwaiter implements WalTail.Listener {
     final RecordingReader reader = new RecordingReader();
     final CountDownLatch reached = new CountDownLatch(1);
-    private final HybridTs wanted;
+    private final HybridTs target;
 
-    Waiting(HybridTs wanted) {
-      this.wanted = wanted;
+    TickAwaiter(HybridTs target) {
+      this.target = target;
     }
 
     @Override
     public void onBatch(WalTail.TailBatch batch) {
       reader.onBatch(batch);
-      if (batch.tick().isAtLeast(wanted)) {
+      if (batch.tick().isAtLeast(target)) {
         reached.countDown();
       }
     }
@@ -53,10 +53,10 @@ final class StreamingConcurrencyTest {
   }
 
   private static List<Long> keysOf(OnDiskStreamingNode node) throws Exception {
-    Waiting all = new Waiting(node.tso.now());
+    TickAwaiter all = new TickAwaiter(node.tso.now());
     var subscription =
         node.node.subscribe(vchannel(1), MessageId.NONE, node.threads.loop("reader", 1000), all);
-    node.node.demandTick(vchannel(1), all.wanted);
+    node.node.demandTick(vchannel(1), all.target);
     assertThat(all.reached.await(60, TimeUnit.SECONDS)).isTrue();
     subscription.cancel();
     return all.reader.insertedKeys();
@@ -65,8 +65,8 @@ final class StreamingConcurrencyTest {
   @Test
   void concurrentWritersLoseNothingAcrossARestart() throws Exception {
     int writers = 8;
-    int each = 100;
-    try (OnDiskStreamingNode node = new OnDiskStreamingNode(folder, Map.of())) {
+    int writesPerWriter = 100;
+    try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, Map.of())) {
       node.open(PCHANNEL, 1).get(30, TimeUnit.SECONDS);
       node.coord.add(StreamingFixtures.collection(1));
       node.append(false, StreamingFixtures.create(StreamingFixtures.collection(1)))
@@ -78,7 +78,7 @@ final class StreamingConcurrencyTest {
         node.threads
             .blocking("writer")
             .execute(() -> {
-              for (int i = 0; i < each; i++) {
+              for (int i = 0; i < writesPerWriter; i++) {
                 var reply =
                     i % 3 == 0
                         ? node.append(true, delete(1, base + i), insert(1, base + i, 1))
@@ -95,12 +95,12 @@ final class StreamingConcurrencyTest {
       }
       assertThat(done.await(60, TimeUnit.SECONDS)).isTrue();
       CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new)).get(60, TimeUnit.SECONDS);
-      assertThat(keysOf(node)).hasSize(writers * each).doesNotHaveDuplicates();
+      assertThat(keysOf(node)).hasSize(writers * writesPerWriter).doesNotHaveDuplicates();
     }
-    try (OnDiskStreamingNode node = new OnDiskStreamingNode(folder, Map.of())) {
+    try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, Map.of())) {
       node.coord.add(StreamingFixtures.collection(1));
       node.open(PCHANNEL, 2).get(30, TimeUnit.SECONDS);
-      assertThat(keysOf(node)).hasSize(writers * each).doesNotHaveDuplicates();
+      assertThat(keysOf(node)).hasSize(writers * writesPerWriter).doesNotHaveDuplicates();
 
       SegmentId sealed =
           node.append(false, manualFlush(1))
@@ -117,9 +117,9 @@ final class StreamingConcurrencyTest {
   }
 
   @Test
-  void sixteenChannelsOpenSideBySide() throws Exception {
+  void opensSixteenChannelsConcurrently() throws Exception {
     for (long term = 1; term <= 2; term++) {
-      try (OnDiskStreamingNode node = new OnDiskStreamingNode(folder, Map.of())) {
+      try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, Map.of())) {
         List<CompletableFuture<?>> opening = new ArrayList<>();
         for (int i = 0; i < 16; i++) {
           opening.add(node.open(PChannel.of("by-dev-rootcoord-dml", i), term));

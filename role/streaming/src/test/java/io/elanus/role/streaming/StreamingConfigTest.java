@@ -53,7 +53,7 @@ final class StreamingConfigTest {
   }
 
   @Test
-  void aSizeThatIsNoneIsRefused() {
+  void rejectsMalformedSize() {
     assertThatThrownBy(() ->
             StreamingConfig.bind(
                 Settings.of(Map.of("streaming.walWriteAheadBuffer.capacity", "lots"))))

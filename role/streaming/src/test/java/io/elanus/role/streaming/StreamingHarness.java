@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 /// A StreamingNode on pumped threads over engines that outlive it: `crash` leaves everything as it
 /// is and starts another node with the next term.
 final class StreamingHarness implements AutoCloseable {
-  static final CallContext CALL = CallContext.background("test");
+  static final CallContext CONTEXT = CallContext.background("test");
 
   final WalBackend wal;
   final FaultyWal log;
@@ -101,7 +101,7 @@ final class StreamingHarness implements AutoCloseable {
 
   StreamingHarness open() {
     term++;
-    threads.await(node.open(CALL, new OpenChannel(PCHANNEL, term)));
+    threads.await(node.open(CONTEXT, new OpenChannel(PCHANNEL, term)));
     return this;
   }
 
@@ -126,7 +126,8 @@ final class StreamingHarness implements AutoCloseable {
   }
 
   CompletableFuture<AppendReply> append(boolean atomic, WalMessage... messages) {
-    return node.append(CALL, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
+    return node.append(
+        CONTEXT, new AppendRequest(messages[0].vchannel(), List.of(messages), atomic));
   }
 
   AppendResult appendOne(WalMessage message) {

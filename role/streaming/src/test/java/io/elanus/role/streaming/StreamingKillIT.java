@@ -31,7 +31,7 @@ final class StreamingKillIT {
           "streaming.walRecovery.persistInterval", "30ms",
           "dataNode.channel.updateChannelCheckpointInterval", "50ms");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// The process that is killed: prints a line for each transaction that was acknowledged.
   static final class Writer {
@@ -57,7 +57,7 @@ final class StreamingKillIT {
     }
   }
 
-  private int runAndKill(long term, int enough) throws Exception {
+  private int runAndKill(long term, int killAfter) throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -67,7 +67,7 @@ final class StreamingKillIT {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Writer.class.getName(),
-                folder.toString(),
+                directory.toString(),
                 Long.toString(term))
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
@@ -77,7 +77,7 @@ final class StreamingKillIT {
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
       for (String line = out.readLine(); line != null; line = out.readLine()) {
         acknowledged += line.equals("ack") ? 1 : 0;
-        if (acknowledged == enough) {
+        if (acknowledged == killAfter) {
           process.toHandle().destroyForcibly();
         }
       }
@@ -94,7 +94,7 @@ final class StreamingKillIT {
       acknowledged += runAndKill(term, 40 + 17 * term);
     }
 
-    try (OnDiskStreamingNode node = new OnDiskStreamingNode(folder, SETTINGS)) {
+    try (OnDiskStreamingNode node = new OnDiskStreamingNode(directory, SETTINGS)) {
       node.coord.add(StreamingFixtures.collection(1));
       node.open(PCHANNEL, 100).get(30, TimeUnit.SECONDS);
       node.append(false, insert(1, 1, 2)).get(30, TimeUnit.SECONDS);

@@ -31,33 +31,33 @@ import org.junit.jupiter.api.Test;
 
 final class TimeTickTest {
   @Test
-  void aDemandedTickNeedsNoAppendAndNoInterval() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      RecordingReader reader = h.readAll(1);
-      int appends = h.log.appendCount();
-      long nanos = h.threads.clock().nanoTime();
-      HybridTs wanted = h.tso.now();
+  void demandedTickNeedsNoAppendOrTimer() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      RecordingReader reader = harness.readAll(1);
+      int appends = harness.log.appendCount();
+      long nanos = harness.threads.clock().nanoTime();
+      HybridTs target = harness.tso.now();
 
-      h.node.demandTick(vchannel(1), wanted);
-      h.threads.pump();
+      harness.node.demandTick(vchannel(1), target);
+      harness.threads.pump();
 
-      assertThat(reader.tick).isGreaterThan(wanted);
-      assertThat(h.log.appendCount()).isEqualTo(appends);
-      assertThat(h.threads.clock().nanoTime()).isEqualTo(nanos);
+      assertThat(reader.tick).isGreaterThan(target);
+      assertThat(harness.log.appendCount()).isEqualTo(appends);
+      assertThat(harness.threads.clock().nanoTime()).isEqualTo(nanos);
     }
   }
 
   @Test
-  void theIntervalOfTicksIsMeasuredWhileSomebodyReads() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      Timer interval = h.meters.get("milvus_wal_sync_time_tick_interval").timer();
-      h.threads.advance(Duration.ofHours(1));
-      h.readAll(1);
+  void measuresTickIntervalWhileSubscribed() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      Timer interval = harness.meters.get("milvus_wal_sync_time_tick_interval").timer();
+      harness.threads.advance(Duration.ofHours(1));
+      harness.readAll(1);
       long before = interval.count();
 
-      h.threads.advance(Duration.ofSeconds(2));
+      harness.threads.advance(Duration.ofSeconds(2));
 
       assertThat(interval.count() - before).isBetween(9L, 11L);
       assertThat(interval.max(TimeUnit.MILLISECONDS)).isBetween(200.0, 400.0);
@@ -65,40 +65,40 @@ final class TimeTickTest {
   }
 
   @Test
-  void manyDemandsAtOnceCostOneGrant() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      RecordingReader reader = h.readAll(1);
-      int calls = h.tso.timestampCalls();
-      HybridTs wanted = h.tso.now();
+  void concurrentDemandsShareOneGrant() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      RecordingReader reader = harness.readAll(1);
+      int calls = harness.tso.timestampCalls();
+      HybridTs target = harness.tso.now();
 
       for (int i = 0; i < 100; i++) {
-        h.node.demandTick(vchannel(1), wanted);
+        harness.node.demandTick(vchannel(1), target);
       }
-      h.threads.pump();
+      harness.threads.pump();
 
-      assertThat(reader.tick).isGreaterThan(wanted);
-      assertThat(h.tso.timestampCalls() - calls).isEqualTo(1);
+      assertThat(reader.tick).isGreaterThan(target);
+      assertThat(harness.tso.timestampCalls() - calls).isEqualTo(1);
     }
   }
 
   @Test
-  void aDemandedTickWaitsForWhatIsInFlight() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      RecordingReader reader = h.readAll(1);
-      h.log.holdAnswers();
-      h.append(false, insert(1, 1, 1));
-      h.threads.pump();
-      HybridTs wanted = h.tso.now();
+  void demandedTickWaitsForInFlightBatches() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      RecordingReader reader = harness.readAll(1);
+      harness.log.holdCompletions();
+      harness.append(false, insert(1, 1, 1));
+      harness.threads.pump();
+      HybridTs target = harness.tso.now();
 
-      h.node.demandTick(vchannel(1), wanted);
-      h.threads.pump();
-      assertThat(reader.tick.isAtLeast(wanted)).isFalse();
-      h.log.release();
-      h.threads.pump();
+      harness.node.demandTick(vchannel(1), target);
+      harness.threads.pump();
+      assertThat(reader.tick.isAtLeast(target)).isFalse();
+      harness.log.release();
+      harness.threads.pump();
 
-      assertThat(reader.tick).isGreaterThan(wanted);
+      assertThat(reader.tick).isGreaterThan(target);
       assertThat(reader.insertedKeys()).containsExactly(1L);
     }
   }
@@ -106,57 +106,57 @@ final class TimeTickTest {
   /// Ids of segments are answered at once, as by an oracle in the same process: the next ticks
   /// could be asked for, and used, while the batch that needs the ids is being formed.
   @Test
-  void ticksThatCameLateAreUsedBeforeAnyLaterOnes() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      RecordingReader reader = h.readAll(1);
-      HybridTs wanted = h.tso.now();
-      h.tso.hold();
-      h.node.demandTick(vchannel(1), wanted);
-      CompletableFuture<AppendReply> reply = h.append(false, insert(1, 1, 1));
-      h.threads.pump();
+  void usesGrantsInOrder() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      RecordingReader reader = harness.readAll(1);
+      HybridTs target = harness.tso.now();
+      harness.tso.hold();
+      harness.node.demandTick(vchannel(1), target);
+      CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 1, 1));
+      harness.threads.pump();
 
-      h.tso.release();
-      h.threads.pump();
+      harness.tso.release();
+      harness.threads.pump();
 
-      assertThat(h.faults).isEmpty();
+      assertThat(harness.faults).isEmpty();
       assertThat(reply).isCompleted();
-      assertThat(reader.tick).isGreaterThan(wanted);
+      assertThat(reader.tick).isGreaterThan(target);
       assertThat(reader.insertedKeys()).containsExactly(1L);
     }
   }
 
   @Test
-  void readersLearnTicksAtTheIntervalAndOnlyWhileThereAreSome() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.threads.advance(Duration.ofSeconds(2));
-      int idle = h.tso.timestampCalls();
-      h.threads.advance(Duration.ofSeconds(2));
-      assertThat(h.tso.timestampCalls()).isEqualTo(idle);
+  void publishesPeriodicTicksOnlyWhileSubscribed() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.threads.advance(Duration.ofSeconds(2));
+      int idle = harness.tso.timestampCalls();
+      harness.threads.advance(Duration.ofSeconds(2));
+      assertThat(harness.tso.timestampCalls()).isEqualTo(idle);
 
-      RecordingReader reader = h.read(1, MessageId.NONE);
-      h.threads.pump();
+      RecordingReader reader = harness.read(1, MessageId.NONE);
+      harness.threads.pump();
       HybridTs before = reader.tick;
-      h.threads.advance(Duration.ofMillis(450));
+      harness.threads.advance(Duration.ofMillis(450));
 
       assertThat(reader.tick).isGreaterThan(before);
-      assertThat(h.tso.timestampCalls() - idle).isBetween(1, 4);
+      assertThat(harness.tso.timestampCalls() - idle).isBetween(1, 4);
     }
   }
 
   @Test
-  void aDemandAheadOfTheClockIsMetByTheInterval() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      RecordingReader reader = h.readAll(1);
-      int calls = h.tso.timestampCalls();
-      HybridTs future = HybridTs.of(h.threads.clock().wallMs() + 1000, 0);
+  void periodicTickSatisfiesFutureDemand() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      RecordingReader reader = harness.readAll(1);
+      int calls = harness.tso.timestampCalls();
+      HybridTs future = HybridTs.of(harness.threads.clock().wallMs() + 1000, 0);
 
-      h.node.demandTick(vchannel(1), future);
-      h.threads.pump();
-      assertThat(h.tso.timestampCalls() - calls).isLessThanOrEqualTo(2);
-      h.threads.advance(Duration.ofMillis(1500));
+      harness.node.demandTick(vchannel(1), future);
+      harness.threads.pump();
+      assertThat(harness.tso.timestampCalls() - calls).isLessThanOrEqualTo(2);
+      harness.threads.advance(Duration.ofMillis(1500));
 
       assertThat(reader.tick).isGreaterThan(future);
     }
@@ -172,65 +172,75 @@ final class TimeTickTest {
   private record Sent(WalMessage message, CompletableFuture<AppendReply> reply) {}
 
   private static void randomRun(Rng rng) {
-    try (StreamingHarness h = new StreamingHarness(new MemoryWal(), rng.split("threads"))) {
-      h.open();
+    try (StreamingHarness harness = new StreamingHarness(new MemoryWal(), rng.split("threads"))) {
+      harness.open();
       TreeMap<Long, RecordingReader> readers = new TreeMap<>();
       List<Sent> sent = new ArrayList<>();
-      for (long c = 1; c <= 3; c++) {
-        h.createCollection(c);
-        readers.put(c, h.read(c, MessageId.NONE));
+      for (long collectionId = 1; collectionId <= 3; collectionId++) {
+        harness.createCollection(collectionId);
+        readers.put(collectionId, harness.read(collectionId, MessageId.NONE));
       }
-      h.log.holdAnswers();
+      harness.log.holdCompletions();
       for (int i = 0; i < 120; i++) {
-        act(h, rng, i, sent);
+        act(harness, rng, i, sent);
         int steps = rng.nextInt(12);
-        while (steps > 0 && h.threads.step()) {
+        while (steps > 0 && harness.threads.step()) {
           steps--;
         }
       }
-      h.tso.release();
-      h.log.release();
-      h.threads.pump();
-      assertThat(h.faults).isEmpty();
+      harness.tso.release();
+      harness.log.release();
+      harness.threads.pump();
+      assertThat(harness.faults).isEmpty();
       assertThat(sent.stream().filter(s -> !s.reply().isDone()).count()).isZero();
-      HybridTs now = h.tso.now();
-      readers.keySet().forEach(c -> h.node.demandTick(vchannel(c), now));
-      h.threads.pump();
-      readers.forEach((c, reader) -> check(c, reader, sent, now));
+      HybridTs now = harness.tso.now();
+      readers
+          .keySet()
+          .forEach(collectionId -> harness.node.demandTick(vchannel(collectionId), now));
+      harness.threads.pump();
+      readers.forEach((collectionId, reader) -> check(collectionId, reader, sent, now));
     }
   }
 
-  private static void act(StreamingHarness h, Rng rng, int i, List<Sent> sent) {
-    long c = 1L + rng.nextInt(3);
+  private static void act(StreamingHarness harness, Rng rng, int i, List<Sent> sent) {
+    long collectionId = 1L + rng.nextInt(3);
     switch (rng.nextInt(17)) {
-      case 0 -> h.node.demandTick(vchannel(c), h.tso.now());
-      case 1, 2, 3 -> h.log.releaseOne();
-      case 4 -> h.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
-      case 5 -> send(h, sent, false, manualFlush(c));
+      case 0 -> harness.node.demandTick(vchannel(collectionId), harness.tso.now());
+      case 1, 2, 3 -> harness.log.releaseOne();
+      case 4 ->
+          harness.log.failNextAppends(1, DbException.of(ErrorCode.IO_FAILED, "disk").asRetriable());
+      case 5 -> send(harness, sent, false, manualFlush(collectionId));
       case 6 ->
-          send(h, sent, true, delete(c, i), insert(c, 1000L * i, 2), insert(c, 1000L * i + 2, 1));
-      case 7 -> send(h, sent, false, delete(c, i, i + 1));
-      case 8 -> h.threads.advance(Duration.ofMillis(rng.nextInt(250)));
-      case 9 -> h.tso.hold();
-      case 10, 11 -> h.tso.release();
-      default -> send(h, sent, false, insert(c, 1000L * i, 1 + rng.nextInt(3)));
+          send(
+              harness,
+              sent,
+              true,
+              delete(collectionId, i),
+              insert(collectionId, 1000L * i, 2),
+              insert(collectionId, 1000L * i + 2, 1));
+      case 7 -> send(harness, sent, false, delete(collectionId, i, i + 1));
+      case 8 -> harness.threads.advance(Duration.ofMillis(rng.nextInt(250)));
+      case 9 -> harness.tso.hold();
+      case 10, 11 -> harness.tso.release();
+      default -> send(harness, sent, false, insert(collectionId, 1000L * i, 1 + rng.nextInt(3)));
     }
   }
 
   private static void send(
-      StreamingHarness h, List<Sent> sent, boolean atomic, WalMessage... messages) {
-    CompletableFuture<AppendReply> reply = h.append(atomic, messages);
+      StreamingHarness harness, List<Sent> sent, boolean atomic, WalMessage... messages) {
+    CompletableFuture<AppendReply> reply = harness.append(atomic, messages);
     for (WalMessage message : messages) {
       sent.add(new Sent(message, reply));
     }
   }
 
-  private static void check(long c, RecordingReader reader, List<Sent> sent, HybridTs now) {
+  private static void check(
+      long collectionId, RecordingReader reader, List<Sent> sent, HybridTs now) {
     assertThat(reader.tick).isGreaterThan(now);
     List<Long> expected = new ArrayList<>();
     for (Sent each : sent) {
-      boolean mine = each.message().vchannel().equals(vchannel(c));
-      if (mine
+      boolean sameChannel = each.message().vchannel().equals(vchannel(collectionId));
+      if (sameChannel
           && !each.reply().isCompletedExceptionally()
           && each.message().body() instanceof Message.Insert insert) {
         var keys = java.util.Objects.requireNonNull(insert.rows().column(StreamingFixtures.PK));
@@ -252,15 +262,15 @@ final class TimeTickTest {
   }
 
   @Test
-  void aDroppedCollectionCanBeFollowedByOneOfAnotherId() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 1));
-      h.appendOne(broadcast(5, drop(1)));
-      h.appendOne(broadcast(6, StreamingFixtures.create(collection(2))));
-      h.appendOne(insert(2, 1, 1));
+  void createsNewCollectionAfterDrop() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 1));
+      harness.appendOne(broadcast(5, drop(1)));
+      harness.appendOne(broadcast(6, StreamingFixtures.create(collection(2))));
+      harness.appendOne(insert(2, 1, 1));
 
-      assertThat(h.readAll(2).types())
+      assertThat(harness.readAll(2).types())
           .containsExactly("CREATE_COLLECTION", "CREATE_SEGMENT", "INSERT");
     }
   }

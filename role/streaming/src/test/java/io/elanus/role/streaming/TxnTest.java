@@ -43,16 +43,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 /// Transactions of several appends (rule W-07), and what a message's header promises a reader (rule
 /// W-06).
 final class TxnTest {
-  private final StreamingHarness h = new StreamingHarness();
+  private final StreamingHarness harness = new StreamingHarness();
 
   @AfterEach
-  void noFaults() {
-    h.close();
+  void assertNoFaults() {
+    harness.close();
   }
 
   private long begin(Duration keepalive) {
-    return h.threads
-        .await(h.node.beginTxn(StreamingHarness.CALL, new BeginTxn(vchannel(1), keepalive)))
+    return harness
+        .threads
+        .await(
+            harness.node.beginTxn(StreamingHarness.CONTEXT, new BeginTxn(vchannel(1), keepalive)))
         .txnId();
   }
 
@@ -61,14 +63,14 @@ final class TxnTest {
   }
 
   private CompletableFuture<Done> add(long txn, WalMessage... messages) {
-    return h.node.appendToTxn(
-        StreamingHarness.CALL, new TxnMessages(vchannel(1), txn, List.of(messages)));
+    return harness.node.appendToTxn(
+        StreamingHarness.CONTEXT, new TxnMessages(vchannel(1), txn, List.of(messages)));
   }
 
   private CompletableFuture<AppendReply> commit(long txn) {
     CompletableFuture<AppendReply> reply =
-        h.node.commitTxn(StreamingHarness.CALL, new EndTxn(vchannel(1), txn));
-    h.threads.pump();
+        harness.node.commitTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(1), txn));
+    harness.threads.pump();
     return reply;
   }
 
@@ -78,17 +80,17 @@ final class TxnTest {
   }
 
   @Test
-  void theWholeBecomesVisibleAtTheCommitsTick() {
-    h.open().createCollection(1);
+  void becomesVisibleAtomicallyAtCommitTick() {
+    harness.open().createCollection(1);
     long txn = begin();
-    h.threads.await(add(txn, delete(1, 5)));
-    h.appendOne(insert(1, 100, 1));
-    h.threads.await(add(txn, insert(1, 5, 1), insert(1, 6, 2)));
+    harness.threads.await(add(txn, delete(1, 5)));
+    harness.appendOne(insert(1, 100, 1));
+    harness.threads.await(add(txn, insert(1, 5, 1), insert(1, 6, 2)));
 
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(100L);
-    List<AppendResult> results = h.threads.await(commit(txn)).results();
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(100L);
+    List<AppendResult> results = harness.threads.await(commit(txn)).results();
 
-    RecordingReader reader = h.readAll(1);
+    RecordingReader reader = harness.readAll(1);
     assertThat(reader.insertedKeys()).containsExactly(100L, 5L, 6L, 7L);
     assertThat(results).hasSize(3);
     assertThat(results)
@@ -100,83 +102,90 @@ final class TxnTest {
   }
 
   @Test
-  void aTransactionThatWasRolledBackLeavesNothing() {
-    h.open().createCollection(1);
+  void rollbackLeavesNothing() {
+    harness.open().createCollection(1);
     long txn = begin();
-    h.threads.await(add(txn, insert(1, 1, 1)));
+    harness.threads.await(add(txn, insert(1, 1, 1)));
 
-    h.threads.await(h.node.rollbackTxn(StreamingHarness.CALL, new EndTxn(vchannel(1), txn)));
+    harness.threads.await(
+        harness.node.rollbackTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(1), txn)));
 
     assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
-    assertThat(h.readAll(1).insertedKeys()).isEmpty();
+    assertThat(harness.readAll(1).insertedKeys()).isEmpty();
   }
 
   @Test
-  void eachMessageRenewsTheKeepaliveAndSilenceEndsTheTransaction() {
-    h.open().createCollection(1);
+  void expiresUnlessMessagesRenewKeepalive() {
+    harness.open().createCollection(1);
     long renewed = begin(Duration.ofSeconds(10));
     long silent = begin(Duration.ofSeconds(10));
-    h.threads.await(add(silent, insert(1, 1, 1)));
+    harness.threads.await(add(silent, insert(1, 1, 1)));
     for (int i = 0; i < 3; i++) {
-      h.threads.advance(Duration.ofSeconds(6));
-      h.threads.await(add(renewed, insert(1, 10L + i, 1)));
+      harness.threads.advance(Duration.ofSeconds(6));
+      harness.threads.await(add(renewed, insert(1, 10L + i, 1)));
     }
 
     assertThat(codeOf(add(silent, insert(1, 2, 1)))).isEqualTo(ErrorCode.CANCELED);
     assertThat(codeOf(commit(silent))).isEqualTo(ErrorCode.CANCELED);
-    h.threads.await(commit(renewed));
-    assertThat(h.readAll(1).insertedKeys()).containsExactly(10L, 11L, 12L);
+    harness.threads.await(commit(renewed));
+    assertThat(harness.readAll(1).insertedKeys()).containsExactly(10L, 11L, 12L);
   }
 
   @Test
-  void aMessageThatTakesTheChannelFailsItsOpenTransactionsOnly() {
-    h.open().createCollection(1);
-    h.createCollection(2);
-    long met = begin();
-    h.threads.await(add(met, insert(1, 1, 1)));
-    long elsewhere =
-        h.threads
-            .await(h.node.beginTxn(StreamingHarness.CALL, new BeginTxn(vchannel(2), Duration.ZERO)))
+  void exclusiveMessageAbortsTransactionsOfItsVChannel() {
+    harness.open().createCollection(1);
+    harness.createCollection(2);
+    long affected = begin();
+    harness.threads.await(add(affected, insert(1, 1, 1)));
+    long unaffected =
+        harness
+            .threads
+            .await(
+                harness.node.beginTxn(
+                    StreamingHarness.CONTEXT, new BeginTxn(vchannel(2), Duration.ZERO)))
             .txnId();
-    h.threads.await(
-        h.node.appendToTxn(
-            StreamingHarness.CALL,
-            new TxnMessages(vchannel(2), elsewhere, List.of(insert(2, 7, 1)))));
+    harness.threads.await(
+        harness.node.appendToTxn(
+            StreamingHarness.CONTEXT,
+            new TxnMessages(vchannel(2), unaffected, List.of(insert(2, 7, 1)))));
 
-    h.appendOne(
+    harness.appendOne(
         WalMessage.of(
             vchannel(1),
             new Message.DropPartition(collection(1).id(), StreamingFixtures.OTHER_PARTITION)));
 
-    assertThat(codeOf(commit(met))).isEqualTo(ErrorCode.CANCELED);
-    h.threads.await(h.node.commitTxn(StreamingHarness.CALL, new EndTxn(vchannel(2), elsewhere)));
-    assertThat(h.readAll(1).insertedKeys()).isEmpty();
-    assertThat(h.readAll(2).insertedKeys()).containsExactly(7L);
+    assertThat(codeOf(commit(affected))).isEqualTo(ErrorCode.CANCELED);
+    harness.threads.await(
+        harness.node.commitTxn(StreamingHarness.CONTEXT, new EndTxn(vchannel(2), unaffected)));
+    assertThat(harness.readAll(1).insertedKeys()).isEmpty();
+    assertThat(harness.readAll(2).insertedKeys()).containsExactly(7L);
   }
 
   /// Opens a transaction on each of two collections, appends `message`, and returns the collections
   /// whose transactions still commit.
   private List<Integer> transactionsSurviving(WalMessage message) {
-    h.open().createCollection(1);
-    h.createCollection(2);
+    harness.open().createCollection(1);
+    harness.createCollection(2);
     Map<Integer, EndTxn> open = new TreeMap<>();
     for (int id : List.of(1, 2)) {
       long txn =
-          h.threads
+          harness
+              .threads
               .await(
-                  h.node.beginTxn(StreamingHarness.CALL, new BeginTxn(vchannel(id), Duration.ZERO)))
+                  harness.node.beginTxn(
+                      StreamingHarness.CONTEXT, new BeginTxn(vchannel(id), Duration.ZERO)))
               .txnId();
-      h.threads.await(
-          h.node.appendToTxn(
-              StreamingHarness.CALL,
+      harness.threads.await(
+          harness.node.appendToTxn(
+              StreamingHarness.CONTEXT,
               new TxnMessages(vchannel(id), txn, List.of(insert(id, 1, 1)))));
       open.put(id, new EndTxn(vchannel(id), txn));
     }
-    h.appendOne(message);
+    harness.appendOne(message);
     List<Integer> committed = new ArrayList<>();
     open.forEach((id, end) -> {
-      CompletableFuture<AppendReply> reply = h.node.commitTxn(StreamingHarness.CALL, end);
-      if (h.threads.await(reply.handle((_, failure) -> failure == null))) {
+      CompletableFuture<AppendReply> reply = harness.node.commitTxn(StreamingHarness.CONTEXT, end);
+      if (harness.threads.await(reply.handle((_, failure) -> failure == null))) {
         committed.add(id);
       } else {
         assertThat(codeOf(reply)).isEqualTo(ErrorCode.CANCELED);
@@ -217,53 +226,54 @@ final class TxnTest {
   }
 
   @Test
-  void aTransactionEndsWithItsOwnerAndItsIdMeansNothingToTheNext() {
-    h.open().createCollection(1);
+  void transactionDoesNotSurviveOwnerChange() {
+    harness.open().createCollection(1);
     long txn = begin();
-    h.threads.await(add(txn, insert(1, 1, 1)));
+    harness.threads.await(add(txn, insert(1, 1, 1)));
 
-    h.crash();
+    harness.crash();
     long later = begin();
 
     assertThat(later).isNotEqualTo(txn);
     assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
-    assertThat(h.readAll(1).insertedKeys()).isEmpty();
+    assertThat(harness.readAll(1).insertedKeys()).isEmpty();
   }
 
   @Test
-  void aClosedChannelRefusesTransactions() {
-    h.open().createCollection(1);
+  void rejectsCommitAfterChannelReopens() {
+    harness.open().createCollection(1);
     long txn = begin();
-    h.threads.await(h.node.open(StreamingHarness.CALL, new OpenChannel(PCHANNEL, ++h.term)));
+    harness.threads.await(
+        harness.node.open(StreamingHarness.CONTEXT, new OpenChannel(PCHANNEL, ++harness.term)));
 
     assertThat(codeOf(commit(txn))).isEqualTo(ErrorCode.CANCELED);
   }
 
   @Test
-  void whatOpenTransactionsHoldIsBounded() {
-    h.withMemory(4, 64).open().createCollection(1);
+  void boundsMemoryOfOpenTransactions() {
+    harness.withMemory(4, 64).open().createCollection(1);
     long txn = begin();
     WalMessage large = insert(1, PARTITION, 1, 0, 20_000);
-    h.threads.await(add(txn, large));
+    harness.threads.await(add(txn, large));
 
     assertThat(codeOf(add(txn, large, large))).isEqualTo(ErrorCode.TOO_MANY_REQUESTS);
-    h.threads.await(commit(txn));
-    h.threads.await(add(begin(), large));
+    harness.threads.await(commit(txn));
+    harness.threads.await(add(begin(), large));
   }
 
   @Test
-  void refusesWhatCannotBeAPartAndWaitsThatAreTooLong() {
-    h.open().createCollection(1);
+  void rejectsInvalidMessagesAndExcessiveKeepalive() {
+    harness.open().createCollection(1);
     long txn = begin();
 
     assertThat(codeOf(add(txn, drop(1)))).isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(codeOf(add(txn, insert(2, 1, 1)))).isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(
             codeOf(
-                h.node.beginTxn(
-                    StreamingHarness.CALL, new BeginTxn(vchannel(1), Duration.ofHours(1)))))
+                harness.node.beginTxn(
+                    StreamingHarness.CONTEXT, new BeginTxn(vchannel(1), Duration.ofHours(1)))))
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
-    assertThat(h.threads.await(commit(txn)).results()).isEmpty();
+    assertThat(harness.threads.await(commit(txn)).results()).isEmpty();
   }
 
   private record Stored(MessageId id, WalMessage message) {}
@@ -271,7 +281,8 @@ final class TxnTest {
   /// Every record of the log, which is taken over for it.
   private List<Stored> log() {
     List<Stored> stored = new ArrayList<>();
-    WalLog log = h.threads.await(h.wal.open(PCHANNEL, ++h.term, WalOpenOptions.DEFAULT));
+    WalLog log =
+        harness.threads.await(harness.wal.open(PCHANNEL, ++harness.term, WalOpenOptions.DEFAULT));
     try (WalReader reader = log.read(MessageId.NONE)) {
       for (List<WalRecord> batch = reader.readBatch(1 << 20);
           !batch.isEmpty();
@@ -286,22 +297,22 @@ final class TxnTest {
 
   @Test
   void readingFromLastConfirmedSeesEveryLargerTick() {
-    h.open().createCollection(1);
+    harness.open().createCollection(1);
     Rng rng = new Rng(11);
     long txn = begin();
     for (int round = 0; round < 60; round++) {
-      h.append(
+      harness.append(
           rng.nextInt(2) == 0, insert(1, round * 10L, 1), delete(1, round), insert(1, round, 2));
-      h.threads.await(add(txn, insert(1, 10_000L + round, 1)));
+      harness.threads.await(add(txn, insert(1, 10_000L + round, 1)));
       if (rng.nextInt(3) == 0) {
-        h.threads.pump();
+        harness.threads.pump();
       }
       if (rng.nextInt(5) == 0) {
         commit(txn);
         txn = begin();
       }
     }
-    h.threads.pump();
+    harness.threads.pump();
 
     List<Stored> stored = log();
 

@@ -20,16 +20,16 @@ import org.junit.jupiter.api.Test;
 
 final class WalSubscriptionTest {
   @Test
-  void aReaderThatComesLateReadsTheLogAndThenTheTail() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
+  void lateReaderCatchesUpFromLog() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
       for (long i = 0; i < 50; i++) {
-        h.appendOne(insert(1, i, 1));
+        harness.appendOne(insert(1, i, 1));
       }
 
-      RecordingReader reader = h.readAll(1);
-      h.appendOne(insert(1, 50, 1));
-      h.threads.pump();
+      RecordingReader reader = harness.readAll(1);
+      harness.appendOne(insert(1, 50, 1));
+      harness.threads.pump();
 
       assertThat(reader.insertedKeys())
           .containsExactlyElementsOf(LongStream.rangeClosed(0, 50).boxed().toList());
@@ -37,60 +37,60 @@ final class WalSubscriptionTest {
   }
 
   @Test
-  void readingStartsAtThePositionGivenInclusive() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.appendOne(insert(1, 1, 1));
-      AppendResult second = h.appendOne(insert(1, 2, 1));
-      h.appendOne(insert(1, 3, 1));
+  void startPositionIsInclusive() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.appendOne(insert(1, 1, 1));
+      AppendResult second = harness.appendOne(insert(1, 2, 1));
+      harness.appendOne(insert(1, 3, 1));
 
-      RecordingReader reader = h.read(1, second.id());
-      h.threads.pump();
+      RecordingReader reader = harness.read(1, second.id());
+      harness.threads.pump();
       assertThat(reader.insertedKeys()).containsExactly(2L, 3L);
 
-      RecordingReader following = h.read(1, reader.position);
-      h.appendOne(insert(1, 4, 1));
-      h.threads.pump();
+      RecordingReader following = harness.read(1, reader.position);
+      harness.appendOne(insert(1, 4, 1));
+      harness.threads.pump();
       assertThat(following.insertedKeys()).containsExactly(4L);
     }
   }
 
   @Test
   void otherChannelsMessagesAreNotDelivered() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      h.createCollection(2);
-      RecordingReader live = h.readAll(1);
-      h.appendOne(insert(2, 7, 1));
-      h.appendOne(insert(1, 8, 1));
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      harness.createCollection(2);
+      RecordingReader live = harness.readAll(1);
+      harness.appendOne(insert(2, 7, 1));
+      harness.appendOne(insert(1, 8, 1));
 
-      h.threads.pump();
+      harness.threads.pump();
       assertThat(live.insertedKeys()).containsExactly(8L);
-      assertThat(h.readAll(1).insertedKeys()).containsExactly(8L);
-      assertThat(h.readAll(2).insertedKeys()).containsExactly(7L);
+      assertThat(harness.readAll(1).insertedKeys()).containsExactly(8L);
+      assertThat(harness.readAll(2).insertedKeys()).containsExactly(7L);
     }
   }
 
   @Test
-  void aSlowReaderFallsBackToTheLog() {
-    try (StreamingHarness h =
+  void slowReaderFallsBackToLog() {
+    try (StreamingHarness harness =
         new StreamingHarness()
             .with("streaming.walWriteAheadBuffer.capacity", "4k")
             .with("elanus.streaming.readChunkKb", "1")
             .open()) {
-      h.createCollection(1);
+      harness.createCollection(1);
       RecordingReader reader = new RecordingReader();
-      Loop stuck = h.threads.loop("stuck", 1 << 16);
-      h.node.subscribe(vchannel(1), MessageId.NONE, stuck, reader);
-      h.threads.pump();
+      Loop stuck = harness.threads.loop("stuck", 1 << 16);
+      harness.node.subscribe(vchannel(1), MessageId.NONE, stuck, reader);
+      harness.threads.pump();
       long keys = 300;
       for (long i = 0; i < keys; i++) {
-        h.append(false, insert(1, i, 1));
+        harness.append(false, insert(1, i, 1));
         for (int step = 0; step < 5; step++) {
-          h.threads.step();
+          harness.threads.step();
         }
       }
-      h.threads.pump();
+      harness.threads.pump();
 
       assertThat(reader.insertedKeys())
           .containsExactlyElementsOf(LongStream.range(0, keys).boxed().toList());
@@ -98,34 +98,35 @@ final class WalSubscriptionTest {
   }
 
   @Test
-  void aCancelledReaderGetsNothingMore() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
+  void cancelStopsDelivery() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
       RecordingReader reader = new RecordingReader();
       WalTail.Subscription subscription =
-          h.node.subscribe(vchannel(1), MessageId.NONE, h.threads.loop("reader", 100), reader);
-      h.threads.pump();
+          harness.node.subscribe(
+              vchannel(1), MessageId.NONE, harness.threads.loop("reader", 100), reader);
+      harness.threads.pump();
       int batches = reader.batches;
 
       subscription.cancel();
       subscription.cancel();
-      h.appendOne(insert(1, 1, 1));
-      h.threads.advance(Duration.ofSeconds(1));
+      harness.appendOne(insert(1, 1, 1));
+      harness.threads.advance(Duration.ofSeconds(1));
 
       assertThat(reader.batches).isEqualTo(batches);
     }
   }
 
   @Test
-  void readingFromAPositionThatWasTruncatedIsAClearError() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      AppendResult first = h.appendOne(insert(1, 1, 1));
-      h.appendOne(manualFlush(1));
-      h.threads.advance(Duration.ofSeconds(90));
+  void failsOnTruncatedPosition() {
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      AppendResult first = harness.appendOne(insert(1, 1, 1));
+      harness.appendOne(manualFlush(1));
+      harness.threads.advance(Duration.ofSeconds(90));
 
-      RecordingReader reader = h.read(1, first.id());
-      h.threads.pump();
+      RecordingReader reader = harness.read(1, first.id());
+      harness.threads.pump();
 
       assertThat(reader.closed)
           .isInstanceOfSatisfying(
@@ -134,16 +135,17 @@ final class WalSubscriptionTest {
                 assertThat(e.code()).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
                 assertThat(e.getMessage()).contains("truncated");
               });
-      RecordingReader fromCheckpoint = h.read(1, h.coord.checkpoint(vchannel(1)).position());
-      h.threads.pump();
+      RecordingReader fromCheckpoint =
+          harness.read(1, harness.coord.checkpoint(vchannel(1)).position());
+      harness.threads.pump();
       assertThat(fromCheckpoint.closed).isNull();
     }
   }
 
   @Test
   void subscribingToAChannelThatIsNotOpenFails() {
-    try (StreamingHarness h = new StreamingHarness()) {
-      assertThatThrownBy(() -> h.read(1, MessageId.NONE))
+    try (StreamingHarness harness = new StreamingHarness()) {
+      assertThatThrownBy(() -> harness.read(1, MessageId.NONE))
           .isInstanceOfSatisfying(
               DbException.class,
               e -> assertThat(e.code()).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE));
@@ -152,14 +154,14 @@ final class WalSubscriptionTest {
 
   @Test
   void transactionsAreDeliveredWhole() {
-    try (StreamingHarness h = new StreamingHarness().open()) {
-      h.createCollection(1);
-      RecordingReader live = h.readAll(1);
-      h.appendTxn(insert(1, 1, 1), insert(1, 2, 1));
-      h.threads.pump();
+    try (StreamingHarness harness = new StreamingHarness().open()) {
+      harness.createCollection(1);
+      RecordingReader live = harness.readAll(1);
+      harness.appendTxn(insert(1, 1, 1), insert(1, 2, 1));
+      harness.threads.pump();
 
       assertThat(live.insertedKeys()).isEqualTo(List.of(1L, 2L));
-      RecordingReader late = h.readAll(1);
+      RecordingReader late = harness.readAll(1);
       assertThat(late.insertedKeys()).isEqualTo(live.insertedKeys());
       assertThat(late.messages.stream().map(WalMessage::header).toList())
           .isEqualTo(live.messages.stream().map(WalMessage::header).toList());

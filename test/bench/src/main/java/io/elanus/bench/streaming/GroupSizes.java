@@ -73,18 +73,18 @@ final class GroupSizes implements FileDirectory {
   }
 
   @Override
-  public FileDirectory folder(String name) throws IOException {
-    return new GroupSizes(disk.folder(name), sizes);
+  public FileDirectory subdirectory(String name) throws IOException {
+    return new GroupSizes(disk.subdirectory(name), sizes);
   }
 
   @Override
-  public String describe(String name) {
-    return disk.describe(name);
+  public String pathOf(String name) {
+    return disk.pathOf(name);
   }
 
   @Override
-  public List<String> names() throws IOException {
-    return disk.names();
+  public List<String> listFiles() throws IOException {
+    return disk.listFiles();
   }
 
   @Override
@@ -103,7 +103,7 @@ final class GroupSizes implements FileDirectory {
   }
 
   @Override
-  public void forceFolder() throws IOException {
-    disk.forceFolder();
+  public void sync() throws IOException {
+    disk.sync();
   }
 }

@@ -53,7 +53,7 @@ public final class LogBench {
     int seconds = args.length > 1 ? Integer.parseInt(args[1]) : 3;
     int rounds = args.length > 2 ? Integer.parseInt(args[2]) : 5;
     Path directory = Files.createTempDirectory(Path.of("."), "bench-");
-    GroupSizes groups = new GroupSizes(LocalDirectory.at(directory.resolve("wal")));
+    GroupSizes groups = new GroupSizes(LocalDirectory.openOrCreate(directory.resolve("wal")));
     RocksDB.loadLibrary();
     try (SystemThreads threads =
             new SystemThreads("bench", (where, fault) -> System.err.println(where + fault));

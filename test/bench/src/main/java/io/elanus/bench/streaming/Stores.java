@@ -55,8 +55,9 @@ record Stores(Engines engines, List<Closeable> servers) implements AutoCloseable
     EtcdServer etcd = EtcdServer.start(directory);
     KafkaBroker kafka = KafkaBroker.start(Files.createDirectories(directory.resolve("kafka")));
     EtcdConfig meta =
-        ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY).at(etcd.endpoint(), "bench");
-    KafkaConfig log = ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).at(kafka.address());
+        ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY).withLocation(etcd.endpoint(), "bench");
+    KafkaConfig log =
+        ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(kafka.address());
     return new Stores(
         new Engines(
             EtcdMetaStore.open(meta, threads, new Rng(1)),

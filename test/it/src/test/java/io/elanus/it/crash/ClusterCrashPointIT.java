@@ -49,11 +49,13 @@ final class ClusterCrashPointIT extends CrashPoints {
     engines =
         new Engines(
             EtcdMetaStore.open(
-                ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY).at(meta.endpoint(), "crash"),
+                ConfigBinder.bind(EtcdConfig.class, Settings.EMPTY)
+                    .withLocation(meta.endpoint(), "crash"),
                 own,
                 new Rng(1)),
             new KafkaWal(
-                ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).at(log.address()), own),
+                ConfigBinder.bind(KafkaConfig.class, Settings.EMPTY).withBrokers(log.address()),
+                own),
             new LocalObjectStore(folder.resolve("objects")));
   }
 

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /// inverted lists what is coded is a row's difference from its centroid, and codes lie in list
 /// order.
 ///
-/// Beside the code of [Quantizer], a row has a float32 factor (RaBitQ), and for L2 a float32 of
-/// what a distance has on top.
+/// Beside the code of [io.elanus.engine.index.vector.quantize.Quantizer], a row has a float32
+/// factor (RaBitQ), and for L2 a float32 of what a distance has on top.
 ///
 /// Immutable.
 abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanVectors {
@@ -96,7 +96,8 @@ abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanVectors 
   /// Where the row's part of distances is.
   abstract long correctionAddress(int position);
 
-  /// Codes and writes one row; `vector` holds [Quantizer#paddedDim] numbers and is scratch space
+  /// Codes and writes one row; `vector` holds
+  /// [io.elanus.engine.index.vector.quantize.Quantizer#paddedDim] numbers and is scratch space
   /// after, as are the `codeBytes` bytes of `code`.
   void encode(int position, float[] vector, MemorySegment code) {
     code.fill((byte) 0);

@@ -31,7 +31,7 @@ final class DurableMark {
   static final String NAME = "durable.mark";
 
   /// What a slot says.
-  record State(long generation, long durable, long first, long term) {}
+  record State(long generation, long lastDurable, long firstBase, long term) {}
 
   private static final long MAGIC = 0x4B52414D4E414C45L;
   private static final int SLOT_BYTES = 48;
@@ -53,13 +53,13 @@ final class DurableMark {
   }
 
   /// A fresh mark for a log without records; durable when this returns.
-  static DurableMark create(FileDirectory files) throws IOException {
-    FileHandle file = files.create(NAME);
+  static DurableMark create(FileDirectory directory) throws IOException {
+    FileHandle file = directory.create(NAME);
     DurableMark mark = new DurableMark(file, new State(0, -1, 0, -1));
     try {
       mark.write(-1, 0, -1);
       file.force();
-      files.forceFolder();
+      directory.sync();
     } catch (IOException e) {
       file.close();
       throw e;
@@ -68,24 +68,24 @@ final class DurableMark {
   }
 
   /// The mark that is there; null when neither slot is intact.
-  static @Nullable DurableMark open(FileDirectory files) throws IOException {
-    FileHandle file = files.open(NAME);
+  static @Nullable DurableMark open(FileDirectory directory) throws IOException {
+    FileHandle file = directory.open(NAME);
     State even = readSlot(file, 0);
     State odd = readSlot(file, SLOT_DISTANCE);
-    State best = even;
+    State newest = even;
     if (even == null || (odd != null && odd.generation() > even.generation())) {
-      best = odd;
+      newest = odd;
     }
-    if (best == null) {
+    if (newest == null) {
       file.close();
       return null;
     }
-    return new DurableMark(file, best);
+    return new DurableMark(file, newest);
   }
 
-  private static @Nullable State readSlot(FileHandle file, long at) throws IOException {
+  private static @Nullable State readSlot(FileHandle file, long offset) throws IOException {
     byte[] bytes = new byte[SLOT_BYTES];
-    if (FileReads.fully(file, ByteBuffer.wrap(bytes), at) < SLOT_BYTES) {
+    if (FileReads.readFully(file, ByteBuffer.wrap(bytes), offset) < SLOT_BYTES) {
       return null;
     }
     ByteBuffer in = RecordFrame.littleEndian(bytes);
@@ -98,10 +98,14 @@ final class DurableMark {
   }
 
   /// Writes the next slot, without sync.
-  void write(long durable, long first, long term) throws IOException {
-    State next = new State(state.generation() + 1, durable, first, term);
+  void write(long lastDurable, long firstBase, long term) throws IOException {
+    State next = new State(state.generation() + 1, lastDurable, firstBase, term);
     slot.clear();
-    slot.putLong(MAGIC).putLong(next.generation()).putLong(durable).putLong(first).putLong(term);
+    slot.putLong(MAGIC)
+        .putLong(next.generation())
+        .putLong(lastDurable)
+        .putLong(firstBase)
+        .putLong(term);
     slot.putInt(0);
     crc.reset();
     crc.update(slot.duplicate().flip());

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The embedded [io.elanus.engine.log.WalBackend]: a folder per PChannel with segment files and a
-/// mark, written by one loop with one fsync for everything that waits. The format is
+/// The embedded [WalBackend]: a folder per PChannel with segment files and a mark, written by one
+/// loop with one fsync for everything that waits. The format is
 /// docs/internals/format/wal-record.md, [LogSegmentHeader], [RecordFrame] and [DurableMark].
 ///
 /// What is promised after a crash: every answered record is there. An unanswered append may be
@@ -37,10 +37,10 @@ public final class EmbeddedWal implements WalBackend {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final TreeMap<PChannel, GroupCommitWriter> logs = new TreeMap<>();
+  private final TreeMap<PChannel, GroupCommitWriter> writers = new TreeMap<>();
 
   @GuardedBy("lock")
-  private int opened;
+  private int openedCount;
 
   @GuardedBy("lock")
   private boolean closed;
@@ -53,12 +53,12 @@ public final class EmbeddedWal implements WalBackend {
 
   /// The logs in `root`, which is created when it is missing (IO_FAILED when it can't be).
   public EmbeddedWal(Path root, Threads threads, EmbeddedWalOptions options) {
-    this(disk(root), threads, options);
+    this(openRoot(root), threads, options);
   }
 
-  private static FileDirectory disk(Path root) {
+  private static FileDirectory openRoot(Path root) {
     try {
-      return LocalDirectory.at(root);
+      return LocalDirectory.openOrCreate(root);
     } catch (IOException e) {
       throw DbException.described(ErrorCode.IO_FAILED, "can't create log folder " + root + ": " + e)
           .causedBy(e);
@@ -66,32 +66,33 @@ public final class EmbeddedWal implements WalBackend {
   }
 
   @Override
-  public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions how) {
-    GroupCommitWriter log;
+  public CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions openOptions) {
+    GroupCommitWriter writer;
     synchronized (lock) {
       if (closed) {
         return CompletableFuture.failedFuture(WalErrors.closed(pchannel));
       }
       try {
-        log = logOf(pchannel);
+        writer = writerFor(pchannel);
       } catch (IOException e) {
-        return CompletableFuture.failedFuture(WalErrors.io(pchannel, "creating its folder", e));
+        return CompletableFuture.failedFuture(
+            WalErrors.ioFailed(pchannel, "creating its folder", e));
       }
     }
-    return log.open(term, how);
+    return writer.open(term, openOptions);
   }
 
   @GuardedBy("lock")
-  private GroupCommitWriter logOf(PChannel pchannel) throws IOException {
-    GroupCommitWriter log = logs.get(pchannel);
-    if (log == null) {
-      SegmentedLog.Opening opening =
-          new SegmentedLog.Opening(
-              pchannel, root.folder(folderName(pchannel)), options, salts(++opened));
-      log = new GroupCommitWriter(opening, threads.blockingLoop("wal/" + pchannel.name(), 16));
-      logs.put(pchannel, log);
+  private GroupCommitWriter writerFor(PChannel pchannel) throws IOException {
+    GroupCommitWriter writer = writers.get(pchannel);
+    if (writer == null) {
+      SegmentedLog.Deps deps =
+          new SegmentedLog.Deps(
+              pchannel, root.subdirectory(directoryName(pchannel)), options, salts(++openedCount));
+      writer = new GroupCommitWriter(deps, threads.blockingLoop("wal/" + pchannel.name(), 16));
+      writers.put(pchannel, writer);
     }
-    return log;
+    return writer;
   }
 
   /// Salts needn't be secret, only differ from file to file: a record that is found where it
@@ -105,7 +106,7 @@ public final class EmbeddedWal implements WalBackend {
   }
 
   /// File name of a PChannel: bytes outside `[A-Za-z0-9._-]` as `%hh`, a leading dot too.
-  static String folderName(PChannel pchannel) {
+  static String directoryName(PChannel pchannel) {
     StringBuilder name = new StringBuilder();
     for (byte b : pchannel.name().getBytes(StandardCharsets.UTF_8)) {
       char c = (char) (b & 0xFF);
@@ -135,7 +136,7 @@ public final class EmbeddedWal implements WalBackend {
         return;
       }
       closed = true;
-      open = List.copyOf(logs.values());
+      open = List.copyOf(writers.values());
     }
     open.forEach(GroupCommitWriter::close);
   }

@@ -19,14 +19,14 @@ final class EmbeddedWalLog implements WalLog {
     CLOSED
   }
 
-  private final GroupCommitWriter log;
-  private final SegmentedLog files;
+  private final GroupCommitWriter writer;
+  private final SegmentedLog segmentedLog;
   private final long term;
   private volatile State state = State.OPEN;
 
-  EmbeddedWalLog(GroupCommitWriter log, SegmentedLog files, long term) {
-    this.log = log;
-    this.files = files;
+  EmbeddedWalLog(GroupCommitWriter writer, SegmentedLog segmentedLog, long term) {
+    this.writer = writer;
+    this.segmentedLog = segmentedLog;
     this.term = term;
   }
 
@@ -38,7 +38,7 @@ final class EmbeddedWalLog implements WalLog {
 
   @Override
   public PChannel pchannel() {
-    return files.pchannel();
+    return segmentedLog.pchannel();
   }
 
   @Override
@@ -49,7 +49,7 @@ final class EmbeddedWalLog implements WalLog {
   @Override
   public CompletableFuture<List<MessageId>> append(List<ByteBuffer> records) {
     return switch (state) {
-      case OPEN -> log.append(this, records);
+      case OPEN -> writer.append(this, records);
       case FENCED -> CompletableFuture.failedFuture(WalErrors.fenced(pchannel(), term));
       case CLOSED -> CompletableFuture.failedFuture(WalErrors.closed(pchannel()));
     };
@@ -57,13 +57,13 @@ final class EmbeddedWalLog implements WalLog {
 
   @Override
   public WalReader read(MessageId from) {
-    return new EmbeddedWalReader(files, from);
+    return new EmbeddedWalReader(segmentedLog, from);
   }
 
   @Override
   public CompletableFuture<Void> truncate(MessageId before) {
     return switch (state) {
-      case OPEN -> log.truncate(before.value());
+      case OPEN -> writer.truncate(before.value());
       case FENCED -> CompletableFuture.failedFuture(WalErrors.fenced(pchannel(), term));
       case CLOSED -> CompletableFuture.failedFuture(WalErrors.closed(pchannel()));
     };
@@ -71,25 +71,25 @@ final class EmbeddedWalLog implements WalLog {
 
   @Override
   public CompletableFuture<MessageId> persistHighWater() {
-    return log.persistHighWater();
+    return writer.persistHighWater();
   }
 
   @Override
   public MessageId firstId() {
-    long first = files.firstBase();
-    return first > files.lastSequence() ? MessageId.NONE : new MessageId(first);
+    long first = segmentedLog.firstBase();
+    return first > segmentedLog.lastSequence() ? MessageId.NONE : new MessageId(first);
   }
 
   @Override
   public MessageId lastId() {
-    return new MessageId(files.lastSequence());
+    return new MessageId(segmentedLog.lastSequence());
   }
 
   @Override
   public void close() {
     if (state == State.OPEN) {
       state = State.CLOSED;
-      log.persistHighWater();
+      writer.persistHighWater();
     }
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the caller.
 final class EmbeddedWalReader implements WalReader {
-  private static final int LEAST_BYTES = 64 << 10;
+  private static final int MIN_CHUNK_BYTES = 64 << 10;
 
   private final SegmentedLog log;
   private final CRC32C crc = new CRC32C();
@@ -33,57 +33,57 @@ final class EmbeddedWalReader implements WalReader {
     this.log = log;
     this.from = from.isNone() ? log.firstBase() : from.value();
     this.sequence = this.from;
-    enter(floorSegment(this.from));
+    openSegment(floorSegment(this.from));
   }
 
-  private LogSegment floorSegment(long wanted) {
-    Map.Entry<Long, LogSegment> found = log.segments().floorEntry(wanted);
+  private LogSegment floorSegment(long target) {
+    Map.Entry<Long, LogSegment> found = log.segments().floorEntry(target);
     if (found == null) {
-      throw WalErrors.truncated(log.pchannel(), wanted, log.firstBase());
+      throw WalErrors.truncated(log.pchannel(), target, log.firstBase());
     }
     return found.getValue();
   }
 
-  private void enter(LogSegment next) {
+  private void openSegment(LogSegment next) {
     closeFile();
-    Map.Entry<Long, Long> point = next.floor(from);
+    Map.Entry<Long, Long> indexEntry = next.floor(from);
     try {
       file = log.openForRead(next);
     } catch (IOException e) {
       if (log.firstBase() > next.base()) {
         throw WalErrors.truncated(log.pchannel(), sequence, log.firstBase()).causedBy(e);
       }
-      throw WalErrors.io(log.pchannel(), "opening " + log.describe(next), e);
+      throw WalErrors.ioFailed(log.pchannel(), "opening " + log.pathOf(next), e);
     }
     segment = next;
-    sequence = point.getKey();
-    offset = point.getValue();
+    sequence = indexEntry.getKey();
+    offset = indexEntry.getValue();
   }
 
   @Override
   public List<WalRecord> readBatch(int maxBytes) {
     List<WalRecord> records = new ArrayList<>();
-    int chunkBytes = Math.max(LEAST_BYTES, maxBytes);
+    int chunkBytes = Math.max(MIN_CHUNK_BYTES, maxBytes);
     while (records.isEmpty()) {
-      LogSegment at = segment;
-      FileHandle open = file;
-      if (closed || at == null || open == null) {
+      LogSegment current = segment;
+      FileHandle handle = file;
+      if (closed || current == null || handle == null) {
         throw WalErrors.closed(log.pchannel());
       }
-      boolean last = !at.isClosed(); // Read before the end: an end read later is final.
-      long end = at.durableEnd();
+      boolean active = !current.isClosed(); // Read before the end: an end read later is final.
+      long end = current.durableEnd();
       if (offset < end) {
-        chunkBytes = readChunk(at, open, end, chunkBytes, records);
-      } else if (last || !enterNext(at)) {
+        chunkBytes = readChunk(current, handle, end, chunkBytes, records);
+      } else if (active || !openNextSegment(current)) {
         break;
       }
     }
     return records;
   }
 
-  private boolean enterNext(LogSegment at) {
+  private boolean openNextSegment(LogSegment current) {
     long expected = sequence;
-    Map.Entry<Long, LogSegment> next = log.segments().higherEntry(at.base());
+    Map.Entry<Long, LogSegment> next = log.segments().higherEntry(current.base());
     if (next == null) {
       return false; // The writer is just about to publish it.
     }
@@ -91,49 +91,49 @@ final class EmbeddedWalReader implements WalReader {
       if (log.firstBase() > expected) {
         throw WalErrors.truncated(log.pchannel(), expected, log.firstBase());
       }
-      throw WalErrors.damaged(
-          log.describe(at),
+      throw WalErrors.corrupt(
+          log.pathOf(current),
           offset,
           "the segment ends before record "
               + expected
               + ", the next one begins with "
               + next.getKey());
     }
-    enter(next.getValue());
+    openSegment(next.getValue());
     return true;
   }
 
   /// Parses one chunk; answers the size for the next one.
   private int readChunk(
-      LogSegment at, FileHandle open, long end, int bytes, List<WalRecord> records) {
+      LogSegment current, FileHandle handle, long end, int bytes, List<WalRecord> records) {
     byte[] chunk = new byte[(int) Math.min(bytes, end - offset)];
-    int have;
+    int bytesRead;
     try {
-      have = FileReads.fully(open, ByteBuffer.wrap(chunk), offset);
+      bytesRead = FileReads.readFully(handle, ByteBuffer.wrap(chunk), offset);
     } catch (IOException e) {
-      throw WalErrors.io(log.pchannel(), "reading " + log.describe(at), e);
+      throw WalErrors.ioFailed(log.pchannel(), "reading " + log.pathOf(current), e);
     }
-    if (have < chunk.length) {
-      throw WalErrors.damaged(
-          log.describe(at), offset + have, "the file is shorter than its records");
+    if (bytesRead < chunk.length) {
+      throw WalErrors.corrupt(
+          log.pathOf(current), offset + bytesRead, "the file is shorter than its records");
     }
     ByteBuffer in = RecordFrame.littleEndian(chunk);
     int position = 0;
     int next = bytes;
-    while (have - position >= RecordFrame.HEADER_BYTES) {
+    while (bytesRead - position >= RecordFrame.HEADER_BYTES) {
       int length = RecordFrame.length(in, position);
       boolean beyondEnd = length < 0 || offset + position + RecordFrame.HEADER_BYTES + length > end;
       if (beyondEnd || RecordFrame.sequence(in, position) != sequence) {
-        throw broken(at, offset + position);
+        throw corruptRecord(current, offset + position);
       }
-      if (length > have - position - RecordFrame.HEADER_BYTES) {
+      if (length > bytesRead - position - RecordFrame.HEADER_BYTES) {
         next = Math.max(bytes, RecordFrame.HEADER_BYTES + length);
         break;
       }
-      if (!RecordFrame.isIntact(chunk, position, at.header().salt(), crc)) {
-        throw broken(at, offset + position);
+      if (!RecordFrame.isIntact(chunk, position, current.header().salt(), crc)) {
+        throw corruptRecord(current, offset + position);
       }
-      at.note(sequence, offset + position);
+      current.maybeIndex(sequence, offset + position);
       if (sequence >= from) {
         records.add(
             new WalRecord(
@@ -143,14 +143,15 @@ final class EmbeddedWalReader implements WalReader {
       position += RecordFrame.HEADER_BYTES + length;
     }
     if (position == 0 && next == bytes) {
-      throw broken(at, offset);
+      throw corruptRecord(current, offset);
     }
     offset += position;
     return next;
   }
 
-  private DbException broken(LogSegment at, long where) {
-    return WalErrors.damaged(log.describe(at), where, "record " + sequence + " isn't intact");
+  private DbException corruptRecord(LogSegment current, long fileOffset) {
+    return WalErrors.corrupt(
+        log.pathOf(current), fileOffset, "record " + sequence + " isn't intact");
   }
 
   @Override
@@ -159,13 +160,13 @@ final class EmbeddedWalReader implements WalReader {
   }
 
   private void closeFile() {
-    FileHandle open = file;
+    FileHandle handle = file;
     file = null;
-    if (open != null) {
+    if (handle != null) {
       try {
-        open.close();
+        handle.close();
       } catch (IOException e) {
-        throw WalErrors.io(log.pchannel(), "closing a reader", e);
+        throw WalErrors.ioFailed(log.pchannel(), "closing a reader", e);
       }
     }
   }

@@ -13,7 +13,7 @@ final class FileReads {
   private FileReads() {}
 
   /// Fills `target` as far as the file goes; answers the count.
-  static int fully(FileHandle file, ByteBuffer target, long position) throws IOException {
+  static int readFully(FileHandle file, ByteBuffer target, long position) throws IOException {
     int start = target.position();
     int limit = target.limit();
     while (target.hasRemaining()) {

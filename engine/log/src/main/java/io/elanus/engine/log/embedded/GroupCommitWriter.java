@@ -42,18 +42,18 @@ final class GroupCommitWriter {
     }
   }
 
-  private interface Call<T> {
+  private interface IoCall<T> {
     T run() throws IOException;
   }
 
-  private record Control<T>(Call<T> call, CompletableFuture<T> future) implements Work {
+  private record ControlTask<T>(IoCall<T> call, CompletableFuture<T> future) implements Work {
     void run(GroupCommitWriter owner) {
       try {
         future.complete(call.run());
       } catch (DbException e) {
         fail(e);
       } catch (IOException | RuntimeException e) {
-        fail(WalErrors.io(owner.opening.pchannel(), "operation failed", e));
+        fail(WalErrors.ioFailed(owner.deps.pchannel(), "operation failed", e));
       }
     }
 
@@ -63,7 +63,7 @@ final class GroupCommitWriter {
     }
   }
 
-  private final SegmentedLog.Opening opening;
+  private final SegmentedLog.Deps deps;
   private final EmbeddedWalOptions options;
   private final Loop writer;
   private final Object queueLock = new Object();
@@ -80,33 +80,33 @@ final class GroupCommitWriter {
   @GuardedBy("queueLock")
   private boolean closed;
 
-  private @Nullable SegmentedLog files;
+  private @Nullable SegmentedLog segmentedLog;
   private @Nullable EmbeddedWalLog current;
 
-  GroupCommitWriter(SegmentedLog.Opening opening, Loop writer) {
-    this.opening = opening;
-    this.options = opening.options();
+  GroupCommitWriter(SegmentedLog.Deps deps, Loop writer) {
+    this.deps = deps;
+    this.options = deps.options();
     this.writer = writer;
   }
 
-  CompletableFuture<WalLog> open(long term, WalOpenOptions how) {
-    return control(() -> {
-      SegmentedLog here = files;
-      long highWater = how.highWater().value();
-      if (here == null) {
-        here = SegmentedLog.open(opening, highWater);
-        files = here;
+  CompletableFuture<WalLog> open(long term, WalOpenOptions openOptions) {
+    return submitControl(() -> {
+      SegmentedLog openLog = segmentedLog;
+      long highWater = openOptions.highWater().value();
+      if (openLog == null) {
+        openLog = SegmentedLog.open(deps, highWater);
+        segmentedLog = openLog;
       }
-      if (term < here.term()) {
-        throw WalErrors.fenced(opening.pchannel(), term);
+      if (term < openLog.term()) {
+        throw WalErrors.fenced(deps.pchannel(), term);
       }
-      here.checkHolds(highWater);
-      here.setTerm(term);
-      EmbeddedWalLog before = current;
-      if (before != null) {
-        before.fence();
+      openLog.checkReaches(highWater);
+      openLog.setTerm(term);
+      EmbeddedWalLog previous = current;
+      if (previous != null) {
+        previous.fence();
       }
-      EmbeddedWalLog opened = new EmbeddedWalLog(this, here, term);
+      EmbeddedWalLog opened = new EmbeddedWalLog(this, openLog, term);
       current = opened;
       return opened;
     });
@@ -117,7 +117,8 @@ final class GroupCommitWriter {
     for (ByteBuffer record : records) {
       if (record.remaining() > options.maxRecordBytes()) {
         return CompletableFuture.failedFuture(
-            WalErrors.tooLarge(opening.pchannel(), record.remaining(), options.maxRecordBytes()));
+            WalErrors.recordTooLarge(
+                deps.pchannel(), record.remaining(), options.maxRecordBytes()));
       }
       bytes += RecordFrame.bytesOf(record);
     }
@@ -127,15 +128,15 @@ final class GroupCommitWriter {
   private CompletableFuture<List<MessageId>> submit(Append append) {
     synchronized (queueLock) {
       if (closed) {
-        append.fail(WalErrors.closed(opening.pchannel()));
+        append.fail(WalErrors.closed(deps.pchannel()));
         return append.future();
       }
       if (queuedBytes > 0 && queuedBytes + append.bytes() > options.maxQueuedBytes()) {
-        append.fail(WalErrors.tooMany(opening.pchannel()));
+        append.fail(WalErrors.tooManyAppends(deps.pchannel()));
         return append.future();
       }
       queuedBytes += append.bytes();
-      if (!add(append)) {
+      if (!enqueue(append)) {
         return append.future();
       }
     }
@@ -144,38 +145,38 @@ final class GroupCommitWriter {
   }
 
   CompletableFuture<Void> truncate(long before) {
-    return control(
+    return submitControl(
             () -> {
-              opened().truncate(before);
+              requireOpen().truncate(before);
               return true;
             })
         .thenAccept(_ -> {});
   }
 
   CompletableFuture<MessageId> persistHighWater() {
-    return control(() -> {
-      opened().persistMark();
-      return new MessageId(opened().lastSequence());
+    return submitControl(() -> {
+      requireOpen().persistMark();
+      return new MessageId(requireOpen().lastSequence());
     });
   }
 
-  private SegmentedLog opened() {
-    SegmentedLog here = files;
-    if (here == null) {
-      throw WalErrors.closed(opening.pchannel());
+  private SegmentedLog requireOpen() {
+    SegmentedLog openLog = segmentedLog;
+    if (openLog == null) {
+      throw WalErrors.closed(deps.pchannel());
     }
-    return here;
+    return openLog;
   }
 
-  private <T> CompletableFuture<T> control(Call<T> call) {
-    Control<T> control = new Control<>(call, new CompletableFuture<>());
+  private <T> CompletableFuture<T> submitControl(IoCall<T> call) {
+    ControlTask<T> control = new ControlTask<>(call, new CompletableFuture<>());
     boolean wake;
     synchronized (queueLock) {
       if (closed) {
-        control.fail(WalErrors.closed(opening.pchannel()));
+        control.fail(WalErrors.closed(deps.pchannel()));
         return control.future();
       }
-      wake = add(control);
+      wake = enqueue(control);
     }
     if (wake) {
       schedule();
@@ -185,7 +186,7 @@ final class GroupCommitWriter {
 
   /// True when the writer has to be woken.
   @GuardedBy("queueLock")
-  private boolean add(Work work) {
+  private boolean enqueue(Work work) {
     queue.add(work);
     boolean wake = !scheduled;
     scheduled = true;
@@ -203,20 +204,20 @@ final class GroupCommitWriter {
         queuedBytes = 0;
         scheduled = false;
       }
-      rejected.forEach(work -> work.fail(WalErrors.closed(opening.pchannel())));
+      rejected.forEach(work -> work.fail(WalErrors.closed(deps.pchannel())));
     }
   }
 
   private void drain() {
     while (true) {
-      Control<?> control = null;
+      ControlTask<?> control = null;
       List<Append> group = new ArrayList<>();
       synchronized (queueLock) {
         if (queue.isEmpty()) {
           scheduled = false;
           return;
         }
-        if (queue.peek() instanceof Control<?> next) {
+        if (queue.peek() instanceof ControlTask<?> next) {
           control = next;
           queue.remove();
         } else {
@@ -253,7 +254,7 @@ final class GroupCommitWriter {
         accepted.add(append);
         records.addAll(append.records());
       } else {
-        append.fail(WalErrors.fenced(opening.pchannel(), append.owner().term()));
+        append.fail(WalErrors.fenced(deps.pchannel(), append.owner().term()));
       }
     }
     if (accepted.isEmpty()) {
@@ -261,12 +262,12 @@ final class GroupCommitWriter {
     }
     long sequence;
     try {
-      sequence = opened().append(records);
+      sequence = requireOpen().append(records);
     } catch (IOException | RuntimeException e) {
       DbException error =
-          e instanceof DbException known
-              ? known
-              : WalErrors.io(opening.pchannel(), "append failed", e);
+          e instanceof DbException dbError
+              ? dbError
+              : WalErrors.ioFailed(deps.pchannel(), "append failed", e);
       accepted.forEach(append -> append.fail(error));
       return;
     }
@@ -282,11 +283,11 @@ final class GroupCommitWriter {
 
   private void refreshMark() {
     try {
-      opened().refreshMark();
+      requireOpen().refreshMark();
     } catch (IOException e) {
       // The records are durable all the same; only less is known about them until the next mark.
       log.atWarn()
-          .addKeyValue("pchannel", opening.pchannel())
+          .addKeyValue("pchannel", deps.pchannel())
           .setCause(e)
           .log("durable mark not written");
     }
@@ -294,13 +295,13 @@ final class GroupCommitWriter {
 
   /// Waits for what is queued, then closes the files.
   void close() {
-    Control<Boolean> last = new Control<>(this::closeFiles, new CompletableFuture<>());
+    ControlTask<Boolean> last = new ControlTask<>(this::closeFiles, new CompletableFuture<>());
     boolean wake;
     synchronized (queueLock) {
       if (closed) {
         return;
       }
-      wake = add(last);
+      wake = enqueue(last);
       closed = true;
     }
     if (wake) {
@@ -309,13 +310,13 @@ final class GroupCommitWriter {
     CompletableFuture<Boolean> done = last.future();
     writer.close();
     if (done.isCompletedExceptionally()) {
-      log.atWarn().addKeyValue("pchannel", opening.pchannel()).log("log not closed cleanly");
+      log.atWarn().addKeyValue("pchannel", deps.pchannel()).log("log not closed cleanly");
     }
   }
 
   private boolean closeFiles() throws IOException {
-    SegmentedLog open = files;
-    files = null;
+    SegmentedLog open = segmentedLog;
+    segmentedLog = null;
     if (open != null) {
       open.close();
     }

@@ -10,7 +10,7 @@ final class LogSegment {
   /// Distance of index points.
   private static final long INDEX_STEP_BYTES = 256 << 10;
 
-  private static final int SUFFIX_DIGITS = 20;
+  private static final int NAME_DIGITS = 20;
   private static final String SUFFIX = ".wal";
 
   private final LogSegmentHeader header;
@@ -26,22 +26,22 @@ final class LogSegment {
 
   static String nameOf(long base) {
     String digits = Long.toString(base);
-    return "0".repeat(SUFFIX_DIGITS - digits.length()) + digits + SUFFIX;
+    return "0".repeat(NAME_DIGITS - digits.length()) + digits + SUFFIX;
   }
 
   /// The base in a file's name; -1 when it isn't a segment's name.
   static long baseOf(String name) {
-    if (name.length() != SUFFIX_DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
+    if (name.length() != NAME_DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
       return -1;
     }
-    for (int i = 0; i < SUFFIX_DIGITS; i++) {
+    for (int i = 0; i < NAME_DIGITS; i++) {
       char c = name.charAt(i);
       if (c < '0' || c > '9') {
         return -1;
       }
     }
     try {
-      return Long.parseLong(name.substring(0, SUFFIX_DIGITS));
+      return Long.parseLong(name.substring(0, NAME_DIGITS));
     } catch (NumberFormatException e) {
       return -1; // More than a long holds: not ours.
     }
@@ -78,7 +78,7 @@ final class LogSegment {
   }
 
   /// Remembers where the record `sequence` begins, if it is far enough from the last point.
-  void note(long sequence, long offset) {
+  void maybeIndex(long sequence, long offset) {
     Map.Entry<Long, Long> last = index.floorEntry(sequence);
     if (last == null || offset - last.getValue() >= INDEX_STEP_BYTES) {
       index.put(sequence, offset);

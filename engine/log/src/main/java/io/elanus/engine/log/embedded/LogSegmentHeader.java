@@ -54,13 +54,13 @@ record LogSegmentHeader(
   /// when a newer version wrote it; `name` is the file's in that error.
   static @Nullable LogSegmentHeader read(FileHandle file, String name) throws IOException {
     byte[] bytes = new byte[(int) Math.min(MAX_BYTES, file.size())];
-    int have = FileReads.fully(file, ByteBuffer.wrap(bytes), 0);
+    int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(bytes), 0);
     ByteBuffer in = RecordFrame.littleEndian(bytes);
-    if (have < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
+    if (bytesRead < FIXED_BYTES + 4 || in.getLong(0) != MAGIC) {
       return null;
     }
     int length = in.getInt(12);
-    if (length < FIXED_BYTES + 4 || length > have) {
+    if (length < FIXED_BYTES + 4 || length > bytesRead) {
       return null;
     }
     CRC32C crc = new CRC32C();

@@ -31,44 +31,44 @@ final class RecordFrame {
   /// Writes the header of `payload` to `target`; neither payload's position moves.
   static void putHeader(
       ByteBuffer target, int salt, long sequence, int groupIndex, ByteBuffer payload, CRC32C crc) {
-    int at = target.position();
+    int offset = target.position();
     target.putInt(payload.remaining()).putInt(salt).putLong(sequence);
     target.putInt(groupIndex).putInt(0);
     crc.reset();
-    crc.update(target.duplicate().flip().position(at));
+    crc.update(target.duplicate().flip().position(offset));
     crc.update(payload.duplicate());
-    target.putInt(at + 4, (int) crc.getValue());
+    target.putInt(offset + 4, (int) crc.getValue());
   }
 
   static ByteBuffer littleEndian(byte[] bytes) {
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  static int length(ByteBuffer in, int at) {
-    return in.getInt(at);
+  static int length(ByteBuffer in, int offset) {
+    return in.getInt(offset);
   }
 
-  static long sequence(ByteBuffer in, int at) {
-    return in.getLong(at + 8);
+  static long sequence(ByteBuffer in, int offset) {
+    return in.getLong(offset + 8);
   }
 
-  /// First sequence of the group that the frame at `at` was written in.
-  static long groupStart(ByteBuffer in, int at) {
-    return in.getLong(at + 8) - Integer.toUnsignedLong(in.getInt(at + 16));
+  /// First sequence of the group that the frame at `offset` was written in.
+  static long groupStart(ByteBuffer in, int offset) {
+    return in.getLong(offset + 8) - Integer.toUnsignedLong(in.getInt(offset + 16));
   }
 
-  /// Whether the frame at `at`, whose header and payload lie within `bytes`, is intact.
-  static boolean isIntact(byte[] bytes, int at, int salt, CRC32C crc) {
+  /// Whether the frame at `offset`, whose header and payload lie within `bytes`, is intact.
+  static boolean isIntact(byte[] bytes, int offset, int salt, CRC32C crc) {
     ByteBuffer in = littleEndian(bytes);
-    int length = in.getInt(at);
-    int stored = in.getInt(at + 4);
+    int length = in.getInt(offset);
+    int stored = in.getInt(offset + 4);
     crc.reset();
-    crc.update(bytes, at, 4);
+    crc.update(bytes, offset, 4);
     crc.update(salt);
     crc.update(salt >>> 8);
     crc.update(salt >>> 16);
     crc.update(salt >>> 24);
-    crc.update(bytes, at + 8, HEADER_BYTES - 8 + length);
-    return (int) crc.getValue() == stored && in.getInt(at + 20) == 0;
+    crc.update(bytes, offset + 8, HEADER_BYTES - 8 + length);
+    return (int) crc.getValue() == stored && in.getInt(offset + 20) == 0;
   }
 }

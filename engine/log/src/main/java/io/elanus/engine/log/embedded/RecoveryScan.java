@@ -32,12 +32,12 @@ final class RecoveryScan {
     this.maxRecordBytes = maxRecordBytes;
   }
 
-  /// `mustHold` is the last sequence known to be durable.
-  End run(long mustHold) throws IOException {
+  /// `lastDurable` is the last sequence known to be durable.
+  End run(long lastDurable) throws IOException {
     long size = file.size();
     End end = scan(size);
-    if (end.nextSequence() <= mustHold) {
-      throw WalErrors.damaged(
+    if (end.nextSequence() <= lastDurable) {
+      throw WalErrors.corrupt(
           name,
           end.offset(),
           (end.offset() == size ? "the file ends before" : "there is no intact record where")
@@ -45,11 +45,11 @@ final class RecoveryScan {
               + end.nextSequence()
               + (end.offset() == size ? "" : " has to be")
               + ", records up to "
-              + mustHold
+              + lastDurable
               + " were durable");
     }
     if (end.offset() < size) {
-      checkNothingLater(end, size);
+      checkNoLaterGroup(end, size);
     }
     return end;
   }
@@ -59,27 +59,29 @@ final class RecoveryScan {
     long sequence = segment.base();
     byte[] chunk = new byte[(int) Math.min(CHUNK_BYTES, Math.max(0, size - offset))];
     while (offset < size) {
-      int have = FileReads.fully(file, ByteBuffer.wrap(chunk), offset);
+      int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(chunk), offset);
       ByteBuffer in = RecordFrame.littleEndian(chunk);
-      int at = 0;
-      while (have - at >= RecordFrame.HEADER_BYTES) {
-        int length = RecordFrame.length(in, at);
-        if (length < 0 || length > maxRecordBytes || RecordFrame.sequence(in, at) != sequence) {
-          return new End(offset + at, sequence);
+      int position = 0;
+      while (bytesRead - position >= RecordFrame.HEADER_BYTES) {
+        int length = RecordFrame.length(in, position);
+        if (length < 0
+            || length > maxRecordBytes
+            || RecordFrame.sequence(in, position) != sequence) {
+          return new End(offset + position, sequence);
         }
-        if (length > have - at - RecordFrame.HEADER_BYTES) {
+        if (length > bytesRead - position - RecordFrame.HEADER_BYTES) {
           break;
         }
-        if (!RecordFrame.isIntact(chunk, at, segment.header().salt(), crc)) {
-          return new End(offset + at, sequence);
+        if (!RecordFrame.isIntact(chunk, position, segment.header().salt(), crc)) {
+          return new End(offset + position, sequence);
         }
-        segment.note(sequence, offset + at);
+        segment.maybeIndex(sequence, offset + position);
         sequence++;
-        at += RecordFrame.HEADER_BYTES + length;
+        position += RecordFrame.HEADER_BYTES + length;
       }
-      offset += at;
-      if (at == 0) {
-        long needed = have < RecordFrame.HEADER_BYTES ? size + 1 : frameBytes(in);
+      offset += position;
+      if (position == 0) {
+        long needed = bytesRead < RecordFrame.HEADER_BYTES ? size + 1 : frameBytes(in);
         if (offset + needed > size) {
           return new End(offset, sequence);
         }
@@ -94,22 +96,22 @@ final class RecoveryScan {
   }
 
   /// Looks for an intact record of a later fsync group behind the end.
-  private void checkNothingLater(End end, long size) throws IOException {
+  private void checkNoLaterGroup(End end, long size) throws IOException {
     byte[] rest = new byte[Math.toIntExact(size - end.offset())];
-    int have = FileReads.fully(file, ByteBuffer.wrap(rest), end.offset());
+    int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(rest), end.offset());
     ByteBuffer in = RecordFrame.littleEndian(rest);
-    long most = end.nextSequence() + have / RecordFrame.HEADER_BYTES;
-    for (int at = 1; at <= have - RecordFrame.HEADER_BYTES; at++) {
-      long sequence = RecordFrame.sequence(in, at);
-      if (sequence <= end.nextSequence() || sequence > most) {
+    long maxSequence = end.nextSequence() + bytesRead / RecordFrame.HEADER_BYTES;
+    for (int position = 1; position <= bytesRead - RecordFrame.HEADER_BYTES; position++) {
+      long sequence = RecordFrame.sequence(in, position);
+      if (sequence <= end.nextSequence() || sequence > maxSequence) {
         continue;
       }
-      int length = RecordFrame.length(in, at);
-      boolean fits = length >= 0 && length <= have - at - RecordFrame.HEADER_BYTES;
+      int length = RecordFrame.length(in, position);
+      boolean fits = length >= 0 && length <= bytesRead - position - RecordFrame.HEADER_BYTES;
       if (fits
-          && RecordFrame.groupStart(in, at) > end.nextSequence()
-          && RecordFrame.isIntact(rest, at, segment.header().salt(), crc)) {
-        throw WalErrors.damaged(
+          && RecordFrame.groupStart(in, position) > end.nextSequence()
+          && RecordFrame.isIntact(rest, position, segment.header().salt(), crc)) {
+        throw WalErrors.corrupt(
             name,
             end.offset(),
             "record "

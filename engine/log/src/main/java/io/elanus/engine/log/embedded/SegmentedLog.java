@@ -27,7 +27,7 @@ final class SegmentedLog {
   private static final int BUFFER_BYTES = 256 << 10;
 
   private final PChannel pchannel;
-  private final FileDirectory files;
+  private final FileDirectory directory;
   private final EmbeddedWalOptions options;
   private final IntSupplier salts;
   private final ConcurrentSkipListMap<Long, LogSegment> segments = new ConcurrentSkipListMap<>();
@@ -37,29 +37,28 @@ final class SegmentedLog {
   private FileHandle activeFile;
   private @Nullable ByteBuffer buffer;
   private boolean needsRepair;
-  private boolean rollFirst;
+  private boolean needsRoll;
   private volatile long lastSequence;
 
-  private SegmentedLog(
-      Opening opening, DurableMark mark, LogSegment active, FileHandle activeFile) {
-    this.pchannel = opening.pchannel;
-    this.files = opening.files;
-    this.options = opening.options;
-    this.salts = opening.salts;
+  private SegmentedLog(Deps deps, DurableMark mark, LogSegment active, FileHandle activeFile) {
+    this.pchannel = deps.pchannel;
+    this.directory = deps.directory;
+    this.options = deps.options;
+    this.salts = deps.salts;
     this.mark = mark;
     this.active = active;
     this.activeFile = activeFile;
   }
 
   /// What is needed to open a log.
-  record Opening(
-      PChannel pchannel, FileDirectory files, EmbeddedWalOptions options, IntSupplier salts) {}
+  record Deps(
+      PChannel pchannel, FileDirectory directory, EmbeddedWalOptions options, IntSupplier salts) {}
 
   /// Opens or creates the log; `highWater` is the last sequence that the caller knows to be
   /// durable. DATA_INTEGRITY when an answered record is lost, OPERATION_UNSUPPORTED when a newer
   /// version wrote a segment; both name the file.
-  static SegmentedLog open(Opening opening, long highWater) throws IOException {
-    List<String> names = opening.files.names();
+  static SegmentedLog open(Deps deps, long highWater) throws IOException {
+    List<String> names = deps.directory.listFiles();
     TreeSet<Long> bases = new TreeSet<>();
     for (String name : names) {
       long base = LogSegment.baseOf(name);
@@ -69,104 +68,104 @@ final class SegmentedLog {
     }
     DurableMark mark;
     if (names.contains(DurableMark.NAME)) {
-      mark = openMark(opening, bases);
+      mark = openMark(deps, bases);
     } else if (bases.isEmpty()) {
-      mark = DurableMark.create(opening.files);
+      mark = DurableMark.create(deps.directory);
     } else {
-      throw WalErrors.damaged(
-          opening.files.describe(DurableMark.NAME), 0, "the file is missing beside log segments");
+      throw WalErrors.corrupt(
+          deps.directory.pathOf(DurableMark.NAME), 0, "the file is missing beside log segments");
     }
     try {
-      return recover(opening, mark, bases, highWater);
+      return recover(deps, mark, bases, highWater);
     } catch (IOException | RuntimeException e) {
       mark.close();
       throw e;
     }
   }
 
-  private static DurableMark openMark(Opening opening, SortedSet<Long> bases) throws IOException {
-    DurableMark mark = DurableMark.open(opening.files);
+  private static DurableMark openMark(Deps deps, SortedSet<Long> bases) throws IOException {
+    DurableMark mark = DurableMark.open(deps.directory);
     if (mark != null) {
       return mark;
     }
     if (!bases.isEmpty()) {
-      throw WalErrors.damaged(
-          opening.files.describe(DurableMark.NAME), 0, "neither slot has a valid checksum");
+      throw WalErrors.corrupt(
+          deps.directory.pathOf(DurableMark.NAME), 0, "neither slot has a valid checksum");
     }
     // The crash came before the mark was synced for the first time: there was no log yet.
-    opening.files.delete(DurableMark.NAME);
-    return DurableMark.create(opening.files);
+    deps.directory.delete(DurableMark.NAME);
+    return DurableMark.create(deps.directory);
   }
 
   private static SegmentedLog recover(
-      Opening opening, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
+      Deps deps, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
     // A process that was killed may have left a mark and names that a power cut would still take
     // away, and with a name everything that is written to its file from now on.
     mark.force();
-    opening.files.forceFolder();
+    deps.directory.sync();
     DurableMark.State state = mark.state();
-    while (!bases.isEmpty() && bases.first() < state.first()) {
-      opening.files.delete(LogSegment.nameOf(bases.removeFirst())); // An interrupted truncation.
+    while (!bases.isEmpty() && bases.first() < state.firstBase()) {
+      deps.directory.delete(LogSegment.nameOf(bases.removeFirst())); // An interrupted truncation.
     }
-    dropUnfinishedRoll(opening, state, bases);
+    dropUnfinishedRoll(deps, state, bases);
     if (bases.isEmpty()) {
-      if (state.durable() >= 0 || state.first() > 0) {
-        throw missing(opening, state.first());
+      if (state.lastDurable() >= 0 || state.firstBase() > 0) {
+        throw missingSegment(deps, state.firstBase());
       }
-      return fresh(opening, mark, highWater);
+      return createEmpty(deps, mark, highWater);
     }
-    if (bases.first() != state.first()) {
-      throw missing(opening, state.first());
+    if (bases.first() != state.firstBase()) {
+      throw missingSegment(deps, state.firstBase());
     }
-    return recoverSegments(opening, mark, bases, highWater);
+    return recoverSegments(deps, mark, bases, highWater);
   }
 
-  private static DbException missing(Opening opening, long base) {
-    return WalErrors.damaged(
-        opening.files.describe(LogSegment.nameOf(base)), 0, "the segment file is missing");
+  private static DbException missingSegment(Deps deps, long base) {
+    return WalErrors.corrupt(
+        deps.directory.pathOf(LogSegment.nameOf(base)), 0, "the segment file is missing");
   }
 
   /// A segment whose header isn't whole was being created when the process ended, if nothing in it
   /// can have been durable.
-  private static void dropUnfinishedRoll(
-      Opening opening, DurableMark.State state, SortedSet<Long> bases) throws IOException {
-    if (bases.isEmpty() || bases.last() <= state.durable()) {
+  private static void dropUnfinishedRoll(Deps deps, DurableMark.State state, SortedSet<Long> bases)
+      throws IOException {
+    if (bases.isEmpty() || bases.last() <= state.lastDurable()) {
       return;
     }
     String name = LogSegment.nameOf(bases.last());
     LogSegmentHeader header;
-    try (FileHandle file = opening.files.open(name)) {
-      header = LogSegmentHeader.read(file, opening.files.describe(name));
+    try (FileHandle file = deps.directory.open(name)) {
+      header = LogSegmentHeader.read(file, deps.directory.pathOf(name));
     }
     if (header == null) {
-      opening.files.delete(name);
-      opening.files.forceFolder();
+      deps.directory.delete(name);
+      deps.directory.sync();
       bases.removeLast();
     }
   }
 
-  private static SegmentedLog fresh(Opening opening, DurableMark mark, long highWater)
+  private static SegmentedLog createEmpty(Deps deps, DurableMark mark, long highWater)
       throws IOException {
     if (highWater >= 0) {
-      throw missing(opening, 0);
+      throw missingSegment(deps, 0);
     }
     LogSegmentHeader header =
-        new LogSegmentHeader(0, -1, 0, opening.salts.getAsInt(), opening.pchannel.name());
+        new LogSegmentHeader(0, -1, 0, deps.salts.getAsInt(), deps.pchannel.name());
     LogSegment segment = new LogSegment(header, header.bytes());
-    FileHandle file = createSegment(opening.files, segment);
-    SegmentedLog log = new SegmentedLog(opening, mark, segment, file);
+    FileHandle file = createSegment(deps.directory, segment);
+    SegmentedLog log = new SegmentedLog(deps, mark, segment, file);
     log.segments.put(0L, segment);
     log.lastSequence = -1;
     return log;
   }
 
-  private static FileHandle createSegment(FileDirectory files, LogSegment segment)
+  private static FileHandle createSegment(FileDirectory directory, LogSegment segment)
       throws IOException {
-    FileHandle file = files.create(segment.name());
+    FileHandle file = directory.create(segment.name());
     try {
       file.write(segment.header().encode(), 0);
       file.force();
-      files.forceFolder();
+      directory.sync();
       return file;
     } catch (IOException | RuntimeException e) {
       file.close();
@@ -175,13 +174,13 @@ final class SegmentedLog {
   }
 
   private static SegmentedLog recoverSegments(
-      Opening opening, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
+      Deps deps, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
     ConcurrentSkipListMap<Long, LogSegment> found = new ConcurrentSkipListMap<>();
     long previousSize = 0;
     for (long base : bases) {
-      try (FileHandle file = opening.files.open(LogSegment.nameOf(base))) {
-        LogSegment segment = openSegment(opening, file, base);
-        checkFollows(opening, found, segment, previousSize);
+      try (FileHandle file = deps.directory.open(LogSegment.nameOf(base))) {
+        LogSegment segment = openSegment(deps, file, base);
+        checkPredecessor(deps, found, segment, previousSize);
         previousSize = file.size();
         segment.advance(previousSize);
         segment.markClosed();
@@ -190,9 +189,9 @@ final class SegmentedLog {
     }
     LogSegment last = new LogSegment(found.lastEntry().getValue().header(), 0);
     found.put(last.base(), last);
-    FileHandle file = opening.files.open(last.name());
+    FileHandle file = deps.directory.open(last.name());
     try {
-      SegmentedLog log = new SegmentedLog(opening, mark, last, file);
+      SegmentedLog log = new SegmentedLog(deps, mark, last, file);
       log.segments.putAll(found);
       log.recoverTail(highWater);
       return log;
@@ -202,23 +201,22 @@ final class SegmentedLog {
     }
   }
 
-  private static LogSegment openSegment(Opening opening, FileHandle file, long base)
-      throws IOException {
-    String name = opening.files.describe(LogSegment.nameOf(base));
+  private static LogSegment openSegment(Deps deps, FileHandle file, long base) throws IOException {
+    String name = deps.directory.pathOf(LogSegment.nameOf(base));
     LogSegmentHeader header = LogSegmentHeader.read(file, name);
     if (header == null) {
-      throw WalErrors.damaged(name, 0, "the segment header isn't intact");
+      throw WalErrors.corrupt(name, 0, "the segment header isn't intact");
     }
-    if (header.base() != base || !header.pchannel().equals(opening.pchannel.name())) {
-      throw WalErrors.damaged(
+    if (header.base() != base || !header.pchannel().equals(deps.pchannel.name())) {
+      throw WalErrors.corrupt(
           name, 0, "the file belongs to " + header.pchannel() + " from " + header.base());
     }
     return new LogSegment(header, header.bytes());
   }
 
   /// Each header names the file before it and its size, which shows a lost file and a lost end.
-  private static void checkFollows(
-      Opening opening,
+  private static void checkPredecessor(
+      Deps deps,
       ConcurrentSkipListMap<Long, LogSegment> before,
       LogSegment segment,
       long previousSize) {
@@ -227,11 +225,11 @@ final class SegmentedLog {
     }
     LogSegment previous = before.lastEntry().getValue();
     if (segment.header().previousBase() != previous.base()) {
-      throw missing(opening, segment.header().previousBase());
+      throw missingSegment(deps, segment.header().previousBase());
     }
     if (segment.header().previousBytes() != previousSize) {
-      throw WalErrors.damaged(
-          opening.files.describe(previous.name()),
+      throw WalErrors.corrupt(
+          deps.directory.pathOf(previous.name()),
           Math.min(previousSize, segment.header().previousBytes()),
           "the file has "
               + previousSize
@@ -242,10 +240,10 @@ final class SegmentedLog {
 
   private void recoverTail(long highWater) throws IOException {
     DurableMark.State state = mark.state();
-    long mustHold = Math.max(Math.max(state.durable(), highWater), active.base() - 1);
-    String name = files.describe(active.name());
+    long lastDurable = Math.max(Math.max(state.lastDurable(), highWater), active.base() - 1);
+    String name = directory.pathOf(active.name());
     RecoveryScan.End end =
-        new RecoveryScan(activeFile, name, active, options.maxRecordBytes()).run(mustHold);
+        new RecoveryScan(activeFile, name, active, options.maxRecordBytes()).run(lastDurable);
     if (end.offset() < activeFile.size()) {
       activeFile.truncate(end.offset());
     }
@@ -253,7 +251,7 @@ final class SegmentedLog {
     long last = end.nextSequence() - 1;
     active.advance(end.offset());
     lastSequence = last;
-    mark.write(last, state.first(), state.term());
+    mark.write(last, state.firstBase(), state.term());
   }
 
   /// Answers the highest term that opened this log.
@@ -263,7 +261,7 @@ final class SegmentedLog {
 
   void setTerm(long term) throws IOException {
     if (term != mark.state().term()) {
-      mark.write(lastSequence, mark.state().first(), term);
+      mark.write(lastSequence, mark.state().firstBase(), term);
       mark.force();
     }
   }
@@ -285,11 +283,11 @@ final class SegmentedLog {
   }
 
   FileHandle openForRead(LogSegment segment) throws IOException {
-    return files.open(segment.name());
+    return directory.open(segment.name());
   }
 
-  String describe(LogSegment segment) {
-    return files.describe(segment.name());
+  String pathOf(LogSegment segment) {
+    return directory.pathOf(segment.name());
   }
 
   /// Appends `records` as one fsync group; answers the sequence of the first. When it throws, none
@@ -303,7 +301,7 @@ final class SegmentedLog {
       bytes += RecordFrame.bytesOf(record);
     }
     boolean full = active.durableEnd() + bytes > options.segmentBytes();
-    if (rollFirst || (full && lastSequence >= active.base())) {
+    if (needsRoll || (full && lastSequence >= active.base())) {
       roll();
     }
     long start = active.durableEnd();
@@ -318,7 +316,7 @@ final class SegmentedLog {
       publish(records, start, end, firstSequence);
     } catch (IOException | RuntimeException e) {
       needsRepair = true;
-      rollFirst |= written; // After a failed sync the file's cached pages can't be trusted.
+      needsRoll |= written; // After a failed sync the file's cached pages can't be trusted.
       repairQuietly(e);
       throw e;
     }
@@ -329,7 +327,7 @@ final class SegmentedLog {
     long offset = start;
     long sequence = firstSequence;
     for (ByteBuffer record : records) {
-      active.note(sequence++, offset);
+      active.maybeIndex(sequence++, offset);
       offset += RecordFrame.bytesOf(record);
     }
     active.advance(end);
@@ -338,7 +336,7 @@ final class SegmentedLog {
 
   /// Writes what is durable into the mark, without sync.
   void refreshMark() throws IOException {
-    mark.write(lastSequence, mark.state().first(), mark.state().term());
+    mark.write(lastSequence, mark.state().firstBase(), mark.state().term());
   }
 
   private long write(List<ByteBuffer> records, long start, long firstSequence) throws IOException {
@@ -348,17 +346,17 @@ final class SegmentedLog {
       buffer = out;
     }
     out.clear();
-    long at = start;
+    long offset = start;
     int index = 0;
     for (ByteBuffer record : records) {
       if (out.remaining() < RecordFrame.HEADER_BYTES) {
-        at = flush(out, at);
+        offset = flush(out, offset);
       }
       RecordFrame.putHeader(out, active.header().salt(), firstSequence + index, index, record, crc);
       index++;
-      at = copy(record.duplicate(), out, at);
+      offset = copy(record.duplicate(), out, offset);
     }
-    return flush(out, at);
+    return flush(out, offset);
   }
 
   /// Small payloads are gathered in `out`; a large off-heap one is written from where it is.
@@ -382,14 +380,14 @@ final class SegmentedLog {
     return offset;
   }
 
-  private long flush(ByteBuffer out, long at) throws IOException {
+  private long flush(ByteBuffer out, long offset) throws IOException {
     out.flip();
     int count = out.remaining();
     if (count > 0) {
-      activeFile.write(out, at);
+      activeFile.write(out, offset);
     }
     out.clear();
-    return at + count;
+    return offset + count;
   }
 
   private void repairQuietly(Exception cause) {
@@ -422,13 +420,13 @@ final class SegmentedLog {
         new LogSegmentHeader(
             base, active.base(), active.durableEnd(), salts.getAsInt(), pchannel.name());
     LogSegment next = new LogSegment(header, header.bytes());
-    FileHandle nextFile = createSegmentOrNothing(next);
+    FileHandle nextFile = createSegmentOrDelete(next);
     activeFile.close();
     active.markClosed();
     segments.put(base, next);
     active = next;
     activeFile = nextFile;
-    rollFirst = false;
+    needsRoll = false;
   }
 
   /// An empty segment whose file isn't trusted is rewritten under the same name.
@@ -436,17 +434,17 @@ final class SegmentedLog {
     activeFile.truncate(0);
     activeFile.write(active.header().encode(), 0);
     activeFile.force();
-    rollFirst = false;
+    needsRoll = false;
   }
 
-  private FileHandle createSegmentOrNothing(LogSegment next) throws IOException {
+  private FileHandle createSegmentOrDelete(LogSegment next) throws IOException {
     try {
-      return createSegment(files, next);
+      return createSegment(directory, next);
     } catch (IOException | RuntimeException e) {
       try {
-        files.delete(next.name());
-      } catch (IOException again) {
-        e.addSuppressed(again);
+        directory.delete(next.name());
+      } catch (IOException cleanupFailure) {
+        e.addSuppressed(cleanupFailure);
       }
       throw e;
     }
@@ -466,11 +464,11 @@ final class SegmentedLog {
     // The mark comes first: a segment that is missing without it would count as damage.
     mark.write(lastSequence, first, mark.state().term());
     mark.force();
-    for (LogSegment gone : List.copyOf(segments.headMap(first).values())) {
-      segments.remove(gone.base());
-      files.delete(gone.name());
+    for (LogSegment obsolete : List.copyOf(segments.headMap(first).values())) {
+      segments.remove(obsolete.base());
+      directory.delete(obsolete.name());
     }
-    files.forceFolder();
+    directory.sync();
   }
 
   void persistMark() throws IOException {
@@ -478,9 +476,9 @@ final class SegmentedLog {
     mark.force();
   }
 
-  void checkHolds(long highWater) {
+  void checkReaches(long highWater) {
     if (highWater > lastSequence) {
-      throw WalErrors.endsEarly(pchannel, lastSequence, new MessageId(highWater));
+      throw WalErrors.endsBeforeHighWater(pchannel, lastSequence, new MessageId(highWater));
     }
   }
 

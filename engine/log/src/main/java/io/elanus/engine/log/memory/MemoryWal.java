@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// A [io.elanus.engine.log.WalBackend] on the heap, for tests and throw-away databases: records
-/// live until they are truncated or the backend is gone. Futures complete before the call returns.
+/// A [WalBackend] on the heap, for tests and throw-away databases: records live until they are
+/// truncated or the backend is gone. Futures complete before the call returns.
 ///
 /// Thread-safe: each log is guarded by its own `lock`.
 public final class MemoryWal implements WalBackend {
@@ -65,7 +65,7 @@ public final class MemoryWal implements WalBackend {
     private long term = -1;
 
     @GuardedBy("lock")
-    private long holder;
+    private long currentHandleId;
 
     Channel(PChannel pchannel) {
       this.pchannel = pchannel;
@@ -77,23 +77,24 @@ public final class MemoryWal implements WalBackend {
           return CompletableFuture.failedFuture(WalErrors.fenced(pchannel, newTerm));
         }
         if (highWater.value() > last) {
-          return CompletableFuture.failedFuture(WalErrors.endsEarly(pchannel, last, highWater));
+          return CompletableFuture.failedFuture(
+              WalErrors.endsBeforeHighWater(pchannel, last, highWater));
         }
         term = newTerm;
-        return CompletableFuture.completedFuture(new Handle(this, newTerm, ++holder));
+        return CompletableFuture.completedFuture(new Handle(this, newTerm, ++currentHandleId));
       }
     }
 
     void close() {
       synchronized (lock) {
-        holder++;
+        currentHandleId++;
       }
     }
 
     CompletableFuture<List<MessageId>> append(Handle handle, List<ByteBuffer> batch) {
       List<MessageId> ids = new ArrayList<>(batch.size());
       synchronized (lock) {
-        if (handle.number != holder) {
+        if (handle.id != currentHandleId) {
           return CompletableFuture.failedFuture(WalErrors.fenced(pchannel, handle.term));
         }
         for (ByteBuffer record : batch) {
@@ -108,7 +109,7 @@ public final class MemoryWal implements WalBackend {
 
     void truncate(Handle handle, long before) {
       synchronized (lock) {
-        if (handle.number != holder) {
+        if (handle.id != currentHandleId) {
           throw WalErrors.fenced(pchannel, handle.term);
         }
         first = Math.max(first, Math.min(before, last + 1));
@@ -164,13 +165,13 @@ public final class MemoryWal implements WalBackend {
   private static final class Handle implements WalLog {
     private final Channel channel;
     private final long term;
-    private final long number;
+    private final long id;
     private volatile boolean closed;
 
-    Handle(Channel channel, long term, long number) {
+    Handle(Channel channel, long term, long id) {
       this.channel = channel;
       this.term = term;
-      this.number = number;
+      this.id = id;
     }
 
     @Override

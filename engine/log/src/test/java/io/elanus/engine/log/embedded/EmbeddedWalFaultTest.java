@@ -36,8 +36,8 @@ class EmbeddedWalFaultTest {
     return new EmbeddedWal(disk, threads, options);
   }
 
-  private void crash(Crash how) {
-    disk.crash(how, rng);
+  private void crash(Crash mode) {
+    disk.crash(mode, rng);
     threads = new TestThreads();
     wal = open(EmbeddedWalOptions.DEFAULT);
   }
@@ -46,31 +46,31 @@ class EmbeddedWalFaultTest {
     return threads.await(wal.open(CHANNEL, term, WalOpenOptions.DEFAULT));
   }
 
-  private CompletableFuture<List<MessageId>> append(WalLog log, String... texts) {
+  private CompletableFuture<List<MessageId>> append(WalLog log, String... payloads) {
     List<byte[]> records = new ArrayList<>();
-    for (String text : texts) {
+    for (String text : payloads) {
       records.add(text.getBytes(StandardCharsets.UTF_8));
     }
     return log.appendBytes(records);
   }
 
-  private MessageId appendDurably(WalLog log, String... texts) {
-    return threads.await(append(log, texts)).getLast();
+  private MessageId appendDurably(WalLog log, String... payloads) {
+    return threads.await(append(log, payloads)).getLast();
   }
 
   private static List<String> readAll(WalLog log) {
-    List<String> texts = new ArrayList<>();
+    List<String> payloads = new ArrayList<>();
     try (WalReader reader = log.read(MessageId.NONE)) {
       for (List<WalRecord> batch = reader.readBatch(1 << 20);
           !batch.isEmpty();
           batch = reader.readBatch(1 << 20)) {
-        batch.forEach(record -> texts.add(new String(record.payload(), StandardCharsets.UTF_8)));
+        batch.forEach(record -> payloads.add(new String(record.payload(), StandardCharsets.UTF_8)));
       }
     }
-    return texts;
+    return payloads;
   }
 
-  private void assertDamaged(String file) {
+  private void assertCorrupt(String file) {
     var opening = wal.open(CHANNEL, 9, WalOpenOptions.DEFAULT);
     assertThatThrownBy(() -> threads.await(opening))
         .isInstanceOfSatisfying(
@@ -91,7 +91,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void answeredRecordsSurviveAPowerCut() {
+  void acknowledgedRecordsSurvivePowerLoss() {
     WalLog log = log(1);
     appendDurably(log, "a", "b");
     appendDurably(log, "c");
@@ -102,17 +102,17 @@ class EmbeddedWalFaultTest {
   }
 
   /// What the process was doing when it ended: nothing of it goes on.
-  private static final class Ended extends Error {
+  private static final class SimulatedKill extends Error {
     private static final long serialVersionUID = 1;
   }
 
   /// Appends to two segments and collects what is answered. True when the process ended before its
   /// change number `changes` of the disk, false when it needed fewer.
-  private boolean endsAfter(int changes, long term, List<String> answered) {
+  private boolean appendUntilKilled(int changes, long term, List<String> acknowledged) {
     int[] left = {changes};
     disk.beforeChange(() -> {
       if (left[0]-- == 0) {
-        throw new Ended();
+        throw new SimulatedKill();
       }
     });
     wal = open(EmbeddedWalOptions.DEFAULT.withSegmentBytes(100));
@@ -120,10 +120,10 @@ class EmbeddedWalFaultTest {
       WalLog log = log(term);
       for (String text : List.of(term + "a", term + "b".repeat(50))) {
         appendDurably(log, text);
-        answered.add(text);
+        acknowledged.add(text);
       }
       return false;
-    } catch (Ended e) {
+    } catch (SimulatedKill e) {
       return true;
     } finally {
       disk.beforeChange(() -> {});
@@ -133,20 +133,20 @@ class EmbeddedWalFaultTest {
   /// What a killed process had written and named, but not synced, is there at the restart and is
   /// built on: the power cut must not take it away.
   @Test
-  void answeredRecordsSurviveAKillAndThenAPowerCutAtAnyInstant() {
+  void acknowledgedRecordsSurviveKillThenPowerLoss() {
     boolean killed = true;
     for (int kill = 0; killed; kill++) {
       boolean cut = true;
-      for (int at = 0; cut; at++) {
-        List<String> answered = new ArrayList<>();
+      for (int index = 0; cut; index++) {
+        List<String> acknowledged = new ArrayList<>();
         disk = new FaultyDirectory();
         threads = new TestThreads();
-        killed = endsAfter(kill, 1, answered);
+        killed = appendUntilKilled(kill, 1, acknowledged);
         crash(Crash.PROCESS);
-        cut = endsAfter(at, 2, answered);
+        cut = appendUntilKilled(index, 2, acknowledged);
         crash(Crash.LOSE_UNSYNCED);
 
-        assertThat(readAll(log(3))).as("%s, %s changes", kill, at).containsAll(answered);
+        assertThat(readAll(log(3))).as("%s, %s changes", kill, index).containsAll(acknowledged);
       }
     }
   }
@@ -165,20 +165,20 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void appendIsNotAnsweredBeforeItsSync() {
+  void acknowledgesAppendOnlyAfterSync() {
     WalLog log = log(1);
     int before = disk.forceCount();
     var future = append(log, "a");
-    int[] forcesAtAnswer = new int[1];
-    future.thenAccept(_ -> forcesAtAnswer[0] = disk.forceCount() - before);
+    int[] forcesAtAck = new int[1];
+    future.thenAccept(_ -> forcesAtAck[0] = disk.forceCount() - before);
 
     threads.pump();
 
-    assertThat(forcesAtAnswer[0]).isEqualTo(1);
+    assertThat(forcesAtAck[0]).isEqualTo(1);
   }
 
   @Test
-  void tornTailIsCutSilently() {
+  void truncatesTornTail() {
     WalLog log = log(1);
     appendDurably(log, "a", "b");
     byte[] content = disk.content(FIRST);
@@ -187,19 +187,19 @@ class EmbeddedWalFaultTest {
     byte[] mark = disk.content(MARK);
     for (int size = content.length + 1; size < longer.length; size++) {
       disk.setContent(FIRST, java.util.Arrays.copyOf(longer, size));
-      forgetMark(mark, 1);
+      rewindMark(mark, 1);
 
       crash(Crash.PROCESS);
 
-      WalLog again = log(1);
-      assertThat(readAll(again)).containsExactly("a", "b");
-      appendDurably(again, "after " + size);
-      assertThat(readAll(again)).containsExactly("a", "b", "after " + size);
+      WalLog reopened = log(1);
+      assertThat(readAll(reopened)).containsExactly("a", "b");
+      appendDurably(reopened, "after " + size);
+      assertThat(readAll(reopened)).containsExactly("a", "b", "after " + size);
     }
   }
 
   /// Puts the mark back to `durable`, as if the later slots had never reached the disk.
-  private void forgetMark(byte[] ignored, long durable) {
+  private void rewindMark(byte[] ignored, long durable) {
     java.nio.ByteBuffer slots =
         java.nio.ByteBuffer.allocate(4096 + 48).order(java.nio.ByteOrder.LITTLE_ENDIAN);
     slots.put(0, "ELANMARK".getBytes(StandardCharsets.US_ASCII));
@@ -212,7 +212,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void flippedBitBelowTheMarkIsDamage() {
+  void detectsBitFlipBelowDurableMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
     int end = disk.content(FIRST).length;
@@ -222,7 +222,7 @@ class EmbeddedWalFaultTest {
       disk.flipBit(FIRST, offset, offset % 8);
       crash(Crash.PROCESS);
 
-      assertDamaged(FIRST);
+      assertCorrupt(FIRST);
 
       disk.flipBit(FIRST, offset, offset % 8);
     }
@@ -231,20 +231,20 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void flippedBitBeforeALaterGroupIsDamageWithoutTheMark() {
+  void detectsBitFlipBeforeLaterGroupWithoutMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
     int offset = disk.content(FIRST).length;
     appendDurably(log, "b");
     appendDurably(log, "c");
-    for (int at = offset; at < offset + 25; at++) {
-      disk.flipBit(FIRST, at, at % 8);
-      forgetMark(disk.content(MARK), 0);
+    for (int index = offset; index < offset + 25; index++) {
+      disk.flipBit(FIRST, index, index % 8);
+      rewindMark(disk.content(MARK), 0);
       crash(Crash.PROCESS);
 
-      assertDamaged(FIRST);
+      assertCorrupt(FIRST);
 
-      disk.flipBit(FIRST, at, at % 8);
+      disk.flipBit(FIRST, index, index % 8);
     }
   }
 
@@ -255,7 +255,7 @@ class EmbeddedWalFaultTest {
     int offset = disk.content(FIRST).length;
     appendDurably(log, "b", "c");
     disk.flipBit(FIRST, offset + 24, 0);
-    forgetMark(disk.content(MARK), 0);
+    rewindMark(disk.content(MARK), 0);
 
     crash(Crash.PROCESS);
 
@@ -275,20 +275,20 @@ class EmbeddedWalFaultTest {
     disk.setContent(file, content);
   }
 
-  private void assertRefused(ErrorCode code, String... texts) {
+  private void assertRejected(ErrorCode code, String... fragments) {
     assertThatThrownBy(() -> threads.await(wal.open(CHANNEL, 9, WalOpenOptions.DEFAULT)))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
               assertThat(e.code()).isEqualTo(code);
               assertThat(e.isRetriable()).isFalse();
-              assertThat(e).hasMessageContainingAll(texts);
+              assertThat(e).hasMessageContainingAll(fragments);
               assertThat(e.getMessage()).doesNotContain("\n");
             });
   }
 
   @Test
-  void segmentOfANewerVersionIsRefusedForGood() {
+  void rejectsSegmentOfNewerVersion() {
     WalLog log = log(1);
     appendDurably(log, "a");
     setVersion(FIRST, 7);
@@ -296,7 +296,7 @@ class EmbeddedWalFaultTest {
 
     crash(Crash.PROCESS);
 
-    assertRefused(
+    assertRejected(
         ErrorCode.OPERATION_UNSUPPORTED,
         FIRST,
         "format version 7",
@@ -306,49 +306,49 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void segmentThatANewerVersionHadJustBegunIsRefusedNotDropped() {
+  void rejectsAndKeepsEmptySegmentOfNewerVersion() {
     log(1);
     setVersion(FIRST, 2);
     byte[] written = disk.content(FIRST);
 
     crash(Crash.PROCESS);
 
-    assertRefused(ErrorCode.OPERATION_UNSUPPORTED, FIRST, "format version 2");
+    assertRejected(ErrorCode.OPERATION_UNSUPPORTED, FIRST, "format version 2");
     assertThat(disk.content(FIRST)).isEqualTo(written);
   }
 
   @Test
-  void segmentOfAVersionThatNeverWasIsDamage() {
+  void treatsInvalidVersionAsCorruption() {
     WalLog log = log(1);
     appendDurably(log, "a");
     setVersion(FIRST, 0);
 
     crash(Crash.PROCESS);
 
-    assertRefused(ErrorCode.DATA_INTEGRITY, FIRST);
+    assertRejected(ErrorCode.DATA_INTEGRITY, FIRST);
   }
 
   @Test
-  void logThatEndsBeforeTheMarkIsDamage() {
+  void detectsLogEndingBeforeDurableMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
     int length = disk.content(FIRST).length;
     appendDurably(log, "b");
-    disk.cut(FIRST, length);
+    disk.truncate(FIRST, length);
 
     crash(Crash.PROCESS);
 
-    assertDamaged(FIRST);
+    assertCorrupt(FIRST);
   }
 
   @Test
-  void highWaterOfTheCallerFindsALossThatTheMarkForgot() {
+  void callerHighWaterDetectsLossDespiteStaleMark() {
     WalLog log = log(1);
     appendDurably(log, "a");
     int length = disk.content(FIRST).length;
     MessageId last = appendDurably(log, "b");
-    disk.cut(FIRST, length);
-    forgetMark(disk.content(MARK), 0);
+    disk.truncate(FIRST, length);
+    rewindMark(disk.content(MARK), 0);
     crash(Crash.PROCESS);
 
     var opening = wal.open(CHANNEL, 2, new WalOpenOptions(last));
@@ -359,29 +359,29 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void persistedHighWaterSurvivesAPowerCut() {
+  void persistedHighWaterSurvivesPowerLoss() {
     WalLog log = log(1);
     appendDurably(log, "a");
     int length = disk.content(FIRST).length;
     appendDurably(log, "b");
     threads.await(log.persistHighWater());
     crash(Crash.LOSE_UNSYNCED);
-    disk.cut(FIRST, length);
+    disk.truncate(FIRST, length);
 
-    assertDamaged(FIRST);
+    assertCorrupt(FIRST);
   }
 
   @Test
-  void missingMarkIsDamage() {
+  void detectsMissingMark() {
     appendDurably(log(1), "a");
     disk.remove(MARK);
     crash(Crash.PROCESS);
 
-    assertDamaged(MARK);
+    assertCorrupt(MARK);
   }
 
   @Test
-  void oneBrokenSlotOfTheMarkIsToleratedTwoAreDamage() {
+  void toleratesOneCorruptMarkSlotButNotTwo() {
     WalLog log = log(1);
     appendDurably(log, "a");
     appendDurably(log, "b");
@@ -393,7 +393,7 @@ class EmbeddedWalFaultTest {
     disk.flipBit(MARK, 17, 3);
     disk.flipBit(MARK, 4096 + 17, 3);
     crash(Crash.PROCESS);
-    assertDamaged(MARK);
+    assertCorrupt(MARK);
   }
 
   private void fillSegments() {
@@ -410,7 +410,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void missingFirstMiddleOrLastSegmentIsDamage() {
+  void detectsMissingSegment() {
     fillSegments();
     int count = (int) disk.paths().stream().filter(path -> path.endsWith(".wal")).count();
     for (int index : new int[] {0, 1, 2, count - 1}) {
@@ -437,27 +437,27 @@ class EmbeddedWalFaultTest {
       throw new AssertionError(e);
     }
     disk.setContent(path, content);
-    disk.folder("p");
+    disk.subdirectory("p");
   }
 
   @Test
-  void shortMiddleSegmentIsDamage() {
+  void detectsTruncatedMiddleSegment() {
     fillSegments();
     String name = segment(2);
-    disk.cut(name, disk.content(name).length - 5);
+    disk.truncate(name, disk.content(name).length - 5);
     crash(Crash.PROCESS);
 
-    assertDamaged(name);
+    assertCorrupt(name);
   }
 
   @Test
-  void brokenSegmentHeaderIsDamage() {
+  void detectsCorruptSegmentHeader() {
     fillSegments();
     String name = segment(2);
     disk.flipBit(name, 20, 1);
     crash(Crash.PROCESS);
 
-    assertDamaged(name);
+    assertCorrupt(name);
   }
 
   @Test
@@ -478,12 +478,12 @@ class EmbeddedWalFaultTest {
   void fullDiskFailsTheAppendAndLaterOnesWorkAgain() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    disk.leaveRoomFor(30);
+    disk.limitFreeSpace(30);
     assertIoFailed(append(log, "b".repeat(100)));
     assertIoFailed(append(log, "c".repeat(100)));
     assertThat(readAll(log)).containsExactly("a");
 
-    disk.makeRoom();
+    disk.clearSpaceLimit();
     appendDurably(log, "d");
 
     assertThat(readAll(log)).containsExactly("a", "d");
@@ -492,10 +492,10 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void partOfARefusedAppendIsGoneAfterACrash() {
+  void failedAppendLeavesNoRecordsAfterCrash() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    disk.leaveRoomFor(60);
+    disk.limitFreeSpace(60);
     assertIoFailed(append(log, "b", "c", "d".repeat(100)));
 
     crash(Crash.PROCESS);
@@ -532,13 +532,13 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void logThatCantBeRepairedRefusesAppendsUntilItCan() {
+  void rejectsAppendsUntilRepairSucceeds() {
     WalLog log = log(1);
     appendDurably(log, "a");
-    disk.leaveRoomFor(10);
+    disk.limitFreeSpace(10);
     disk.failTruncates(2);
     assertIoFailed(append(log, "b"));
-    disk.makeRoom();
+    disk.clearSpaceLimit();
     assertIoFailed(append(log, "c"));
 
     appendDurably(log, "d");
@@ -555,9 +555,9 @@ class EmbeddedWalFaultTest {
     appendDurably(log, "a".repeat(50));
     disk.failCreates(1);
     assertIoFailed(append(log, "b".repeat(50)));
-    disk.leaveRoomFor(10);
+    disk.limitFreeSpace(10);
     assertIoFailed(append(log, "c".repeat(50)));
-    disk.makeRoom();
+    disk.clearSpaceLimit();
 
     appendDurably(log, "d");
 
@@ -567,7 +567,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void recordAboveTheLimitIsRefused() {
+  void rejectsOversizedRecord() {
     wal = open(new EmbeddedWalOptions(1 << 20, 1 << 20, 1 << 20, 100, false));
     WalLog log = log(1);
 
@@ -580,7 +580,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void tooMuchInFlightIsRefusedUntilItIsWritten() {
+  void rejectsAppendsWhileQueueIsFull() {
     wal = open(new EmbeddedWalOptions(1 << 20, 1 << 20, 500, 1000, false));
     WalLog log = log(1);
     var first = append(log, "a".repeat(400));
@@ -606,13 +606,13 @@ class EmbeddedWalFaultTest {
     assertThat(log.firstId().value()).isBetween(5L, 10L);
     create(first, content);
     crash(Crash.PROCESS);
-    WalLog again = log(1);
+    WalLog reopened = log(1);
     assertThat(disk.paths()).doesNotContain(first);
-    assertThat(readAll(again)).endsWith("record 18", "record 19").doesNotContain("record 0");
+    assertThat(readAll(reopened)).endsWith("record 18", "record 19").doesNotContain("record 0");
   }
 
   @Test
-  void readerOfATruncatedSegmentIsToldSo() {
+  void readerFailsWhenItsPositionIsTruncated() {
     fillSegments();
     WalLog log = log(1);
     try (WalReader reader = log.read(MessageId.NONE)) {
@@ -631,7 +631,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void unsafeModeAnswersWithoutSync() {
+  void unsafeModeAcknowledgesWithoutSync() {
     wal = open(EmbeddedWalOptions.DEFAULT.withUnsafeNoFsync(true));
     WalLog log = log(1);
     int before = disk.forceCount();
@@ -642,7 +642,7 @@ class EmbeddedWalFaultTest {
   }
 
   @Test
-  void folderOfAnotherChannelIsRefused() {
+  void rejectsDirectoryOfAnotherChannel() {
     appendDurably(log(1), "a");
     wal.close();
     byte[] segment = disk.content(FIRST);

@@ -26,14 +26,14 @@ class EmbeddedWalProperties {
   private static final PChannel CHANNEL = new PChannel("p");
 
   @Test
-  void answeredRecordsSurviveEveryCrash() {
+  void acknowledgedRecordsSurviveEveryCrash() {
     Seeds.forEach("wal-crash", 150, rng -> new History(rng).run(30));
   }
 
   private static final class History {
     private final Rng rng;
     private final FaultyDirectory disk = new FaultyDirectory();
-    private final TreeMap<Long, byte[]> answered = new TreeMap<>();
+    private final TreeMap<Long, byte[]> acknowledged = new TreeMap<>();
     private final EmbeddedWalOptions options;
     private TestThreads threads;
     private WalLog log;
@@ -73,89 +73,89 @@ class EmbeddedWalProperties {
     private record InFlight(List<byte[]> records, CompletableFuture<List<MessageId>> future) {}
 
     private List<InFlight> submit(int batches) {
-      List<InFlight> flying = new ArrayList<>();
+      List<InFlight> inFlight = new ArrayList<>();
       for (int i = 0; i < batches; i++) {
         List<byte[]> records = new ArrayList<>();
         for (int j = 1 + rng.nextInt(3); j > 0; j--) {
           records.add(Seeds.bytes(rng, rng.nextInt(Seeds.oneIn(rng, 5) ? 3000 : 100)));
         }
-        flying.add(new InFlight(records, log.appendBytes(records)));
+        inFlight.add(new InFlight(records, log.appendBytes(records)));
       }
-      return flying;
+      return inFlight;
     }
 
-    private void settle(List<InFlight> flying) {
-      for (InFlight one : flying) {
-        if (!one.future().isDone() || one.future().isCompletedExceptionally()) {
+    private void recordAcks(List<InFlight> inFlight) {
+      for (InFlight append : inFlight) {
+        if (!append.future().isDone() || append.future().isCompletedExceptionally()) {
           continue;
         }
-        List<MessageId> ids = one.future().join();
+        List<MessageId> ids = append.future().join();
         for (int i = 0; i < ids.size(); i++) {
-          assertThat(answered.put(ids.get(i).value(), one.records().get(i))).isNull();
+          assertThat(acknowledged.put(ids.get(i).value(), append.records().get(i))).isNull();
         }
       }
     }
 
     private void appendSome(int batches) {
-      List<InFlight> flying = submit(batches);
+      List<InFlight> inFlight = submit(batches);
       threads.pump();
-      assertThat(flying).allMatch(one -> one.future().isDone());
-      settle(flying);
+      assertThat(inFlight).allMatch(append -> append.future().isDone());
+      recordAcks(inFlight);
     }
 
     private void fault() {
       switch (rng.nextInt(4)) {
-        case 0 -> disk.leaveRoomFor(rng.nextInt(3000));
+        case 0 -> disk.limitFreeSpace(rng.nextInt(3000));
         case 1 -> disk.failForces(1 + rng.nextInt(2));
         case 2 -> disk.failTruncates(1);
         default -> disk.failCreates(1);
       }
       appendSome(2);
       check();
-      disk.makeRoom();
+      disk.clearSpaceLimit();
       disk.failForces(0);
       disk.failTruncates(0);
       disk.failCreates(0);
     }
 
     private void truncate() {
-      if (answered.isEmpty()) {
+      if (acknowledged.isEmpty()) {
         return;
       }
-      long before = answered.firstKey() + rng.nextInt(answered.size() + 1);
+      long before = acknowledged.firstKey() + rng.nextInt(acknowledged.size() + 1);
       threads.await(log.truncate(new MessageId(before)));
       truncatedBefore = Math.max(truncatedBefore, Math.min(before, log.lastId().value() + 1));
-      answered.headMap(Math.max(0, log.firstId().value())).clear();
+      acknowledged.headMap(Math.max(0, log.firstId().value())).clear();
     }
 
     private void crash() {
-      List<InFlight> flying = submit(rng.nextInt(4));
+      List<InFlight> inFlight = submit(rng.nextInt(4));
       for (int i = rng.nextInt(3); i > 0; i--) {
         threads.step();
       }
-      settle(flying);
-      boolean restart = Seeds.oneIn(rng, 4);
-      if (restart) {
+      recordAcks(inFlight);
+      boolean skipCrash = Seeds.oneIn(rng, 4);
+      if (skipCrash) {
         return;
       }
       Crash[] kinds = Crash.values();
       // What the interrupted writer left half-written is on the disk, then the machine goes.
-      disk.leaveRoomFor(rng.nextInt(2000));
+      disk.limitFreeSpace(rng.nextInt(2000));
       List<InFlight> more = Seeds.oneIn(rng, 2) ? submit(1) : List.of();
       disk.failTruncates(1);
       threads.pump();
-      settle(flying.stream().filter(one -> !isSettled(one)).toList());
-      settle(more);
+      recordAcks(inFlight.stream().filter(append -> !isRecorded(append)).toList());
+      recordAcks(more);
       disk.crash(kinds[rng.nextInt(kinds.length)], rng);
-      disk.makeRoom();
+      disk.clearSpaceLimit();
       log = open();
     }
 
-    private boolean isSettled(InFlight one) {
-      return one.future().isDone()
-          && !one.future().isCompletedExceptionally()
-          && (one.future().join().isEmpty()
-              || answered.containsKey(one.future().join().getFirst().value()));
+    private boolean isRecorded(InFlight append) {
+      return append.future().isDone()
+          && !append.future().isCompletedExceptionally()
+          && (append.future().join().isEmpty()
+              || acknowledged.containsKey(append.future().join().getFirst().value()));
     }
 
     private void check() {
@@ -174,11 +174,11 @@ class EmbeddedWalProperties {
       }
       assertThat(last).isEqualTo(found.isEmpty() ? -1 : log.lastId().value());
       assertThat(log.firstId().value()).isEqualTo(found.isEmpty() ? -1 : found.firstKey());
-      answered
+      acknowledged
           .tailMap(truncatedBefore)
           .forEach((id, bytes) -> assertThat(found.get(id)).as("record %s", id).isEqualTo(bytes));
       // Whole records of an unanswered append that a crash left are part of the log from then on.
-      found.forEach(answered::putIfAbsent);
+      found.forEach(acknowledged::putIfAbsent);
     }
   }
 }

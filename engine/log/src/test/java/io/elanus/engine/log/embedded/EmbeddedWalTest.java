@@ -7,10 +7,10 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// The contract on a real disk with ordinary segments.
 class EmbeddedWalTest extends PersistentWalBackendContract {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Override
   protected WalBackend open() {
-    return new EmbeddedWal(folder.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT);
+    return new EmbeddedWal(directory.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT);
   }
 }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ProcessKillIT {
   private static final PChannel CHANNEL = new PChannel("p");
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// The process that is killed: prints the number of each append and transaction that was
   /// answered.
@@ -53,7 +53,7 @@ class ProcessKillIT {
     }
   }
 
-  private int runAndKill(int enough) throws Exception {
+  private int runAndKill(int killAfter) throws Exception {
     Process process =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -63,40 +63,41 @@ class ProcessKillIT {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Writer.class.getName(),
-                folder.toString())
+                directory.toString())
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
-    int answered = -1;
+    int acknowledged = -1;
     try (BufferedReader out =
         new BufferedReader(
             new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8))) {
       for (String line = out.readLine(); line != null; line = out.readLine()) {
-        answered = Integer.parseInt(line);
-        if (answered == enough) {
+        acknowledged = Integer.parseInt(line);
+        if (acknowledged == killAfter) {
           // By its handle: the process object would close the stream with the last answers.
           process.toHandle().destroyForcibly();
         }
       }
     }
     assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
-    return answered;
+    return acknowledged;
   }
 
   @Test
-  void answeredWritesSurviveTheKill() throws Exception {
-    int answered = runAndKill(150);
+  void acknowledgedWritesSurviveKill() throws Exception {
+    int acknowledged = runAndKill(150);
 
-    assertThat(answered).isGreaterThanOrEqualTo(150);
+    assertThat(acknowledged).isGreaterThanOrEqualTo(150);
     try (SystemThreads threads = new SystemThreads("r", (_, fault) -> fault.printStackTrace());
-        MetaStore meta = RocksMetaStore.open(folder.resolve("meta"), threads);
+        MetaStore meta = RocksMetaStore.open(directory.resolve("meta"), threads);
         EmbeddedWal wal =
-            new EmbeddedWal(folder.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT)) {
-      WalLog log = wal.open(CHANNEL, 2, new WalOpenOptions(new MessageId(2L * answered + 1))).get();
-      assertThat(countRecords(log)).isGreaterThanOrEqualTo(2 * (answered + 1));
+            new EmbeddedWal(directory.resolve("wal"), threads, EmbeddedWalOptions.DEFAULT)) {
+      WalLog log =
+          wal.open(CHANNEL, 2, new WalOpenOptions(new MessageId(2L * acknowledged + 1))).get();
+      assertThat(countRecords(log)).isGreaterThanOrEqualTo(2 * (acknowledged + 1));
       byte[] stored = meta.get("last").get().orElseThrow().value();
       String last = new String(stored, StandardCharsets.UTF_8);
       assertThat(Integer.parseInt(last.substring("record ".length())))
-          .isBetween(answered, answered + 1);
+          .isBetween(acknowledged, acknowledged + 1);
     }
   }
 

@@ -46,16 +46,16 @@ public final class MetaStoreKeys {
   }
 
   /// Refuses keys that are empty, too long or not encodable in UTF-8 (PARAMETER_INVALID).
-  public static String valid(String key) {
+  public static String validate(String key) {
     if (key.isEmpty() || key.length() > MAX_CHARS) {
       throw DbException.invalid(
           "metadata key", "1 to " + MAX_CHARS + " characters", key.length() + " characters");
     }
     int length = key.length();
-    for (int at = 0; at < length; at += Character.charCount(key.codePointAt(at))) {
-      int point = key.codePointAt(at);
-      if (point >= Character.MIN_SURROGATE && point <= Character.MAX_SURROGATE) {
-        throw DbException.invalid("metadata key", "valid UTF-16", "a lone surrogate at " + at);
+    for (int index = 0; index < length; index += Character.charCount(key.codePointAt(index))) {
+      int codePoint = key.codePointAt(index);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw DbException.invalid("metadata key", "valid UTF-16", "a lone surrogate at " + index);
       }
     }
     return key;

@@ -5,7 +5,7 @@ package io.elanus.engine.storage.meta;
 /// Immutable.
 public record Put(String key, byte[] value, LeaseId lease) {
   public Put {
-    MetaStoreKeys.valid(key);
+    MetaStoreKeys.validate(key);
   }
 
   public Put(String key, byte[] value) {

@@ -10,5 +10,5 @@ public interface WatchListener {
 
   /// Events were lost (the listener fell too far behind, or the connection broke): nothing more
   /// will be delivered; the caller has to watch and read anew.
-  void onLost(Throwable why);
+  void onLost(Throwable reason);
 }

@@ -28,7 +28,7 @@ public final class WatchQueue implements AutoCloseable {
   private boolean scheduled;
 
   @GuardedBy("lock")
-  private @Nullable DbException lost;
+  private @Nullable DbException failure;
 
   @GuardedBy("lock")
   private boolean closed;
@@ -44,27 +44,27 @@ public final class WatchQueue implements AutoCloseable {
       if (closed) {
         return false;
       }
-      if (lost != null) {
-        return wants(); // The listener may not have heard of it yet.
+      if (failure != null) {
+        return markScheduled(); // The listener may not have heard of it yet.
       }
       if (pending.size() + events.size() > MAX_PENDING && !pending.isEmpty()) {
         pending.clear();
-        lost =
+        failure =
             DbException.described(
                 ErrorCode.SERVICE_UNAVAILABLE,
                 "watch fell more than " + MAX_PENDING + " events behind");
       } else {
         pending.addAll(events);
       }
-      return wants();
+      return markScheduled();
     }
   }
 
   @GuardedBy("lock")
-  private boolean wants() {
-    boolean first = !scheduled;
+  private boolean markScheduled() {
+    boolean needsScheduling = !scheduled;
     scheduled = true;
-    return first;
+    return needsScheduling;
   }
 
   /// Adds the events of whole transactions and has them delivered.
@@ -75,17 +75,17 @@ public final class WatchQueue implements AutoCloseable {
   }
 
   /// Nothing more will come: tells the listener, instead of what still waits.
-  public void lose(DbException why) {
-    boolean first;
+  public void fail(DbException reason) {
+    boolean needsScheduling;
     synchronized (lock) {
-      if (closed || lost != null) {
+      if (closed || failure != null) {
         return;
       }
       pending.clear();
-      lost = why;
-      first = wants();
+      failure = reason;
+      needsScheduling = markScheduled();
     }
-    if (first) {
+    if (needsScheduling) {
       schedule();
     }
   }
@@ -103,19 +103,19 @@ public final class WatchQueue implements AutoCloseable {
 
   private void deliver() {
     List<WatchEvent> events;
-    DbException why;
+    DbException reason;
     synchronized (lock) {
       events = pending;
       pending = new ArrayList<>();
       scheduled = false;
-      why = lost;
+      reason = failure;
       if (closed) {
         return;
       }
     }
-    if (why != null) {
+    if (reason != null) {
       close();
-      listener.onLost(why);
+      listener.onLost(reason);
     } else if (!events.isEmpty()) {
       listener.onEvents(List.copyOf(events));
     }

@@ -44,39 +44,39 @@ public final class LocalObjectStore implements ObjectStore {
 
   /// Makes the names in a folder durable.
   @FunctionalInterface
-  interface FolderSync {
+  interface DirectorySync {
     void force(Path directory) throws IOException;
   }
 
   private final Path root;
   private final TempFiles temp;
-  private final FolderSync sync;
-  private final ReadWriteLock folders = new ReentrantReadWriteLock();
+  private final DirectorySync sync;
+  private final ReadWriteLock directoryLock = new ReentrantReadWriteLock();
 
   /// Opens or creates the store in `root`.
   public LocalObjectStore(Path root) {
-    this(root, LocalObjectStore::forceFolder);
+    this(root, LocalObjectStore::syncDirectory);
   }
 
-  LocalObjectStore(Path root, FolderSync sync) {
+  LocalObjectStore(Path root, DirectorySync sync) {
     this.sync = sync;
     this.root = root;
-    Path directory = root.resolve(ObjectKeys.TEMP_FOLDER);
+    Path directory = root.resolve(ObjectKeys.TEMP_DIRECTORY);
     try {
-      createFolders(directory);
+      createDirectories(directory);
       this.temp = TempFiles.open(directory);
     } catch (IOException e) {
-      throw failed("can't open object store in " + root, e);
+      throw ioFailed("can't open object store in " + root, e);
     }
   }
 
-  private static DbException failed(String what, IOException cause) {
-    return DbException.described(ErrorCode.IO_FAILED, what + ": " + cause).causedBy(cause);
+  private static DbException ioFailed(String operation, IOException cause) {
+    return DbException.described(ErrorCode.IO_FAILED, operation + ": " + cause).causedBy(cause);
   }
 
   private Path pathOf(String key) {
     try {
-      return root.resolve(ObjectKeys.valid(key));
+      return root.resolve(ObjectKeys.validate(key));
     } catch (InvalidPathException e) {
       throw DbException.invalid("object key can't be a file name here: " + e.getReason());
     }
@@ -92,7 +92,7 @@ public final class LocalObjectStore implements ObjectStore {
     Path target = pathOf(key);
     Path source = writeTemp(key, writer);
     try {
-      place(key, target, to -> Files.move(source, to, StandardCopyOption.ATOMIC_MOVE));
+      publish(key, target, to -> Files.move(source, to, StandardCopyOption.ATOMIC_MOVE));
     } finally {
       TempFiles.discard(source);
     }
@@ -106,7 +106,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
     Path source = writeTemp(key, out -> writeChunks(out, content));
     try {
-      return place(key, target, to -> Files.createLink(to, source));
+      return publish(key, target, to -> Files.createLink(to, source));
     } finally {
       TempFiles.discard(source);
     }
@@ -135,52 +135,52 @@ public final class LocalObjectStore implements ObjectStore {
       return file;
     } catch (IOException e) {
       TempFiles.discard(file);
-      throw failed("writing object " + key, e);
+      throw ioFailed("writing object " + key, e);
     } catch (RuntimeException e) {
       TempFiles.discard(file);
       throw e;
     }
   }
 
-  private interface Placement {
-    void at(Path target) throws IOException;
+  private interface Publisher {
+    void publishTo(Path target) throws IOException;
   }
 
   /// Puts a file at its name and makes the name durable; false when the name was taken.
-  private boolean place(String key, Path target, Placement placement) {
+  private boolean publish(String key, Path target, Publisher publisher) {
     Path directory = parentOf(target);
     try {
-      if (!placedInFolder(directory, target, placement)) {
-        placeInNewFolder(key, directory, target, placement);
+      if (!tryPublishInExistingDirectory(directory, target, publisher)) {
+        publishInNewDirectory(key, directory, target, publisher);
       }
-      forceFolderIfThere(directory);
+      syncIfExists(directory);
       return true;
     } catch (IOException e) {
       if (Files.isDirectory(target)) {
-        throw ObjectKeys.folderConflict(key).causedBy(e);
+        throw ObjectKeys.directoryConflict(key).causedBy(e);
       }
       if (e instanceof FileAlreadyExistsException) {
         return false;
       }
-      throw failed("storing object " + key, e);
+      throw ioFailed("storing object " + key, e);
     }
   }
 
   /// False when the folder is missing, or holds nothing: then a process may have made it and been
   /// killed before its name was durable. No delete removes it meanwhile.
-  private boolean placedInFolder(Path directory, Path target, Placement placement)
+  private boolean tryPublishInExistingDirectory(Path directory, Path target, Publisher publisher)
       throws IOException {
-    folders.readLock().lock();
+    directoryLock.readLock().lock();
     try {
       if (isEmpty(directory)) {
         return false;
       }
-      placement.at(target);
+      publisher.publishTo(target);
       return true;
     } catch (NoSuchFileException e) {
       return false; // Another process removed the folder.
     } finally {
-      folders.readLock().unlock();
+      directoryLock.readLock().unlock();
     }
   }
 
@@ -192,14 +192,14 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private void placeInNewFolder(String key, Path directory, Path target, Placement placement)
+  private void publishInNewDirectory(String key, Path directory, Path target, Publisher publisher)
       throws IOException {
-    folders.writeLock().lock();
+    directoryLock.writeLock().lock();
     try {
       for (int attempt = 1; ; attempt++) {
         try {
-          makeFolder(key, directory);
-          placement.at(target);
+          createParent(key, directory);
+          publisher.publishTo(target);
           return;
         } catch (NoSuchFileException e) {
           if (attempt == MAX_ATTEMPTS) {
@@ -208,15 +208,15 @@ public final class LocalObjectStore implements ObjectStore {
         }
       }
     } finally {
-      folders.writeLock().unlock();
+      directoryLock.writeLock().unlock();
     }
   }
 
-  private void makeFolder(String key, Path directory) throws IOException {
+  private void createParent(String key, Path directory) throws IOException {
     try {
-      createFolders(directory);
+      createDirectories(directory);
     } catch (FileAlreadyExistsException e) {
-      throw ObjectKeys.folderConflict(key).causedBy(e);
+      throw ObjectKeys.directoryConflict(key).causedBy(e);
     }
   }
 
@@ -225,9 +225,11 @@ public final class LocalObjectStore implements ObjectStore {
     return parent == null ? Path.of(".") : parent;
   }
 
-  private boolean liesBelowFile(Path directory) {
-    for (Path at = directory; at != null && !at.equals(root); at = at.getParent()) {
-      if (Files.isRegularFile(at)) {
+  private boolean hasFileAncestor(Path directory) {
+    for (Path current = directory;
+        current != null && !current.equals(root);
+        current = current.getParent()) {
+      if (Files.isRegularFile(current)) {
         return true;
       }
     }
@@ -238,7 +240,7 @@ public final class LocalObjectStore implements ObjectStore {
   /// that of the last folder that was there: a process may have been killed before it did. Under
   /// the write lock, or an object could be acknowledged in a folder whose own name is not durable
   /// yet.
-  private void createFolders(Path directory) throws IOException {
+  private void createDirectories(Path directory) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (Files.isDirectory(directory)) {
       // In a parent that can't be read it was made by somebody else.
@@ -248,7 +250,7 @@ public final class LocalObjectStore implements ObjectStore {
       return;
     }
     if (parent != null) {
-      createFolders(parent);
+      createDirectories(parent);
     }
     try {
       Files.createDirectory(directory);
@@ -263,7 +265,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private static void forceFolder(Path directory) throws IOException {
+  private static void syncDirectory(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
     }
@@ -276,21 +278,21 @@ public final class LocalObjectStore implements ObjectStore {
     return FileChannel.open(file, StandardOpenOption.READ);
   }
 
-  private interface Use<T> {
-    T with(FileChannel channel) throws IOException;
+  private interface ChannelReader<T> {
+    T read(FileChannel channel) throws IOException;
   }
 
-  private <T> T read(String key, Use<T> use) {
+  private <T> T read(String key, ChannelReader<T> reader) {
     Path file = pathOf(key);
     try (FileChannel channel = openRead(key, file)) {
-      return use.with(channel);
+      return reader.read(channel);
     } catch (NoSuchFileException | NotDirectoryException e) {
       throw ObjectKeys.notFound(key).causedBy(e);
     } catch (IOException e) {
-      if (liesBelowFile(parentOf(file))) {
+      if (hasFileAncestor(parentOf(file))) {
         throw ObjectKeys.notFound(key).causedBy(e);
       }
-      throw failed("reading object " + key, e);
+      throw ioFailed("reading object " + key, e);
     }
   }
 
@@ -304,7 +306,7 @@ public final class LocalObjectStore implements ObjectStore {
             throw DbException.invalid("object " + key + " of " + size + " bytes exceeds an array");
           }
           byte[] bytes = new byte[(int) size];
-          fill(key, channel, 0, MemorySegment.ofArray(bytes));
+          readFully(key, channel, 0, MemorySegment.ofArray(bytes));
           return bytes;
         });
   }
@@ -321,12 +323,12 @@ public final class LocalObjectStore implements ObjectStore {
     read(
         key,
         channel -> {
-          fill(key, channel, offset, target);
+          readFully(key, channel, offset, target);
           return true;
         });
   }
 
-  private static void fill(String key, FileChannel channel, long offset, MemorySegment target)
+  private static void readFully(String key, FileChannel channel, long offset, MemorySegment target)
       throws IOException {
     long length = target.byteSize();
     long size = channel.size();
@@ -357,7 +359,7 @@ public final class LocalObjectStore implements ObjectStore {
 
   @Override
   public List<ObjectStat> list(String prefix) {
-    ObjectKeys.validPrefix(prefix);
+    ObjectKeys.validatePrefix(prefix);
     int lastSlash = prefix.lastIndexOf('/');
     Path start = lastSlash < 0 ? root : pathOf(prefix.substring(0, lastSlash));
     List<ObjectStat> found = new ArrayList<>();
@@ -367,7 +369,7 @@ public final class LocalObjectStore implements ObjectStore {
     try {
       Files.walkFileTree(start, new Lister(prefix, found));
     } catch (IOException e) {
-      throw failed("listing objects under " + prefix, e);
+      throw ioFailed("listing objects under " + prefix, e);
     }
     found.sort(Comparator.comparing(ObjectStat::key));
     return found;
@@ -390,8 +392,8 @@ public final class LocalObjectStore implements ObjectStore {
     @Override
     public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
       String key = keyOf(directory) + "/";
-      boolean onTheWay = prefix.startsWith(key) || key.startsWith(prefix) || directory.equals(root);
-      return onTheWay && !key.equals(ObjectKeys.TEMP_FOLDER + "/")
+      boolean mayMatch = prefix.startsWith(key) || key.startsWith(prefix) || directory.equals(root);
+      return mayMatch && !key.equals(ObjectKeys.TEMP_DIRECTORY + "/")
           ? FileVisitResult.CONTINUE
           : FileVisitResult.SKIP_SUBTREE;
     }
@@ -432,31 +434,31 @@ public final class LocalObjectStore implements ObjectStore {
     try {
       boolean deleted = Files.deleteIfExists(file);
       if (deleted) {
-        pruneFolders(parentOf(file));
+        pruneEmptyDirectories(parentOf(file));
       }
       return deleted;
     } catch (IOException e) {
-      if (liesBelowFile(parentOf(file))) {
+      if (hasFileAncestor(parentOf(file))) {
         return false;
       }
-      throw failed("deleting object " + key, e);
+      throw ioFailed("deleting object " + key, e);
     }
   }
 
-  private void pruneFolders(Path directory) throws IOException {
-    Path at = directory;
-    folders.writeLock().lock();
+  private void pruneEmptyDirectories(Path directory) throws IOException {
+    Path current = directory;
+    directoryLock.writeLock().lock();
     try {
-      while (!at.equals(root) && isGoneWhenEmpty(at)) {
-        at = parentOf(at);
+      while (!current.equals(root) && deleteIfEmpty(current)) {
+        current = parentOf(current);
       }
     } finally {
-      folders.writeLock().unlock();
+      directoryLock.writeLock().unlock();
     }
-    forceFolderIfThere(at);
+    syncIfExists(current);
   }
 
-  private static boolean isGoneWhenEmpty(Path directory) throws IOException {
+  private static boolean deleteIfEmpty(Path directory) throws IOException {
     try {
       Files.deleteIfExists(directory);
       return true;
@@ -465,7 +467,7 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  private void forceFolderIfThere(Path directory) throws IOException {
+  private void syncIfExists(Path directory) throws IOException {
     try {
       sync.force(directory);
     } catch (NoSuchFileException e) {
@@ -483,10 +485,10 @@ public final class LocalObjectStore implements ObjectStore {
     } catch (NoSuchFileException e) {
       return OptionalLong.empty();
     } catch (IOException e) {
-      if (liesBelowFile(parentOf(file))) {
+      if (hasFileAncestor(parentOf(file))) {
         return OptionalLong.empty();
       }
-      throw failed("reading size of object " + key, e);
+      throw ioFailed("reading size of object " + key, e);
     }
   }
 

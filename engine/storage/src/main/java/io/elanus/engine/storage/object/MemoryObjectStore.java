@@ -33,7 +33,7 @@ public final class MemoryObjectStore implements ObjectStore {
 
   @Override
   public void put(String key, ObjectWriter writer) {
-    ObjectKeys.valid(key);
+    ObjectKeys.validate(key);
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (WritableByteChannel out = Channels.newChannel(bytes)) {
       writer.writeTo(out);
@@ -55,15 +55,15 @@ public final class MemoryObjectStore implements ObjectStore {
   }
 
   private boolean store(String key, byte[] content, boolean replace) {
-    ObjectKeys.valid(key);
+    ObjectKeys.validate(key);
     synchronized (lock) {
       if (!replace && objects.containsKey(key)) {
         return false;
       }
       String below = objects.ceilingKey(key + "/");
-      boolean isFolder = below != null && below.startsWith(key + "/");
-      if (isFolder || liesBelowObject(key)) {
-        throw ObjectKeys.folderConflict(key);
+      boolean isDirectory = below != null && below.startsWith(key + "/");
+      if (isDirectory || hasObjectAncestor(key)) {
+        throw ObjectKeys.directoryConflict(key);
       }
       objects.put(key, content);
       return true;
@@ -71,9 +71,9 @@ public final class MemoryObjectStore implements ObjectStore {
   }
 
   @GuardedBy("lock")
-  private boolean liesBelowObject(String key) {
-    for (int at = key.indexOf('/'); at > 0; at = key.indexOf('/', at + 1)) {
-      if (objects.containsKey(key.substring(0, at))) {
+  private boolean hasObjectAncestor(String key) {
+    for (int slash = key.indexOf('/'); slash > 0; slash = key.indexOf('/', slash + 1)) {
+      if (objects.containsKey(key.substring(0, slash))) {
         return true;
       }
     }
@@ -81,7 +81,7 @@ public final class MemoryObjectStore implements ObjectStore {
   }
 
   private byte[] find(String key) {
-    ObjectKeys.valid(key);
+    ObjectKeys.validate(key);
     byte[] found;
     synchronized (lock) {
       found = objects.get(key);
@@ -129,7 +129,7 @@ public final class MemoryObjectStore implements ObjectStore {
 
   @Override
   public List<ObjectStat> list(String prefix) {
-    ObjectKeys.validPrefix(prefix);
+    ObjectKeys.validatePrefix(prefix);
     List<ObjectStat> found = new ArrayList<>();
     synchronized (lock) {
       for (Map.Entry<String, byte[]> object : objects.tailMap(prefix).entrySet()) {
@@ -144,7 +144,7 @@ public final class MemoryObjectStore implements ObjectStore {
 
   @Override
   public boolean delete(String key) {
-    ObjectKeys.valid(key);
+    ObjectKeys.validate(key);
     synchronized (lock) {
       return objects.remove(key) != null;
     }
@@ -152,7 +152,7 @@ public final class MemoryObjectStore implements ObjectStore {
 
   @Override
   public OptionalLong size(String key) {
-    ObjectKeys.valid(key);
+    ObjectKeys.validate(key);
     synchronized (lock) {
       byte @Nullable [] found = objects.get(key);
       return found == null ? OptionalLong.empty() : OptionalLong.of(found.length);

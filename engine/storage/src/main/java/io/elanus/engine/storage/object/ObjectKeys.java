@@ -10,14 +10,14 @@ import java.nio.charset.StandardCharsets;
 ///
 /// Thread-safe: stateless.
 public final class ObjectKeys {
-  static final String TEMP_FOLDER = ".tmp";
+  static final String TEMP_DIRECTORY = ".tmp";
   private static final int MAX_BYTES = 1024;
   private static final int MAX_NAME_BYTES = 255;
 
   private ObjectKeys() {}
 
   /// `key` when it keeps the rules, PARAMETER_INVALID otherwise.
-  public static String valid(String key) {
+  public static String validate(String key) {
     if (key.isEmpty() || key.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
       throw DbException.invalid("object key must have 1 to " + MAX_BYTES + " bytes");
     }
@@ -25,7 +25,7 @@ public final class ObjectKeys {
     for (String name : names) {
       checkName(key, name);
     }
-    if (names[0].equals(TEMP_FOLDER)) {
+    if (names[0].equals(TEMP_DIRECTORY)) {
       throw DbException.invalid("object key " + key + " lies in the reserved folder .tmp");
     }
     return key;
@@ -47,9 +47,9 @@ public final class ObjectKeys {
   }
 
   /// `prefix` when it can be the beginning of a key (the empty one is every key's).
-  public static String validPrefix(String prefix) {
+  public static String validatePrefix(String prefix) {
     if (!prefix.isEmpty()) {
-      valid(prefix.endsWith("/") ? prefix.substring(0, prefix.length() - 1) : prefix);
+      validate(prefix.endsWith("/") ? prefix.substring(0, prefix.length() - 1) : prefix);
     }
     return prefix;
   }
@@ -64,7 +64,7 @@ public final class ObjectKeys {
         "object " + key + " has " + sizeBytes + " bytes, asked for " + length + " at " + offset);
   }
 
-  public static DbException folderConflict(String key) {
+  public static DbException directoryConflict(String key) {
     return DbException.invalid(
         "object key " + key + " is a folder of objects, or lies below an object");
   }

@@ -28,33 +28,33 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe.
 public final class TempFiles implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(TempFiles.class);
-  private static final String LOCK = ".lock";
+  private static final String LOCK_SUFFIX = ".lock";
 
-  private static final ReentrantLock owning = new ReentrantLock();
+  private static final ReentrantLock ownersLock = new ReentrantLock();
 
   /// Owners in this process. Their locks must not even be tried: closing any channel of a file
   /// frees the process's lock on it.
   @GuardedBy("owning")
   private static final Set<String> owners = new HashSet<>();
 
-  private final Path folder;
+  private final Path directory;
   private final String owner;
   private final FileChannel lock;
-  private final AtomicLong numbers = new AtomicLong();
+  private final AtomicLong counter = new AtomicLong();
 
   private TempFiles(Path directory, String owner, FileChannel lock) {
-    this.folder = directory;
+    this.directory = directory;
     this.owner = owner;
     this.lock = lock;
   }
 
   /// Becomes an owner in `directory`, which exists and holds nothing but temporary files.
   public static TempFiles open(Path directory) throws IOException {
-    owning.lock();
+    ownersLock.lock();
     try {
-      removeLeftOvers(directory);
+      deleteOrphans(directory);
       while (true) {
-        Path file = Files.createTempFile(directory, "", LOCK);
+        Path file = Files.createTempFile(directory, "", LOCK_SUFFIX);
         FileChannel lock = tryLock(file);
         if (lock != null) {
           String owner = ownerOf(file);
@@ -64,7 +64,7 @@ public final class TempFiles implements AutoCloseable {
         // Another process took the new file for a left-over.
       }
     } finally {
-      owning.unlock();
+      ownersLock.unlock();
     }
   }
 
@@ -94,7 +94,7 @@ public final class TempFiles implements AutoCloseable {
   }
 
   @GuardedBy("owning")
-  private static void removeLeftOvers(Path directory) throws IOException {
+  private static void deleteOrphans(Path directory) throws IOException {
     Map<String, List<Path>> byOwner;
     try (Stream<Path> files = Files.list(directory)) {
       byOwner =
@@ -102,11 +102,11 @@ public final class TempFiles implements AutoCloseable {
               Collectors.groupingBy(TempFiles::ownerOf, TreeMap::new, Collectors.toList()));
     }
     byOwner.keySet().removeAll(owners);
-    for (Map.Entry<String, List<Path>> left : byOwner.entrySet()) {
-      Path file = directory.resolve(left.getKey() + LOCK);
+    for (Map.Entry<String, List<Path>> ownerFiles : byOwner.entrySet()) {
+      Path file = directory.resolve(ownerFiles.getKey() + LOCK_SUFFIX);
       try (FileChannel lock = tryLock(file)) {
         if (lock != null || !Files.exists(file)) {
-          left.getValue().forEach(TempFiles::discard);
+          ownerFiles.getValue().forEach(TempFiles::discard);
         }
       }
     }
@@ -114,7 +114,7 @@ public final class TempFiles implements AutoCloseable {
 
   /// A name that no file has.
   public Path next() {
-    return folder.resolve(owner + "." + numbers.incrementAndGet());
+    return directory.resolve(owner + "." + counter.incrementAndGet());
   }
 
   /// Removes a file that may not be there.
@@ -130,15 +130,15 @@ public final class TempFiles implements AutoCloseable {
   /// Gives the name up; files that are still there are nobody's then.
   @Override
   public void close() {
-    owning.lock();
+    ownersLock.lock();
     try {
-      discard(folder.resolve(owner + LOCK));
+      discard(directory.resolve(owner + LOCK_SUFFIX));
       lock.close();
       owners.remove(owner);
     } catch (IOException e) {
       log.atWarn().addKeyValue("owner", owner).setCause(e).log("lock of temporary files not freed");
     } finally {
-      owning.unlock();
+      ownersLock.unlock();
     }
   }
 }

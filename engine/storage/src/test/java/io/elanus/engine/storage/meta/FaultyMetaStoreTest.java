@@ -19,7 +19,7 @@ class FaultyMetaStoreTest extends MetaStoreContract {
   }
 
   @Test
-  void refusedTransactionsChangeNothing() {
+  void failedTransactionChangesNothing() {
     meta.failNext(1, failure);
 
     assertThatThrownBy(() -> threads.await(meta.txn(Txn.put("a", new byte[1])))).isSameAs(failure);

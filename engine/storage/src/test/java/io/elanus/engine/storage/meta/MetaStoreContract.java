@@ -19,14 +19,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [io.elanus.engine.storage.meta.MetaStore] has to do. Extend it, answer [#open];
-/// engines with threads of their own override [#await], [#settle] and [#passTime].
+/// What every [MetaStore] has to do. Extend it, answer [#open]; engines with threads of their own
+/// override [#await], [#settle] and [#advanceTime].
 public abstract class MetaStoreContract {
   /// Ends the key that tells that a watch has delivered everything before it.
-  private static final String MARK = "\uFFFD mark";
+  private static final String SENTINEL = "\uFFFD mark";
 
   /// A remote store is asked so often, a moment apart, for what it has to bring about by itself.
-  private static final int PATIENCE = 10_000;
+  private static final int MAX_POLLS = 10_000;
 
   protected final TestThreads threads = new TestThreads();
 
@@ -37,7 +37,7 @@ public abstract class MetaStoreContract {
   protected abstract MetaStore open();
 
   /// Whether nothing but the tests' own transactions raises the revision.
-  protected boolean isAlone() {
+  protected boolean hasExclusiveRevisions() {
     return true;
   }
 
@@ -51,7 +51,7 @@ public abstract class MetaStoreContract {
   }
 
   /// Lets `time` pass for the store's leases, and what is due happen.
-  protected void passTime(Duration time) {
+  protected void advanceTime(Duration time) {
     threads.advance(time);
   }
 
@@ -63,17 +63,17 @@ public abstract class MetaStoreContract {
   private void awaitUntil(BooleanSupplier condition) {
     settle();
     for (int i = 0; !condition.getAsBoolean(); i++) {
-      assertThat(i).as("patience").isLessThan(PATIENCE);
+      assertThat(i).as("patience").isLessThan(MAX_POLLS);
       settle();
     }
   }
 
-  /// Waits until `seen`, a watch of `prefix`, has been told of everything up to now.
-  private void settle(String prefix, Seen seen) {
-    seen.marked = false;
-    put(prefix + MARK, "");
-    awaitUntil(() -> seen.marked);
-    await(store.txn(Txn.delete(prefix + MARK)));
+  /// Waits until `listener`, a watch of `prefix`, has been told of everything up to now.
+  private void settle(String prefix, RecordingListener listener) {
+    listener.sawSentinel = false;
+    put(prefix + SENTINEL, "");
+    awaitUntil(() -> listener.sawSentinel);
+    await(store.txn(Txn.delete(prefix + SENTINEL)));
   }
 
   @BeforeEach
@@ -113,16 +113,16 @@ public abstract class MetaStoreContract {
   }
 
   /// Collects what a watch delivers.
-  protected static final class Seen implements WatchListener {
+  protected static final class RecordingListener implements WatchListener {
     public final List<WatchEvent> events = new ArrayList<>();
     public final List<Throwable> losses = new ArrayList<>();
-    private boolean marked;
+    private boolean sawSentinel;
 
     @Override
     public void onEvents(List<WatchEvent> more) {
       for (WatchEvent event : more) {
-        if (event.key().endsWith(MARK)) {
-          marked = true;
+        if (event.key().endsWith(SENTINEL)) {
+          sawSentinel = true;
         } else {
           events.add(event);
         }
@@ -130,11 +130,11 @@ public abstract class MetaStoreContract {
     }
 
     @Override
-    public void onLost(Throwable why) {
-      losses.add(why);
+    public void onLost(Throwable reason) {
+      losses.add(reason);
     }
 
-    List<String> texts() {
+    List<String> descriptions() {
       return events.stream()
           .map(event ->
               switch (event) {
@@ -146,8 +146,8 @@ public abstract class MetaStoreContract {
     }
   }
 
-  private Watch watch(String prefix, Seen seen) {
-    return await(store.watch(prefix, threads.loop("watcher", 1000), seen));
+  private Watch watch(String prefix, RecordingListener listener) {
+    return await(store.watch(prefix, threads.loop("watcher", 1000), listener));
   }
 
   @Test
@@ -286,7 +286,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void transactionMayNameAKeyOnlyOnce() {
+  void rejectsDuplicateKeyInTransaction() {
     assertThatThrownBy(() -> Txn.builder().put("a", bytes("1")).put("a", bytes("2")).build())
         .isInstanceOf(DbException.class);
     assertThatThrownBy(() -> Txn.builder().put("a/1", bytes("1")).deletePrefix("a/").build())
@@ -294,7 +294,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void malformedKeysAreRefused() {
+  void rejectsMalformedKeys() {
     assertThatThrownBy(() -> Txn.put("", bytes("1"))).isInstanceOf(DbException.class);
     assertThatThrownBy(() -> Txn.put("\uD800", bytes("1"))).isInstanceOf(DbException.class);
     assertThatThrownBy(() -> Txn.put("x".repeat(10_000), bytes("1")))
@@ -351,7 +351,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void rangeTellsTheRevisionThatItWasReadAt() {
+  void rangeReturnsItsReadRevision() {
     long revision = put("a", "1").revision();
 
     assertThat(await(store.range(KeyRange.ALL)).revision()).isEqualTo(revision);
@@ -361,50 +361,51 @@ public abstract class MetaStoreContract {
   @Test
   void watchDeliversLaterChangesUnderItsPrefixInOrder() {
     put("w/old", "1");
-    Seen seen = new Seen();
+    RecordingListener listener = new RecordingListener();
     long before = put("w/old", "2").revision();
-    Watch watch = watch("w/", seen);
+    Watch watch = watch("w/", listener);
 
     put("w/b", "1");
     put("x", "1");
     await(
         store.txn(
             Txn.builder().put("w/c", bytes("2")).put("w/a", bytes("2")).delete("w/b").build()));
-    settle("w/", seen);
+    settle("w/", listener);
 
     assertThat(watch.startRevision()).isEqualTo(before);
-    assertThat(seen.texts().getFirst()).isEqualTo("w/b=1");
-    assertThat(seen.texts()).containsExactlyInAnyOrder("w/b=1", "w/b deleted", "w/a=2", "w/c=2");
-    assertThat(seen.events).extracting(WatchEvent::revision).isSorted();
-    assertThat(seen.losses).isEmpty();
+    assertThat(listener.descriptions().getFirst()).isEqualTo("w/b=1");
+    assertThat(listener.descriptions())
+        .containsExactlyInAnyOrder("w/b=1", "w/b deleted", "w/a=2", "w/c=2");
+    assertThat(listener.events).extracting(WatchEvent::revision).isSorted();
+    assertThat(listener.losses).isEmpty();
   }
 
   @Test
   void closedWatchDeliversNothingMore() {
-    Seen seen = new Seen();
-    Watch watch = watch("", seen);
+    RecordingListener listener = new RecordingListener();
+    Watch watch = watch("", listener);
     put("a", "1");
-    settle("", seen);
+    settle("", listener);
 
     watch.close();
-    Seen other = new Seen();
+    RecordingListener other = new RecordingListener();
     watch("", other);
     put("b", "1");
     settle("", other);
 
-    assertThat(seen.texts()).containsExactly("a=1");
+    assertThat(listener.descriptions()).containsExactly("a=1");
   }
 
   @Test
-  void refusedTransactionIsNotWatched() {
+  void failedCompareProducesNoWatchEvent() {
     put("a", "1");
-    Seen seen = new Seen();
-    watch("", seen);
+    RecordingListener listener = new RecordingListener();
+    watch("", listener);
 
     await(store.txn(Txn.builder().ifAbsent("a").put("a", bytes("2")).build()));
-    settle("", seen);
+    settle("", listener);
 
-    assertThat(seen.events).isEmpty();
+    assertThat(listener.events).isEmpty();
   }
 
   private Duration tenths(int count) {
@@ -412,40 +413,40 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void keysDieWithTheirLease() {
+  void deletesKeysWhenLeaseExpires() {
     LeaseId lease = await(store.grantLease(leaseTtl()));
     await(store.txn(Txn.builder().put("l/1", bytes("1"), lease).put("l/2", bytes("1")).build()));
-    Seen seen = new Seen();
-    watch("l/", seen);
+    RecordingListener listener = new RecordingListener();
+    watch("l/", listener);
 
     assertThat(get("l/1").lease()).isEqualTo(lease);
-    passTime(tenths(6));
+    advanceTime(tenths(6));
     assertThat(keys(KeyRange.prefix("l/"))).containsExactly("l/1", "l/2");
 
-    passTime(tenths(5));
+    advanceTime(tenths(5));
     awaitUntil(() -> keys(KeyRange.prefix("l/")).equals(List.of("l/2")));
-    settle("l/", seen);
-    assertThat(seen.texts()).containsExactly("l/1 deleted");
+    settle("l/", listener);
+    assertThat(listener.descriptions()).containsExactly("l/1 deleted");
     assertFails(store.keepAlive(lease), ErrorCode.IO_KEY_NOT_FOUND);
   }
 
   @Test
-  void keepAliveStartsTheLeaseAnew() {
+  void keepAliveRenewsLease() {
     LeaseId lease = await(store.grantLease(leaseTtl()));
     await(store.txn(Txn.builder().put("l", bytes("1"), lease).build()));
 
     for (int i = 0; i < 5; i++) {
-      passTime(tenths(6));
+      advanceTime(tenths(6));
       await(store.keepAlive(lease));
     }
 
     assertThat(keys(KeyRange.ALL)).containsExactly("l");
-    passTime(tenths(11));
+    advanceTime(tenths(11));
     awaitUntil(() -> keys(KeyRange.ALL).isEmpty());
   }
 
   @Test
-  void revokedLeaseTakesItsKeysAtOnce() {
+  void revokeDeletesKeysImmediately() {
     LeaseId lease = await(store.grantLease(leaseTtl()));
     await(store.txn(Txn.builder().put("l", bytes("1"), lease).build()));
 
@@ -467,7 +468,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void putWithAnEndedLeaseIsRefusedAndChangesNothing() {
+  void rejectsPutWithRevokedLeaseAtomically() {
     LeaseId lease = await(store.grantLease(leaseTtl()));
     await(store.revokeLease(lease));
 
@@ -483,7 +484,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void closedStoreRefusesUse() {
+  void rejectsCallsAfterClose() {
     put("a", "1");
     store.close();
     store.close();
@@ -494,7 +495,7 @@ public abstract class MetaStoreContract {
   }
 
   @Test
-  void closeAnswersWhatWasAccepted() {
+  void closeCompletesAcceptedTransactions() {
     var accepted = store.txn(Txn.put("a", bytes("1")));
 
     store.close();

@@ -25,7 +25,7 @@ class MetaStoreKeysTest {
   }
 
   @Test
-  void orderIsThatOfTheUtf8Bytes() {
+  void ordersByUtf8Bytes() {
     SplittableRandom random = new SplittableRandom(5);
     for (int i = 0; i < 20_000; i++) {
       String a = randomKey(random);
@@ -39,7 +39,7 @@ class MetaStoreKeysTest {
   }
 
   @Test
-  void prefixEndIsTheFirstKeyBehindThePrefix() {
+  void prefixRangeContainsExactlyPrefixedKeys() {
     SplittableRandom random = new SplittableRandom(6);
     for (int i = 0; i < 20_000; i++) {
       String prefix = randomKey(random);

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /// The contract of every `MetaStore` that still has its data when it is closed and opened again.
 public abstract class PersistentMetaStoreContract extends MetaStoreContract {
   @Test
-  void entriesAndRevisionsOutliveAClose() {
+  void entriesAndRevisionsSurviveReopen() {
     put("a", "1");
     put("a", "2");
     put("b", "1");
@@ -21,7 +21,7 @@ public abstract class PersistentMetaStoreContract extends MetaStoreContract {
     assertThat(keys(KeyRange.ALL)).containsExactly("a");
     long next = put("c", "1").revision();
     assertThat(next).isGreaterThan(last);
-    if (isAlone()) {
+    if (hasExclusiveRevisions()) {
       assertThat(next).isEqualTo(last + 1);
     }
   }

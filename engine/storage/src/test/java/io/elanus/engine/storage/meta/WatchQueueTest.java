@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 class WatchQueueTest {
   @Test
-  void aLossThatMetAFullMailboxIsToldWithTheNextEvent() {
+  void retriesRejectedLossNotificationOnNextEvent() {
     AtomicBoolean full = new AtomicBoolean(true);
     List<Throwable> losses = new ArrayList<>();
     WatchListener listener =
@@ -23,8 +23,8 @@ class WatchQueueTest {
           }
 
           @Override
-          public void onLost(Throwable why) {
-            losses.add(why);
+          public void onLost(Throwable reason) {
+            losses.add(reason);
           }
         };
     WatchQueue queue =
@@ -36,12 +36,12 @@ class WatchQueueTest {
               task.run();
             },
             listener);
-    DbException why = DbException.of(ErrorCode.SERVICE_UNAVAILABLE);
-    queue.lose(why);
+    DbException reason = DbException.of(ErrorCode.SERVICE_UNAVAILABLE);
+    queue.fail(reason);
     full.set(false);
 
     queue.offer(List.of(new WatchEvent.Deleted("a", 1)));
 
-    assertThat(losses).containsExactly(why);
+    assertThat(losses).containsExactly(reason);
   }
 }

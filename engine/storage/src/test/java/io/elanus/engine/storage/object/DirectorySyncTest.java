@@ -13,13 +13,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Which names of a [LocalObjectStore] are durable when a put answers.
 class DirectorySyncTest {
-  @TempDir Path folder = Path.of("unset");
+  @TempDir Path directory = Path.of("unset");
 
   private final List<Path> synced = new ArrayList<>();
 
   @Test
-  void aFolderThatAKilledProcessHadJustMadeIsDurableOnceItHoldsAnObject() throws IOException {
-    Path root = folder.resolve("store");
+  void syncsParentOfPreexistingEmptyDirectory() throws IOException {
+    Path root = directory.resolve("store");
     LocalObjectStore store = new LocalObjectStore(root, synced::add);
     Files.createDirectories(root.resolve("a/b"));
     synced.clear();
@@ -30,17 +30,17 @@ class DirectorySyncTest {
   }
 
   @Test
-  void theStoresOwnFolderIsDurableAlsoWhenAKilledProcessHadJustMadeIt() throws IOException {
-    Path root = Files.createDirectory(folder.resolve("store"));
+  void syncsParentOfPreexistingRoot() throws IOException {
+    Path root = Files.createDirectory(directory.resolve("store"));
 
     new LocalObjectStore(root, synced::add).close();
 
-    assertThat(synced).startsWith(folder);
+    assertThat(synced).startsWith(directory);
   }
 
   @Test
-  void anObjectBesideOthersNeedsNoNameButItsOwn() {
-    Path root = folder.resolve("store");
+  void syncsOnlyOwnDirectoryWhenNotEmpty() {
+    Path root = directory.resolve("store");
     LocalObjectStore store = new LocalObjectStore(root, synced::add);
     store.put("a/b/first", ByteBuffer.allocate(1));
     synced.clear();
@@ -51,16 +51,16 @@ class DirectorySyncTest {
   }
 
   @Test
-  void anObjectFindsAPlaceWhileAnotherProcessMakesAndRemovesItsFolder() {
-    Path root = folder.resolve("store");
+  void putSurvivesConcurrentDirectoryCreationAndRemoval() {
+    Path root = directory.resolve("store");
     LocalObjectStore store =
         new LocalObjectStore(
             root,
-            made -> {
-              synced.add(made);
-              if (synced.equals(List.of(folder, root))) {
+            path -> {
+              synced.add(path);
+              if (synced.equals(List.of(directory, root))) {
                 Files.createDirectory(root.resolve("a/b"));
-              } else if (synced.equals(List.of(folder, root, root.resolve("a")))) {
+              } else if (synced.equals(List.of(directory, root, root.resolve("a")))) {
                 Files.delete(root.resolve("a/b"));
               }
             });

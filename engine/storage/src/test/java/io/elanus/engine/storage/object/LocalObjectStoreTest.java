@@ -12,37 +12,37 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalObjectStoreTest extends PersistentObjectStoreContract {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Override
   protected ObjectStore open() {
-    return new LocalObjectStore(folder.resolve("objects"));
+    return new LocalObjectStore(directory.resolve("objects"));
   }
 
-  private static List<Path> below(Path directory) throws IOException {
+  private static List<Path> descendants(Path directory) throws IOException {
     try (Stream<Path> found = Files.walk(directory)) {
       return found.filter(path -> !path.equals(directory)).toList();
     }
   }
 
   @Test
-  void whatACrashLeftInTheTemporaryFolderIsRemoved() throws IOException {
+  void deletesOrphanedTempFilesOnOpen() throws IOException {
     store.put("a", bytes("1"));
-    Path temp = folder.resolve("objects/.tmp");
+    Path temp = directory.resolve("objects/.tmp");
     Files.write(temp.resolve("17"), bytes("half of an object"));
     Files.write(temp.resolve("18.1"), bytes("half of an object"));
     Files.write(temp.resolve("18.lock"), bytes(""));
 
     store.close();
-    assertThat(below(temp)).hasSize(3);
+    assertThat(descendants(temp)).hasSize(3);
     store = open();
 
-    assertThat(below(temp)).singleElement().asString().endsWith(".lock");
+    assertThat(descendants(temp)).singleElement().asString().endsWith(".lock");
     assertThat(store.list("")).hasSize(1);
   }
 
   @Test
-  void storesOfOneFolderLeaveEachOthersTemporaryFilesAlone() {
+  void keepsTempFilesOfOtherOpenStores() {
     store.put(
         "a",
         out -> {
@@ -59,32 +59,32 @@ class LocalObjectStoreTest extends PersistentObjectStoreContract {
   }
 
   @Test
-  void nothingIsLeftInTheTemporaryFolder() throws IOException {
+  void leavesNoTempFiles() throws IOException {
     store.put("a/b", bytes("1"));
     store.putIfAbsent("a/b", bytes("1"));
     store.putIfAbsent("a/c", bytes("1"));
 
     store.close();
 
-    assertThat(below(folder.resolve("objects/.tmp"))).isEmpty();
+    assertThat(descendants(directory.resolve("objects/.tmp"))).isEmpty();
   }
 
   @Test
-  void emptyFoldersAreRemoved() throws IOException {
+  void removesEmptyDirectories() throws IOException {
     store.put("a/b/c", bytes("1"));
     store.put("a/d", bytes("1"));
 
     store.delete("a/b/c");
 
-    assertThat(folder.resolve("objects/a/b")).doesNotExist();
-    assertThat(folder.resolve("objects/a/d")).exists();
+    assertThat(directory.resolve("objects/a/b")).doesNotExist();
+    assertThat(directory.resolve("objects/a/d")).exists();
     store.delete("a/d");
-    assertThat(folder.resolve("objects/a")).doesNotExist();
-    assertThat(folder.resolve("objects/.tmp")).exists();
+    assertThat(directory.resolve("objects/a")).doesNotExist();
+    assertThat(directory.resolve("objects/.tmp")).exists();
   }
 
   @Test
-  void keyIsAnObjectOrAFolderNeverBoth() {
+  void keyIsNeverBothObjectAndDirectory() {
     assertKeyIsNeverBothObjectAndDirectory();
   }
 }

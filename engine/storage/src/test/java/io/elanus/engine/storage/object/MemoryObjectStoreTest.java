@@ -9,7 +9,7 @@ class MemoryObjectStoreTest extends ObjectStoreContract {
   }
 
   @Test
-  void keyIsAnObjectOrAFolderNeverBoth() {
+  void keyIsNeverBothObjectAndDirectory() {
     assertKeyIsNeverBothObjectAndDirectory();
   }
 }

@@ -24,8 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [io.elanus.engine.storage.object.ObjectStore] has to do. Extend it and answer
-/// [#open].
+/// What every [ObjectStore] has to do. Extend it and answer [#open].
 public abstract class ObjectStoreContract {
   /// The store under test.
   protected ObjectStore store;
@@ -147,7 +146,7 @@ public abstract class ObjectStoreContract {
   }
 
   @Test
-  void ofConcurrentPutIfAbsentExactlyOneWins() throws Exception {
+  void exactlyOneConcurrentPutIfAbsentWins() throws Exception {
     try (ExecutorService pool = Executors.newFixedThreadPool(4)) {
       for (int round = 0; round < 10; round++) {
         String key = "race/" + round + "/object";
@@ -162,7 +161,7 @@ public abstract class ObjectStoreContract {
   }
 
   @Test
-  void putsSurviveDeletesInTheSameFolder() throws Exception {
+  void putsSurviveDeletesInSameDirectory() throws Exception {
     List<Callable<Boolean>> users = new ArrayList<>();
     for (int user = 0; user < 8; user++) {
       String key = "f/g/" + user;
@@ -234,7 +233,7 @@ public abstract class ObjectStoreContract {
   }
 
   @Test
-  void listIsOrderedAndCutAtThePrefix() {
+  void listsByPrefixInKeyOrder() {
     for (String key : List.of("b/2", "a/1/x", "a/10", "a/1", "a-0", "ab/c", "c")) {
       if (!key.equals("a/1")) {
         store.put(key, bytes(key));
@@ -251,7 +250,7 @@ public abstract class ObjectStoreContract {
   }
 
   @Test
-  void deletedObjectsAreGone() {
+  void deleteRemovesObjects() {
     store.put("a/1", bytes("1"));
     store.put("a/2", bytes("2"));
     store.put("b", bytes("3"));
@@ -277,7 +276,7 @@ public abstract class ObjectStoreContract {
   }
 
   @Test
-  void unsafeKeysAreRefused() {
+  void rejectsUnsafeKeys() {
     for (String key :
         List.of(
             "",

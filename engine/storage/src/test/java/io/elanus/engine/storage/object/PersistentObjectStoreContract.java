@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 /// The contract of every `ObjectStore` that still has its data when it is closed and opened again.
 public abstract class PersistentObjectStoreContract extends ObjectStoreContract {
   @Test
-  void objectsOutliveAClose() {
+  void objectsSurviveReopen() {
     store.put("a/b", bytes("1"));
 
     store.close();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Two processes store objects in one folder.
 @Timeout(120)
 class SharedDirectoryIT {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   /// The other process: stores an object, and says when it has written half of it.
   static final class Writer {
@@ -45,7 +45,7 @@ class SharedDirectoryIT {
                 "-cp",
                 System.getProperty("java.class.path"),
                 Writer.class.getName(),
-                folder.toString())
+                directory.toString())
             .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
     assertThat(process.getInputStream().read()).isEqualTo('h');
@@ -53,26 +53,26 @@ class SharedDirectoryIT {
   }
 
   private long temporaryFiles() throws IOException {
-    try (Stream<Path> files = Files.list(folder.resolve(".tmp"))) {
+    try (Stream<Path> files = Files.list(directory.resolve(".tmp"))) {
       return files.count();
     }
   }
 
   @Test
-  void aLivingProcessKeepsItsTemporaryFilesAndAKilledOneLosesThem() throws Exception {
-    Process living = writeHalf();
-    new LocalObjectStore(folder).close();
-    try (LocalObjectStore store = new LocalObjectStore(folder)) {
+  void deletesTempFilesOfKilledProcessesOnly() throws Exception {
+    Process running = writeHalf();
+    new LocalObjectStore(directory).close();
+    try (LocalObjectStore store = new LocalObjectStore(directory)) {
       store.put("b", ByteBuffer.allocate(1));
-      living.getOutputStream().close();
-      assertThat(living.waitFor()).isZero();
+      running.getOutputStream().close();
+      assertThat(running.waitFor()).isZero();
       assertThat(store.get("a")).containsExactly(1, 2);
     }
 
     Process killed = writeHalf();
     killed.destroyForcibly().waitFor();
     assertThat(temporaryFiles()).isEqualTo(3);
-    new LocalObjectStore(folder).close();
+    new LocalObjectStore(directory).close();
     assertThat(temporaryFiles()).isZero();
   }
 }

@@ -116,7 +116,7 @@ final class FileResourceDdl {
       throw DbException.described(ErrorCode.IO_FAILED, "Object name cannot be empty").asInput();
     }
     try {
-      ObjectKeys.valid(path);
+      ObjectKeys.validate(path);
     } catch (DbException e) {
       throw DbException.described(ErrorCode.IO_FAILED, String.valueOf(e.getMessage()))
           .asInput()

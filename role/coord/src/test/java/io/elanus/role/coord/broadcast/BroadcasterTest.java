@@ -20,7 +20,7 @@ import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.testkit.RecordedTraces.Recorded;
+import io.elanus.testkit.RecordedTraces.RecordedSpan;
 import io.elanus.wire.message.BroadcastHeader;
 import io.elanus.wire.message.KeyShape;
 import io.elanus.wire.message.MessageHeader;
@@ -82,7 +82,7 @@ class BroadcasterTest {
     first.send(request, "a", "7");
     first.threads.advance(Duration.ofSeconds(1));
     request.end();
-    Recorded broadcast = fixture.traces.named("wal.broadcast").getFirst();
+    RecordedSpan broadcast = fixture.traces.named("wal.broadcast").getFirst();
     assertThat(broadcast.path()).isEqualTo("client/wal.broadcast");
 
     fixture.wal.failBefore(_ -> false);
@@ -98,7 +98,7 @@ class BroadcasterTest {
     assertThat(fixture.wal.appendSpans()).last().isEqualTo(broadcast);
     assertThat(fixture.traces.named("wal.bc_callback"))
         .singleElement()
-        .matches(Recorded::isEnded)
+        .matches(RecordedSpan::isEnded)
         .satisfies(
             span -> assertThat(span.path()).isEqualTo("client/wal.broadcast/wal.bc_callback"));
   }

@@ -28,7 +28,7 @@ public final class ObjectStoreImportFiles implements ImportFiles {
           "files are read from " + PREFIX + " of the object store only, got " + path);
     }
     try {
-      return ObjectKeys.valid(path);
+      return ObjectKeys.validate(path);
     } catch (DbException e) {
       throw DbException.of(ErrorCode.IMPORT_FAILED, String.valueOf(e.getMessage())).causedBy(e);
     }

@@ -144,7 +144,7 @@ class WriteTasksTest {
 
     cluster.proxy().insert(context, insert(1, ids(1), vectors(1))).join();
 
-    RecordedTraces.Recorded write = traces.named("wal.autocommit").getFirst();
+    RecordedTraces.RecordedSpan write = traces.named("wal.autocommit").getFirst();
     assertThat(write.path()).isEqualTo("client/wal.autocommit");
     assertThat(write.isEnded()).isTrue();
     assertThat(cluster.appended.getLast().header().properties())

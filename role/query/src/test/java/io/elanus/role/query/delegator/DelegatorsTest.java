@@ -103,11 +103,11 @@ class DelegatorsTest {
         shard.query(traces.begin("client", null), future, Deadline.NONE);
     threads.advance(Duration.ofMillis(30));
 
-    RecordedTraces.Recorded waiting = traces.named("Delegator-waitTSafe").getFirst();
+    RecordedTraces.RecordedSpan waiting = traces.named("Delegator-waitTSafe").getFirst();
     assertThat(waiting.path()).isEqualTo("client/Delegator-Query/Delegator-waitTSafe");
-    assertThat(waiting.fact("message.vchannel")).isEqualTo(TestShard.VCHANNEL.name());
-    assertThat(waiting.fact("guarantee.timetick")).isEqualTo(future.value());
-    assertThat(waiting.fact("service.timetick")).isEqualTo(reached.value());
+    assertThat(waiting.attribute("message.vchannel")).isEqualTo(TestShard.VCHANNEL.name());
+    assertThat(waiting.attribute("guarantee.timetick")).isEqualTo(future.value());
+    assertThat(waiting.attribute("service.timetick")).isEqualTo(reached.value());
     assertThat(waiting.isEnded()).isFalse();
 
     shard.tail.holdTicks(false);
@@ -133,9 +133,9 @@ class DelegatorsTest {
     assertThat(read).isCompletedExceptionally();
     assertThat(traces.named("Delegator-waitTSafe"))
         .singleElement()
-        .matches(RecordedTraces.Recorded::isEnded)
-        .satisfies(
-            span -> assertThat(String.valueOf(span.fact("error"))).contains("service time is"));
+        .matches(RecordedTraces.RecordedSpan::isEnded)
+        .satisfies(span ->
+            assertThat(String.valueOf(span.attribute("error"))).contains("service time is"));
   }
 
   @Test
@@ -574,9 +574,10 @@ class DelegatorsTest {
 
     assertThat(TestShard.rowsOf(found)).containsExactly("30:3", "31:3", "40:4", "41:4");
     assertThat(traces.named("Segment-Query"))
-        .extracting(step -> step.fact("segment"))
+        .extracting(step -> step.attribute("segment"))
         .containsExactlyInAnyOrder(3L, 4L);
-    assertThat(traces.named("Delegator-Query").getFirst().fact("segments.skipped")).isEqualTo(2L);
+    assertThat(traces.named("Delegator-Query").getFirst().attribute("segments.skipped"))
+        .isEqualTo(2L);
   }
 
   @Test

@@ -22,7 +22,7 @@ final class DeltaBuffer {
   private static final long MAX_LOG_BYTES = 4 << 20;
 
   private final List<Part> parts = new ArrayList<>();
-  private MessageId first = MessageId.NONE;
+  private MessageId firstPosition = MessageId.NONE;
   private HybridTs firstTick = HybridTs.ZERO;
   private HybridTs lastTick = HybridTs.ZERO;
   private int entries;
@@ -33,7 +33,7 @@ final class DeltaBuffer {
   /// Adds a delete whose unit begins at `from` on the log.
   void add(Message.Delete delete, HybridTs tick, MessageId from) {
     if (parts.isEmpty()) {
-      first = from;
+      firstPosition = from;
       firstTick = tick;
     }
     lastTick = tick;
@@ -72,8 +72,8 @@ final class DeltaBuffer {
   }
 
   /// Where the oldest delete lies; NONE when there is none.
-  MessageId first() {
-    return first;
+  MessageId firstPosition() {
+    return firstPosition;
   }
 
   HybridTs firstTick() {
@@ -96,12 +96,12 @@ final class DeltaBuffer {
   DeltaLog toDeltaLog() {
     long[] ticks = new long[entries];
     long[] partitions = new long[entries];
-    int at = 0;
+    int offset = 0;
     for (Part part : parts) {
-      int to = at + part.keys.size();
-      Arrays.fill(ticks, at, to, part.tick.value());
-      Arrays.fill(partitions, at, to, part.partition);
-      at = to;
+      int to = offset + part.keys.size();
+      Arrays.fill(ticks, offset, to, part.tick.value());
+      Arrays.fill(partitions, offset, to, part.partition);
+      offset = to;
     }
     return new DeltaLog(keys(), ticks, partitions);
   }
@@ -110,21 +110,21 @@ final class DeltaBuffer {
     return switch (parts.getFirst().keys) {
       case PrimaryKeys.Longs _ -> {
         long[] all = new long[entries];
-        int at = 0;
+        int offset = 0;
         for (Part part : parts) {
-          long[] some = ((PrimaryKeys.Longs) part.keys).values();
-          System.arraycopy(some, 0, all, at, some.length);
-          at += some.length;
+          long[] values = ((PrimaryKeys.Longs) part.keys).values();
+          System.arraycopy(values, 0, all, offset, values.length);
+          offset += values.length;
         }
         yield new PrimaryKeys.Longs(all);
       }
       case PrimaryKeys.Texts _ -> {
         String[] all = new String[entries];
-        int at = 0;
+        int offset = 0;
         for (Part part : parts) {
-          String[] some = ((PrimaryKeys.Texts) part.keys).values();
-          System.arraycopy(some, 0, all, at, some.length);
-          at += some.length;
+          String[] values = ((PrimaryKeys.Texts) part.keys).values();
+          System.arraycopy(values, 0, all, offset, values.length);
+          offset += values.length;
         }
         yield new PrimaryKeys.Texts(all);
       }

@@ -23,11 +23,12 @@ final class FlushFileWriter {
     this.objects = objects;
   }
 
-  /// Stores the segment. `lost` says how often files of it were removed before they were reported.
-  SegmentMeta write(ShardFlushState shard, SegmentBuffer buffer, int lost) {
-    SegmentMeta.Place place =
+  /// Stores the segment. `rewrites` says how often files of it were removed before they were
+  /// reported.
+  SegmentMeta write(ShardFlushState shard, SegmentBuffer buffer, int rewrites) {
+    SegmentMeta.Place location =
         new SegmentMeta.Place(shard.collectionId(), buffer.partition(), shard.vchannel());
-    String path = place.folder(buffer.id()) + (lost == 0 ? "" : "." + lost);
+    String path = location.folder(buffer.id()) + (rewrites == 0 ? "" : "." + rewrites);
     SegmentWriter writer = new SegmentWriter(objects, path, shard.collection().schema());
     buffer.addTo(writer);
     Invariant.check(
@@ -37,7 +38,7 @@ final class FlushFileWriter {
         buffer.rows(),
         writer.rows());
     try (Workspace scratch = Workspace.open(budget, "a flush", Cancellation.NONE)) {
-      return SegmentMeta.written(buffer.id(), place, path, writer.finish(scratch));
+      return SegmentMeta.written(buffer.id(), location, path, writer.finish(scratch));
     }
   }
 

@@ -36,28 +36,28 @@ public final class FlushMetrics {
     return Counter.builder(name).description(description).register(registry);
   }
 
-  Meter watch(PChannel pchannel, Supplier<Number> tickMs) {
+  Meter registerGauge(PChannel pchannel, Supplier<Number> tickMs) {
     return Gauge.builder("milvus_wal_flusher_time_tick", tickMs)
         .description("Physical milliseconds of the last tick that the flusher has seen")
         .tag("channel_name", pchannel.name())
         .register(registry);
   }
 
-  void unwatch(Meter meter) {
+  void removeGauge(Meter meter) {
     registry.remove(meter);
   }
 
-  void flushed(int rowCount, long byteCount) {
+  void recordSegmentFlush(int rowCount, long byteCount) {
     segments.increment();
     rows.increment(rowCount);
     bytes.increment((double) byteCount);
   }
 
-  void stored(int deletes) {
+  void recordDeltaFlush(int deletes) {
     deltas.increment(deletes);
   }
 
-  void retried() {
+  void recordRetry() {
     retries.increment();
   }
 }

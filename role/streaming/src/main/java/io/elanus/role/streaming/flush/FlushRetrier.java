@@ -48,17 +48,19 @@ final class FlushRetrier {
     waiting.cancel();
   }
 
-  /// Runs `attempt` on the loop until it succeeds, or fails with an error that is `finalError`.
-  <T> CompletableFuture<T> until(
-      String what, Predicate<DbException> finalError, Supplier<CompletableFuture<T>> attempt) {
+  /// Runs `attempt` on the loop until it succeeds, or fails with an error that is `isPermanent`.
+  <T> CompletableFuture<T> call(
+      String operation,
+      Predicate<DbException> isPermanent,
+      Supplier<CompletableFuture<T>> attempt) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    run(new Job<>(what, finalError, attempt, result), 0);
+    run(new Job<>(operation, isPermanent, attempt, result), 0);
     return result;
   }
 
   private record Job<T>(
-      String what,
-      Predicate<DbException> finalError,
+      String operation,
+      Predicate<DbException> isPermanent,
       Supplier<CompletableFuture<T>> attempt,
       CompletableFuture<T> result) {}
 
@@ -88,17 +90,17 @@ final class FlushRetrier {
       return;
     }
     Throwable cause = Futures.unwrap(failure);
-    if (cause instanceof DbException e && job.finalError.test(e)) {
+    if (cause instanceof DbException e && job.isPermanent.test(e)) {
       job.result.completeExceptionally(e);
       return;
     }
-    metrics.retried();
+    metrics.recordRetry();
     Duration pause = backoff.delay(retries);
     Duration wait = pause.plusMillis(rng.nextInt((int) Math.max(1, pause.toMillis() / 2)));
     LOG.atWarn()
         .addKeyValue("component", name)
         .addKeyValue("waitMs", wait.toMillis())
-        .log("{} failed and is tried again: {}", job.what, String.valueOf(cause));
+        .log("{} failed and is tried again: {}", job.operation, String.valueOf(cause));
     waiting = timers.after(wait, loop, () -> run(job, retries + 1));
   }
 
@@ -115,7 +117,7 @@ final class FlushRetrier {
   }
 
   /// The collection is gone.
-  static boolean isGone(DbException e) {
+  static boolean isCollectionMissing(DbException e) {
     return e.code() == ErrorCode.COLLECTION_NOT_FOUND || e.code() == ErrorCode.CHANNEL_NOT_FOUND;
   }
 }

@@ -65,10 +65,10 @@ import org.slf4j.LoggerFactory;
 /// Owned by: its loop, which may block; `needed` may be called from anywhere.
 public final class Flusher {
   private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
-  private static final int MAILBOX = 4096;
+  private static final int MAILBOX_CAPACITY = 4096;
 
   /// Segments stored at a time.
-  private static final int MAX_PARALLEL = 4;
+  private static final int MAX_PARALLEL_UPLOADS = 4;
 
   private final FlushConfig config;
   private final WalLog log;
@@ -87,15 +87,15 @@ public final class Flusher {
   private final String name;
   private final FlushRetrier retry;
   private final FlushFileWriter files;
-  private volatile MessageId needed = MessageId.NONE;
-  private volatile HybridTs seen;
+  private volatile MessageId retentionPosition = MessageId.NONE;
+  private volatile HybridTs consumedTick;
 
   // Everything below is touched on the loop only.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
   private final TreeSet<VChannel> recoveredShards = new TreeSet<>();
   private final MessageId recoveredEnd;
   private final List<VChannel> dropped = new ArrayList<>();
-  private final ArrayDeque<Item> pending = new ArrayDeque<>();
+  private final ArrayDeque<PendingMessage> pending = new ArrayDeque<>();
 
   /// VChannels whose flush point should be saved when what is pending has been taken.
   private final TreeSet<VChannel> due = new TreeSet<>();
@@ -111,12 +111,12 @@ public final class Flusher {
   private @Nullable MessageId acknowledging;
 
   private long cachedBytes;
-  private boolean busy;
+  private boolean suspended;
   private boolean timerDue;
   private boolean stopped;
 
   /// A message, the unit that it is part of, and whether the unit ends with it.
-  private record Item(WalMessage message, MessageId id, WalUnit unit, boolean last) {}
+  private record PendingMessage(WalMessage message, MessageId id, WalUnit unit, boolean last) {}
 
   /// Starts at what was stored: `points` by VChannel; VChannels of `recovered` without one are read
   /// from their creation on.
@@ -135,7 +135,7 @@ public final class Flusher {
     this.clock = services.threads().clock();
     this.timers = services.threads().timers();
     this.name = "streaming/flusher/" + pchannel();
-    this.loop = services.threads().blockingLoop(name, MAILBOX);
+    this.loop = services.threads().blockingLoop(name, MAILBOX_CAPACITY);
     this.writers = services.writers();
     this.retry =
         new FlushRetrier(
@@ -145,7 +145,7 @@ public final class Flusher {
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
       MessageId start = point == null ? shard.createdAt() : point.position();
-      from = least(from, start);
+      from = min(from, start);
       recoveredShards.add(shard.vchannel());
       if (point != null) {
         shards.put(shard.vchannel(), ShardFlushState.recovered(point, memory));
@@ -156,13 +156,13 @@ public final class Flusher {
         dropped.add(vchannel);
       }
     }
-    for (MessageId copy : recovered.toAcknowledge()) {
-      from = least(from, isInLog(copy) ? copy : from);
+    for (MessageId copy : recovered.unacknowledgedCopies()) {
+      from = min(from, isInLog(copy) ? copy : from);
     }
     this.recoveredEnd = recovered.position();
     this.next = from;
-    this.needed = from;
-    this.seen = from.isAfter(recovered.position()) ? recovered.lastTick() : HybridTs.ZERO;
+    this.retentionPosition = from;
+    this.consumedTick = from.isAfter(recovered.position()) ? recovered.lastTick() : HybridTs.ZERO;
   }
 
   private PChannel pchannel() {
@@ -177,45 +177,45 @@ public final class Flusher {
   /// Begins to read, as soon as the coordinator has said what is stored.
   public void start() {
     loop.execute(() -> {
-      gauge = metrics.watch(pchannel(), () -> seen.physicalMs());
-      List<CompletableFuture<?>> asked = new ArrayList<>();
+      gauge = metrics.registerGauge(pchannel(), () -> consumedTick.physicalMs());
+      List<CompletableFuture<?>> fetches = new ArrayList<>();
       for (ShardFlushState shard : shards.values()) {
         if (shard.start().compareTo(tail.end()) <= 0) {
-          asked.add(askStored(shard));
+          fetches.add(fetchFlushedSegments(shard));
         }
       }
-      CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
-          .thenRun(() -> onLoop(this::read));
+      CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
+          .thenRun(() -> onLoop(this::subscribe));
     });
   }
 
-  private CompletableFuture<?> askStored(ShardFlushState shard) {
+  private CompletableFuture<?> fetchFlushedSegments(ShardFlushState shard) {
     return retry
-        .until(
+        .call(
             "asking what of " + shard.vchannel() + " is stored",
-            FlushRetrier::isGone,
+            FlushRetrier::isCollectionMissing,
             () -> dataCoord.channelRecovery(context(), new FindChannelRecovery(shard.vchannel())))
-        .thenAccept(
-            recovery -> shard.addStored(recovery.segments().stream().map(SegmentMeta::id).toList()))
+        .thenAccept(recovery ->
+            shard.markFlushed(recovery.segments().stream().map(SegmentMeta::id).toList()))
         .exceptionally(e -> {
           // Gone, or not in the catalog yet: nothing of it is stored.
           return null;
         });
   }
 
-  private void read() {
+  private void subscribe() {
     if (stopped) {
       return;
     }
-    TailCursor opened = tail.cursor(null, next, loop, new Reader());
+    TailCursor opened = tail.openCursor(null, next, loop, new TailListener());
     cursor = opened;
     timer = timers.every(config.checkpointInterval(), loop, this::onTimer);
     opened.wake();
   }
 
   /// The first position that is still needed after a crash.
-  public MessageId needed() {
-    return needed;
+  public MessageId retentionPosition() {
+    return retentionPosition;
   }
 
   /// Stops; what is not stored is done again by the next owner. Completes when nothing runs any
@@ -237,7 +237,7 @@ public final class Flusher {
       cursor.cancel();
     }
     if (gauge != null) {
-      metrics.unwatch(gauge);
+      metrics.removeGauge(gauge);
       gauge = null;
     }
     shards.values().forEach(ShardFlushState::discard);
@@ -252,13 +252,14 @@ public final class Flusher {
   }
 
   /// Feeds the flusher; delivers nothing while units are pending.
-  private final class Reader implements UnitListener {
+  private final class TailListener implements UnitListener {
     @Override
     public void onUnits(List<WalUnit> units, HybridTs tick, MessageId position) {
       for (WalUnit unit : units) {
         int count = unit.messages().size();
         for (int i = 0; i < count; i++) {
-          pending.add(new Item(unit.messages().get(i), unit.ids().get(i), unit, i == count - 1));
+          pending.add(
+              new PendingMessage(unit.messages().get(i), unit.ids().get(i), unit, i == count - 1));
         }
       }
       pendingTick = tick;
@@ -266,7 +267,7 @@ public final class Flusher {
       if (cursor != null) {
         cursor.pause();
       }
-      proceed();
+      processPending();
     }
 
     @Override
@@ -277,36 +278,37 @@ public final class Flusher {
     }
   }
 
-  private void proceed() {
-    while (!busy && !stopped) {
-      Item item = pending.poll();
+  private void processPending() {
+    while (!suspended && !stopped) {
+      PendingMessage item = pending.poll();
       if (item == null) {
         break;
       }
       if (item.last()) {
         // Before the message is taken: a point saved on its account includes it.
         next = item.unit().last().next();
-        seen = item.unit().tick();
+        consumedTick = item.unit().tick();
       }
-      CompletableFuture<?> work = take(item);
+      CompletableFuture<?> work = process(item);
       if (work != null) {
-        await(item.message().body() instanceof Message.Flush ? withFollowing(work) : work);
+        suspendUntil(
+            item.message().body() instanceof Message.Flush ? withConsecutiveFlushes(work) : work);
       }
     }
-    if (busy || stopped) {
+    if (suspended || stopped) {
       return;
     }
     next = pendingNext.isAfter(next) ? pendingNext : next;
-    seen = HybridTs.max(seen, pendingTick);
+    consumedTick = HybridTs.max(consumedTick, pendingTick);
     refreshNeeded();
     if (timerDue) {
       timerDue = false;
       due.clear();
-      await(periodic());
+      suspendUntil(runPeriodicFlush());
       return;
     }
     if (!due.isEmpty()) {
-      await(saveDue());
+      suspendUntil(saveDue());
       return;
     }
     if (cursor != null) {
@@ -315,15 +317,17 @@ public final class Flusher {
   }
 
   /// Segments that are sealed one behind the other are stored side by side.
-  private CompletableFuture<?> withFollowing(CompletableFuture<?> first) {
+  private CompletableFuture<?> withConsecutiveFlushes(CompletableFuture<?> first) {
     List<CompletableFuture<?>> all = new ArrayList<>(List.of(first));
-    for (Item item = pending.peek();
-        item != null && item.message().body() instanceof Message.Flush && all.size() < MAX_PARALLEL;
+    for (PendingMessage item = pending.peek();
+        item != null
+            && item.message().body() instanceof Message.Flush
+            && all.size() < MAX_PARALLEL_UPLOADS;
         item = pending.peek()) {
       pending.poll();
       next = item.unit().last().next();
-      seen = item.unit().tick();
-      CompletableFuture<?> work = take(item);
+      consumedTick = item.unit().tick();
+      CompletableFuture<?> work = process(item);
       if (work != null) {
         all.add(work);
       }
@@ -338,7 +342,7 @@ public final class Flusher {
     if (memory.tryCache(bytes)) {
       return bytes;
     }
-    for (Item item : pending) {
+    for (PendingMessage item : pending) {
       MessageId from = item.unit().first();
       boolean isData =
           item.message().body() instanceof Message.Insert
@@ -354,22 +358,22 @@ public final class Flusher {
     return 0;
   }
 
-  private void await(CompletableFuture<?> work) {
-    busy = true;
+  private void suspendUntil(CompletableFuture<?> work) {
+    suspended = true;
     cachedBytes = cachePending();
     work.whenComplete((_, failure) ->
         onLoop(() -> {
-          busy = false;
+          suspended = false;
           uncachePending();
           if (failure == null) {
-            proceed();
+            processPending();
           } else if (!stopped) {
-            giveUp(failure);
+            onFailure(failure);
           }
         }));
   }
 
-  private void giveUp(Throwable failure) {
+  private void onFailure(Throwable failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     if (cause instanceof DbException e && e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE) {
       LOG.atWarn().addKeyValue("pchannel", pchannel()).log("flusher stops: {}", e.getMessage());
@@ -384,19 +388,19 @@ public final class Flusher {
     if (cursor != null) {
       cursor.wake(); // The tail wakes it for a seal or a large amount only.
     }
-    if (!busy && pending.isEmpty()) {
-      proceed();
+    if (!suspended && pending.isEmpty()) {
+      processPending();
     }
   }
 
   /// Old deletes are stored, checkpoints that moved are reported.
-  private CompletableFuture<?> periodic() {
+  private CompletableFuture<?> runPeriodicFlush() {
     CompletableFuture<?> chain = CompletableFuture.completedFuture(null);
     long oldestMs = clock.wallMs() - config.deltaMaxAge().toMillis();
     for (ShardFlushState shard : List.copyOf(shards.values())) {
       DeltaBuffer deltas = shard.deltas();
       if (!deltas.isEmpty() && deltas.firstTick().physicalMs() <= oldestMs) {
-        chain = then(chain, () -> storeDeltas(shard));
+        chain = then(chain, () -> flushDeltas(shard));
       }
     }
     return then(chain, () -> savePoints(List.copyOf(shards.values())));
@@ -440,7 +444,7 @@ public final class Flusher {
     return result;
   }
 
-  private @Nullable CompletableFuture<?> take(Item item) {
+  private @Nullable CompletableFuture<?> process(PendingMessage item) {
     if (!item.message().header().wantsAck()) {
       return store(item);
     }
@@ -450,18 +454,18 @@ public final class Flusher {
         work == null ? CompletableFuture.completedFuture(null) : work,
         () ->
             retry
-                .until(
+                .call(
                     "acknowledging a " + item.message().type() + " on " + item.message().vchannel(),
                     _ -> false,
                     () -> broadcasts.ack(context(), new AckCopy(item.message(), item.id())))
                 .thenRun(() -> acknowledging = null));
   }
 
-  private @Nullable CompletableFuture<?> store(Item item) {
+  private @Nullable CompletableFuture<?> store(PendingMessage item) {
     WalMessage message = item.message();
     VChannel vchannel = message.vchannel();
     if (message.body() instanceof Message.FlushAll) {
-      return storeAllDeltas();
+      return flushAllDeltas();
     }
     if (vchannel.isControlChannel()) {
       return null;
@@ -484,29 +488,29 @@ public final class Flusher {
   }
 
   /// The segments were sealed by messages before this one.
-  private CompletableFuture<?> storeAllDeltas() {
+  private CompletableFuture<?> flushAllDeltas() {
     due.addAll(shards.keySet());
     return CompletableFuture.allOf(
-        shards.values().stream().map(this::storeDeltas).toArray(CompletableFuture[]::new));
+        shards.values().stream().map(this::flushDeltas).toArray(CompletableFuture[]::new));
   }
 
-  private @Nullable CompletableFuture<?> store(ShardFlushState shard, Item item) {
+  private @Nullable CompletableFuture<?> store(ShardFlushState shard, PendingMessage item) {
     WalUnit unit = item.unit();
     switch (item.message().body()) {
       case Message.Insert insert -> {
         CompletableFuture<?> buffered = buffer(shard, insert, unit);
-        return buffered.isDone() ? storeFullDeltas(shard, item) : buffered;
+        return buffered.isDone() ? flushDeltasIfFull(shard, item) : buffered;
       }
       case Message.Delete delete -> {
         shard.delete(delete, unit.tick(), unit.first());
-        return storeFullDeltas(shard, item);
+        return flushDeltasIfFull(shard, item);
       }
       case Message.Flush flush -> {
         return flushSegment(shard, flush.segmentId());
       }
       case Message.ManualFlush _ -> {
         due.add(shard.vchannel());
-        return storeDeltas(shard);
+        return flushDeltas(shard);
       }
       case Message.AlterCollection alter -> shard.alter(item.id(), alter.after());
       case Message.DropPartition drop -> shard.dropPartition(drop.partitionId());
@@ -516,7 +520,7 @@ public final class Flusher {
       }
       case Message.DropCollection _ -> {
         shard.discard();
-        tail.dropSeen(shard.vchannel());
+        tail.clearDropped(shard.vchannel());
         shards.remove(shard.vchannel());
         dropped.add(shard.vchannel());
         due.add(shard.vchannel());
@@ -527,32 +531,33 @@ public final class Flusher {
   }
 
   /// Not within a unit: all its deletes have one tick, by which those that are stored are known.
-  private @Nullable CompletableFuture<?> storeFullDeltas(ShardFlushState shard, Item item) {
+  private @Nullable CompletableFuture<?> flushDeltasIfFull(
+      ShardFlushState shard, PendingMessage item) {
     boolean full =
         shard.deltas().entries() >= config.deltaMaxRows()
             || shard.deltas().bytes() >= config.deltaMaxBytes();
     if (!item.last()) {
       return null;
     }
-    return full ? storeDeltas(shard) : storeDeltasForMemory();
+    return full ? flushDeltas(shard) : flushDeltasUnderMemoryPressure();
   }
 
   /// Flushes the largest delete buffer if the node holds too many deletes and this channel has a
   /// noticeable share of them.
-  private @Nullable CompletableFuture<?> storeDeltasForMemory() {
+  private @Nullable CompletableFuture<?> flushDeltasUnderMemoryPressure() {
     ToLongFunction<ShardFlushState> size = shard -> shard.deltas().bytes();
     if (memory.deletes().bytes() <= memory.maxDeleteBytes()
         || shards.values().stream().mapToLong(size).sum() <= memory.maxDeleteBytes() / 16) {
       return null;
     }
-    return storeDeltas(Collections.max(shards.values(), Comparator.comparingLong(size)));
+    return flushDeltas(Collections.max(shards.values(), Comparator.comparingLong(size)));
   }
 
   /// Completes at once, unless memory and disk are both full.
   private CompletableFuture<?> buffer(ShardFlushState shard, Message.Insert insert, WalUnit unit) {
-    return obsoleteIsFine(
+    return ignoreIfDropped(
         shard,
-        retry.until(
+        retry.call(
             "buffering rows",
             _ -> tail.isDropped(shard.vchannel()),
             () -> {
@@ -569,9 +574,9 @@ public final class Flusher {
       return null; // Stored before, or it never got a row.
     }
     return then(
-        obsoleteIsFine(shard, store(shard, buffer, clock.nanoTime(), 0)),
+        ignoreIfDropped(shard, store(shard, buffer, clock.nanoTime(), 0)),
         () -> {
-          shard.forget(buffer);
+          shard.release(buffer);
           due.add(shard.vchannel());
           return CompletableFuture.completedFuture(null);
         });
@@ -582,7 +587,7 @@ public final class Flusher {
   private CompletableFuture<?> store(
       ShardFlushState shard, SegmentBuffer buffer, long startedNanos, int lost) {
     return retry
-        .until(
+        .call(
             "storing segment " + buffer.id(),
             _ -> tail.isDropped(shard.vchannel()),
             () ->
@@ -592,7 +597,7 @@ public final class Flusher {
         .thenCompose(meta ->
             orAgain(
                 retry
-                    .until(
+                    .call(
                         "reporting segment " + buffer.id(),
                         Flusher::isFinal,
                         () -> dataCoord.reportFlushed(context(), meta))
@@ -601,7 +606,7 @@ public final class Flusher {
   }
 
   private void flushed(SegmentMeta meta, long startedNanos) {
-    metrics.flushed(meta.stats().rows(), meta.stats().sizeBytes());
+    metrics.recordSegmentFlush(meta.stats().rows(), meta.stats().sizeBytes());
     LOG.atInfo()
         .addKeyValue("vchannel", meta.place().vchannel())
         .addKeyValue("segment", meta.id())
@@ -611,7 +616,7 @@ public final class Flusher {
         .log("segment stored");
   }
 
-  private CompletableFuture<?> storeDeltas(ShardFlushState shard) {
+  private CompletableFuture<?> flushDeltas(ShardFlushState shard) {
     DeltaBuffer deltas = shard.deltas();
     if (deltas.isEmpty()) {
       return CompletableFuture.completedFuture(null);
@@ -621,10 +626,10 @@ public final class Flusher {
       stored = then(stored, () -> store(shard, part));
     }
     return then(
-        obsoleteIsFine(shard, stored),
+        ignoreIfDropped(shard, stored),
         () -> {
-          metrics.stored(deltas.entries());
-          shard.deltasStored(deltas);
+          metrics.recordDeltaFlush(deltas.entries());
+          shard.markDeltasFlushed(deltas);
           return CompletableFuture.completedFuture(null);
         });
   }
@@ -632,9 +637,9 @@ public final class Flusher {
   /// Stores and reports deletes, again when the coordinator has removed the file as nobody's.
   private CompletableFuture<?> store(ShardFlushState shard, DeltaBuffer deltas) {
     return retry
-        .until("an id for a delta log", _ -> false, () -> tso.allocId(context(), new AllocId(1)))
+        .call("an id for a delta log", _ -> false, () -> tso.allocId(context(), new AllocId(1)))
         .thenCompose(range ->
-            retry.until(
+            retry.call(
                 "storing deletes of " + shard.vchannel(),
                 _ -> tail.isDropped(shard.vchannel()),
                 () ->
@@ -646,7 +651,7 @@ public final class Flusher {
                             () -> files.write(shard, deltas, range.first()))))
         .thenCompose(meta ->
             orAgain(
-                retry.until(
+                retry.call(
                     "reporting deletes of " + shard.vchannel(),
                     Flusher::isFinal,
                     () -> dataCoord.reportDelta(context(), meta)),
@@ -672,7 +677,7 @@ public final class Flusher {
       if (shard.start().isAfter(next)) {
         continue; // Nothing of it has been read yet.
       }
-      FlushPoint point = shard.point(next, seen);
+      FlushPoint point = shard.flushPoint(next, consumedTick);
       if (!shard.isSaved(point)) {
         moved.add(point);
         reports.add(report(point, shard.truncatedTo()));
@@ -686,9 +691,9 @@ public final class Flusher {
   /// True when the coordinator knows the point; false when it does not know the collection (yet).
   private CompletableFuture<Boolean> report(FlushPoint point, HybridTs truncatedTo) {
     return retry
-        .until(
+        .call(
             "reporting the checkpoint of " + point.vchannel(),
-            FlushRetrier::isGone,
+            FlushRetrier::isCollectionMissing,
             () ->
                 dataCoord.reportCheckpoint(
                     context(),
@@ -709,7 +714,7 @@ public final class Flusher {
       return CompletableFuture.completedFuture(null);
     }
     return then(
-        retry.until(
+        retry.call(
             "saving flush points",
             e -> e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE,
             () -> store.saveFlushPoints(known, gone)),
@@ -717,7 +722,7 @@ public final class Flusher {
           for (FlushPoint point : known) {
             ShardFlushState shard = shards.get(point.vchannel());
             if (shard != null) {
-              shard.saved(point);
+              shard.markSaved(point);
             }
           }
           dropped.removeAll(gone);
@@ -729,22 +734,22 @@ public final class Flusher {
   private void refreshNeeded() {
     MessageId least = acknowledging == null ? next : acknowledging;
     for (ShardFlushState shard : shards.values()) {
-      least = least(least, shard.savedPosition());
+      least = min(least, shard.savedPosition());
     }
-    needed = least;
+    retentionPosition = least;
   }
 
   /// The same report would be refused again: the collection is gone, or the files are.
   private static boolean isFinal(DbException e) {
-    return FlushRetrier.isGone(e) || e.code() == ErrorCode.IO_KEY_NOT_FOUND;
+    return FlushRetrier.isCollectionMissing(e) || e.code() == ErrorCode.IO_KEY_NOT_FOUND;
   }
 
-  private CompletableFuture<?> obsoleteIsFine(ShardFlushState shard, CompletableFuture<?> work) {
+  private CompletableFuture<?> ignoreIfDropped(ShardFlushState shard, CompletableFuture<?> work) {
     return work.handle((value, failure) -> {
       Throwable cause = failure == null ? null : Futures.unwrap(failure);
       if (cause == null
           || (cause instanceof DbException e
-              && (FlushRetrier.isGone(e) || tail.isDropped(shard.vchannel())))) {
+              && (FlushRetrier.isCollectionMissing(e) || tail.isDropped(shard.vchannel())))) {
         return value;
       }
       throw new CompletionException(cause);
@@ -763,7 +768,7 @@ public final class Flusher {
     }
   }
 
-  private static MessageId least(MessageId a, MessageId b) {
+  private static MessageId min(MessageId a, MessageId b) {
     return a.isAfter(b) ? b : a;
   }
 }

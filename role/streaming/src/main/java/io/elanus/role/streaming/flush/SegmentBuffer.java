@@ -18,7 +18,7 @@ final class SegmentBuffer implements AutoCloseable {
   private final PartitionId partition;
   private final WalMemory memory;
   private final OffHeapRows content;
-  private MessageId first = MessageId.NONE;
+  private MessageId firstPosition = MessageId.NONE;
   private HybridTs firstTick = HybridTs.ZERO;
   private long bytes;
   private int rows;
@@ -40,8 +40,8 @@ final class SegmentBuffer implements AutoCloseable {
 
   /// Adds an insert whose unit begins at `from` in the log. Can be repeated if it throws.
   void add(Message.Insert insert, HybridTs tick, MessageId from) {
-    if (first.isNone()) {
-      first = from;
+    if (firstPosition.isNone()) {
+      firstPosition = from;
       firstTick = tick;
     }
     content.add(insert.rows(), tick);
@@ -51,8 +51,8 @@ final class SegmentBuffer implements AutoCloseable {
   }
 
   /// Where its first row lies; NONE when it has none.
-  MessageId first() {
-    return first;
+  MessageId firstPosition() {
+    return firstPosition;
   }
 
   HybridTs firstTick() {

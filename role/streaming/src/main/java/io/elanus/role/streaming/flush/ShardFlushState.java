@@ -29,7 +29,7 @@ final class ShardFlushState {
   private final TreeMap<SegmentId, SegmentBuffer> buffers = new TreeMap<>();
 
   /// Segments stored, with the position of their first row (NONE when not known: kept for good).
-  private final TreeMap<SegmentId, MessageId> stored = new TreeMap<>();
+  private final TreeMap<SegmentId, MessageId> flushedSegments = new TreeMap<>();
 
   private DeltaBuffer deltas = new DeltaBuffer();
   private HybridTs deltaTick;
@@ -55,7 +55,7 @@ final class ShardFlushState {
     this.memory = memory;
     this.deltaTick = ahead.deltaTick();
     versions.add(new Version(MessageId.NONE, collection));
-    ahead.segments().forEach(id -> stored.put(id, MessageId.NONE));
+    ahead.segments().forEach(id -> flushedSegments.put(id, MessageId.NONE));
   }
 
   /// A VChannel that begins with its CreateCollection message at `id`.
@@ -96,12 +96,12 @@ final class ShardFlushState {
   }
 
   /// The coordinator has these already.
-  void addStored(Collection<SegmentId> ids) {
-    ids.forEach(id -> stored.putIfAbsent(id, MessageId.NONE));
+  void markFlushed(Collection<SegmentId> ids) {
+    ids.forEach(id -> flushedSegments.putIfAbsent(id, MessageId.NONE));
   }
 
   void insert(Message.Insert insert, HybridTs tick, MessageId from) {
-    if (!stored.containsKey(insert.segmentId())) {
+    if (!flushedSegments.containsKey(insert.segmentId())) {
       buffers
           .computeIfAbsent(
               insert.segmentId(), id -> new SegmentBuffer(id, insert.partitionId(), memory))
@@ -126,16 +126,16 @@ final class ShardFlushState {
   }
 
   /// The segment's rows are stored, or not wanted any more.
-  void forget(SegmentBuffer buffer) {
+  void release(SegmentBuffer buffer) {
     buffer.close();
     buffers.remove(buffer.id());
-    stored.put(buffer.id(), buffer.first());
+    flushedSegments.put(buffer.id(), buffer.firstPosition());
   }
 
   void dropPartition(PartitionId partition) {
     for (SegmentBuffer buffer : List.copyOf(buffers.values())) {
       if (buffer.partition().equals(partition)) {
-        forget(buffer);
+        release(buffer);
       }
     }
   }
@@ -153,7 +153,7 @@ final class ShardFlushState {
 
   void discard() {
     for (SegmentBuffer buffer : List.copyOf(buffers.values())) {
-      forget(buffer);
+      release(buffer);
     }
     clearDeltas();
   }
@@ -163,7 +163,7 @@ final class ShardFlushState {
   }
 
   /// All deletes up to those of `written` are stored.
-  void deltasStored(DeltaBuffer written) {
+  void markDeltasFlushed(DeltaBuffer written) {
     deltaTick = HybridTs.max(deltaTick, written.lastTick());
     clearDeltas();
   }
@@ -173,27 +173,28 @@ final class ShardFlushState {
     deltas = new DeltaBuffer();
   }
 
-  /// The flush point when everything before `next` was seen, and `seen` is the last tick before it.
-  FlushPoint point(MessageId next, HybridTs seen) {
+  /// The flush point when everything before `next` was seen, and `consumedTick` is the last tick
+  /// before it.
+  FlushPoint flushPoint(MessageId next, HybridTs consumedTick) {
     MessageId position = next;
     HybridTs oldest = HybridTs.MAX;
     for (SegmentBuffer buffer : buffers.values()) {
-      position = least(position, buffer.first());
+      position = min(position, buffer.firstPosition());
       oldest = HybridTs.min(oldest, buffer.firstTick());
     }
     if (!deltas.isEmpty()) {
-      position = least(position, deltas.first());
+      position = min(position, deltas.firstPosition());
       oldest = HybridTs.min(oldest, deltas.firstTick());
     }
-    boolean nothingLeft = position.equals(next);
-    HybridTs tick = HybridTs.max(savedTick, nothingLeft ? seen : oldest.plus(-1));
+    boolean fullyFlushed = position.equals(next);
+    HybridTs tick = HybridTs.max(savedTick, fullyFlushed ? consumedTick : oldest.plus(-1));
     TreeSet<SegmentId> ahead = new TreeSet<>();
-    for (var entry : stored.entrySet()) {
+    for (var entry : flushedSegments.entrySet()) {
       if (entry.getValue().isNone() || !position.isAfter(entry.getValue())) {
         ahead.add(entry.getKey());
       }
     }
-    if (nothingLeft) {
+    if (fullyFlushed) {
       ahead.clear();
     }
     return new FlushPoint(
@@ -214,16 +215,16 @@ final class ShardFlushState {
     return found;
   }
 
-  private static MessageId least(MessageId a, MessageId b) {
+  private static MessageId min(MessageId a, MessageId b) {
     return a.isAfter(b) ? b : a;
   }
 
   /// `point` is durable here and known to the coordinator.
-  void saved(FlushPoint point) {
+  void markSaved(FlushPoint point) {
     saved = point.position();
     savedTick = point.tick();
     reported = true;
-    stored.keySet().retainAll(new TreeSet<>(point.ahead().segments()));
+    flushedSegments.keySet().retainAll(new TreeSet<>(point.ahead().segments()));
     while (versions.size() > 1 && saved.isAfter(versions.get(1).position())) {
       versions.removeFirst();
     }

@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 final class AppendBatch {
   private final List<WalMessage> records = new ArrayList<>();
   private final List<ByteBuffer> encoded = new ArrayList<>();
-  private final List<Unit> spans = new ArrayList<>();
-  private final List<Waiting> waiting = new ArrayList<>();
+  private final List<UnitRange> unitRanges = new ArrayList<>();
+  private final List<Caller> callers = new ArrayList<>();
   private final TreeSet<VChannel> exclusive = new TreeSet<>();
   private long bytes;
   private boolean barrier;
@@ -39,15 +39,15 @@ final class AppendBatch {
   private @Nullable Throwable failure;
 
   /// Records `[from, to)` that become visible together.
-  private record Unit(int from, int to, boolean txn) {}
+  private record UnitRange(int from, int to, boolean txn) {}
 
   /// A caller, the records `[from, to)` that carry its messages, and the write in its trace.
-  private record Waiting(PendingAppend append, int from, int to, HybridTs tick, Span writing) {}
+  private record Caller(PendingAppend append, int from, int to, HybridTs tick, Span span) {}
 
-  void addRecord(WalMessage message, ByteBuffer bytesOfIt) {
+  void addRecord(WalMessage message, ByteBuffer serialized) {
     records.add(message);
-    encoded.add(bytesOfIt);
-    bytes += bytesOfIt.remaining();
+    encoded.add(serialized);
+    bytes += serialized.remaining();
     lastTick = message.timeTick();
   }
 
@@ -55,14 +55,14 @@ final class AppendBatch {
     return records.size();
   }
 
-  void addSpan(int from, int to, boolean txn) {
-    spans.add(new Unit(from, to, txn));
+  void addUnit(int from, int to, boolean txn) {
+    unitRanges.add(new UnitRange(from, to, txn));
   }
 
-  void addWaiting(PendingAppend append, int from, int to, HybridTs tick) {
-    Span writing =
+  void addCaller(PendingAppend append, int from, int to, HybridTs tick) {
+    Span span =
         append.context().span().child("wal.appendimpl").with("message.timetick", tick.value());
-    waiting.add(new Waiting(append, from, to, tick, writing));
+    callers.add(new Caller(append, from, to, tick, span));
   }
 
   /// The batch changes more than rows: none that relies on it may be in flight before it is
@@ -122,7 +122,7 @@ final class AppendBatch {
   }
 
   List<PendingAppend> appends() {
-    return waiting.stream().map(Waiting::append).toList();
+    return callers.stream().map(Caller::append).toList();
   }
 
   void succeed(List<MessageId> positions) {
@@ -133,13 +133,13 @@ final class AppendBatch {
         records.size());
     ids = positions;
     done = true;
-    waiting.forEach(each -> each.writing.end());
+    callers.forEach(caller -> caller.span.end());
   }
 
   void fail(Throwable cause) {
     failure = cause;
     done = true;
-    waiting.forEach(each -> each.writing.failed(cause).end());
+    callers.forEach(caller -> caller.span.failed(cause).end());
   }
 
   boolean isDone() {
@@ -164,36 +164,36 @@ final class AppendBatch {
 
   /// The durable units, in order.
   List<WalUnit> units() {
-    List<MessageId> at = positions();
-    List<WalUnit> units = new ArrayList<>(spans.size());
-    for (Unit span : spans) {
-      if (!span.txn) {
-        units.add(WalUnit.of(records.get(span.from), at.get(span.from)));
+    List<MessageId> recordIds = positions();
+    List<WalUnit> units = new ArrayList<>(unitRanges.size());
+    for (UnitRange range : unitRanges) {
+      if (!range.txn) {
+        units.add(WalUnit.of(records.get(range.from), recordIds.get(range.from)));
         continue;
       }
-      int commit = span.to - 1;
+      int commit = range.to - 1;
       units.add(
           TxnAssembler.unit(
-              records.subList(span.from + 1, commit),
-              at.subList(span.from + 1, commit),
+              records.subList(range.from + 1, commit),
+              recordIds.subList(range.from + 1, commit),
               records.get(commit).timeTick(),
-              at.get(span.from),
-              at.get(commit)));
+              recordIds.get(range.from),
+              recordIds.get(commit)));
     }
     return units;
   }
 
   /// Completes every caller with its results.
-  void answer() {
-    List<MessageId> at = positions();
-    for (Waiting each : waiting) {
-      List<AppendResult> results = new ArrayList<>(each.to - each.from);
-      for (int i = each.from; i < each.to; i++) {
+  void completeCallers() {
+    List<MessageId> recordIds = positions();
+    for (Caller caller : callers) {
+      List<AppendResult> results = new ArrayList<>(caller.to - caller.from);
+      for (int i = caller.from; i < caller.to; i++) {
         WalMessage record = records.get(i);
-        HybridTs tick = each.append.isTxn() ? each.tick : record.timeTick();
-        results.add(new AppendResult(record.vchannel(), at.get(i), tick, sealedBy(record)));
+        HybridTs tick = caller.append.isTxn() ? caller.tick : record.timeTick();
+        results.add(new AppendResult(record.vchannel(), recordIds.get(i), tick, sealedBy(record)));
       }
-      each.append.reply().complete(new AppendReply(List.copyOf(results)));
+      caller.append.reply().complete(new AppendReply(List.copyOf(results)));
     }
   }
 

@@ -27,7 +27,7 @@ final class AppendQueue {
   @Nullable DbException offer(PendingAppend append) {
     int queued = count.incrementAndGet();
     if (queued > maxCount) {
-      answered();
+      release();
       return DbException.of(
           ErrorCode.TOO_MANY_REQUESTS,
           "append to " + append.vchannel() + ": " + (queued - 1) + " appends are waiting");
@@ -37,7 +37,7 @@ final class AppendQueue {
   }
 
   /// To be called once for each append that was taken, when it has been answered.
-  void answered() {
+  void release() {
     count.decrementAndGet();
   }
 
@@ -72,10 +72,10 @@ final class AppendQueue {
   }
 
   /// Hands out what no pump will see any more, because the loop is closed.
-  void drainInbox(Consumer<PendingAppend> refuse) {
+  void drainInbox(Consumer<PendingAppend> reject) {
     for (PendingAppend next = inbox.poll(); next != null; next = inbox.poll()) {
-      answered();
-      refuse.accept(next);
+      release();
+      reject.accept(next);
     }
   }
 

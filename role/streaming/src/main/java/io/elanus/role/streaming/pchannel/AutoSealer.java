@@ -23,7 +23,7 @@ final class AutoSealer {
   private final SegmentAssigner assigner;
   private final GrowingBudget growing;
   private final Clock clock;
-  private long sharedBytes;
+  private long reportedBytes;
   private long appendedBytes;
 
   AutoSealer(SequencerDeps.Sealing sealing, Clock clock) {
@@ -33,40 +33,40 @@ final class AutoSealer {
   }
 
   /// Tells the node how much of `confirmed` grows.
-  void share(ChannelState confirmed) {
-    share(confirmed.growingBytes());
+  void reportUsage(ChannelState confirmed) {
+    reportUsage(confirmed.growingBytes());
   }
 
   /// The channel is closed: nothing of it grows here any more.
-  void leave() {
-    share(0);
+  void releaseUsage() {
+    reportUsage(0);
   }
 
-  private void share(long bytes) {
-    growing.change(bytes - sharedBytes);
-    sharedBytes = bytes;
+  private void reportUsage(long bytes) {
+    growing.add(bytes - reportedBytes);
+    reportedBytes = bytes;
     appendedBytes = 0;
   }
 
   /// Counts an append; true when segments should be sealed because of it.
-  boolean appended(long bytes, ChannelState confirmed) {
+  boolean recordAppend(long bytes, ChannelState confirmed) {
     appendedBytes += bytes;
-    if (appendedBytes < growing.partBytes()) {
+    if (appendedBytes < growing.granularityBytes()) {
       return false;
     }
-    share(confirmed);
+    reportUsage(confirmed);
     return growing.isExceeded();
   }
 
   /// Segments to seal now.
-  List<GrowingSegmentState> due(ChannelState working) {
+  List<GrowingSegmentState> segmentsToSeal(ChannelState working) {
     TreeMap<SegmentId, GrowingSegmentState> chosen = new TreeMap<>();
-    for (GrowingSegmentState segment : assigner.forMemory(working, growing)) {
+    for (GrowingSegmentState segment : assigner.findLargestOverBudget(working, growing)) {
       chosen.put(segment.id(), segment);
     }
     for (ShardState shard : working.shards()) {
       for (GrowingSegmentState segment :
-          assigner.stale(shard, clock.wallMs(), working.channelBytes())) {
+          assigner.findStale(shard, clock.wallMs(), working.channelBytes())) {
         chosen.put(segment.id(), segment);
       }
     }
@@ -75,13 +75,13 @@ final class AutoSealer {
 
   /// Stamps as many of them as there are ticks for.
   void stamp(BatchStamper stamper, ChannelState working) {
-    List<GrowingSegmentState> chosen = due(working);
+    List<GrowingSegmentState> chosen = segmentsToSeal(working);
     for (ShardState shard : new ArrayList<>(working.shards())) {
-      List<Message> flushes = assigner.flushes(shard, chosen);
+      List<Message> flushes = assigner.seal(shard, chosen);
       if (flushes.size() > stamper.ticksLeft()) {
         return; // The next check seals the rest.
       }
-      stamper.stampSelfMade(shard.vchannel(), flushes);
+      stamper.stampSystemMessages(shard.vchannel(), flushes);
     }
   }
 }

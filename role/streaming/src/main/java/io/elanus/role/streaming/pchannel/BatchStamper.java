@@ -35,7 +35,7 @@ final class BatchStamper {
   private final MessageId lastConfirmed;
   private final AppendBatch batch = new AppendBatch();
   private HybridTs next;
-  private int left;
+  private int ticksLeft;
 
   BatchStamper(
       ChannelState working,
@@ -50,7 +50,7 @@ final class BatchStamper {
     this.ids = ids;
     this.lastConfirmed = lastConfirmed;
     this.next = range.first();
-    this.left = range.count();
+    this.ticksLeft = range.count();
   }
 
   AppendBatch batch() {
@@ -58,17 +58,17 @@ final class BatchStamper {
   }
 
   int ticksLeft() {
-    return left;
+    return ticksLeft;
   }
 
   /// Ticks that stamping `append` may take at most.
-  static int ticksFor(PendingAppend append, ChannelState state) {
+  static int maxTicksFor(PendingAppend append, ChannelState state) {
     int messages = append.request().messages().size();
     ShardState shard = state.shard(append.vchannel());
     int growing = 0;
     for (WalMessage message : append.request().messages()) {
       if (message.body() instanceof Message.FlushAll) {
-        growing = state.shards().stream().mapToInt(each -> each.growing().size()).sum();
+        growing = state.shards().stream().mapToInt(other -> other.growing().size()).sum();
       }
       boolean seals =
           message.body() instanceof Message.ManualFlush
@@ -80,7 +80,7 @@ final class BatchStamper {
 
   int segmentsFor(PendingAppend append) {
     ShardState shard = working.shard(append.vchannel());
-    return shard == null ? 0 : assigner.newSegments(shard, append.bodies());
+    return shard == null ? 0 : assigner.countNewSegments(shard, append.bodies());
   }
 
   /// Stamps one append that has passed its checks.
@@ -89,8 +89,8 @@ final class BatchStamper {
         append.vchannel().isControlChannel() ? null : working.shard(append.vchannel());
     if (shard == null) {
       if (append.bodies().stream().anyMatch(body -> body instanceof Message.FlushAll)) {
-        for (ShardState each : List.copyOf(working.shards())) {
-          stampSelfMade(each.vchannel(), assigner.all(each));
+        for (ShardState other : List.copyOf(working.shards())) {
+          stampSystemMessages(other.vchannel(), assigner.sealAll(other));
         }
       }
       stampMessages(append, append.bodies());
@@ -98,9 +98,9 @@ final class BatchStamper {
     }
     if (append.isTxn() || isData(append)) {
       SegmentAssigner.Assigned assigned = assigner.assign(shard, append.bodies(), ids::take);
-      stampSelfMade(append.vchannel(), assigned.before());
+      stampSystemMessages(append.vchannel(), assigned.creates());
       stampMessages(append, assigned.bodies());
-      stampSelfMade(append.vchannel(), assigner.full(shard, assigned.bodies()));
+      stampSystemMessages(append.vchannel(), assigner.sealFull(shard, assigned.bodies()));
       return;
     }
     List<Message> bodies = new ArrayList<>();
@@ -118,25 +118,25 @@ final class BatchStamper {
   private Message sealFirst(VChannel vchannel, ShardState shard, Message body) {
     if (body instanceof Message.ManualFlush flush) {
       Message.ManualFlush filled =
-          new Message.ManualFlush(flush.collectionId(), SegmentAssigner.withRows(shard));
-      stampSelfMade(vchannel, assigner.all(shard));
+          new Message.ManualFlush(flush.collectionId(), SegmentAssigner.nonEmptySegmentIds(shard));
+      stampSystemMessages(vchannel, assigner.sealAll(shard));
       return filled;
     }
     if (body instanceof Message.AlterCollection alter && alter.schemaChanged()) {
-      stampSelfMade(vchannel, assigner.all(shard));
+      stampSystemMessages(vchannel, assigner.sealAll(shard));
     }
     return body;
   }
 
   /// Stamps CreateSegment or Flush bodies on their own account.
-  void stampSelfMade(VChannel vchannel, List<Message> bodies) {
+  void stampSystemMessages(VChannel vchannel, List<Message> bodies) {
     for (Message body : bodies) {
-      int at = batch.size();
-      HybridTs tick = take();
+      int index = batch.size();
+      HybridTs tick = nextTick();
       add(new WalMessage(MessageHeader.of(vchannel).stamped(tick, lastConfirmed), body));
-      batch.addSpan(at, at + 1, false);
+      batch.addUnit(index, index + 1, false);
       batch.markBarrier();
-      working.apply(WalUnit.of(batch.records().get(at), MessageId.NONE));
+      working.apply(WalUnit.of(batch.records().get(index), MessageId.NONE));
     }
   }
 
@@ -148,12 +148,12 @@ final class BatchStamper {
     int from = batch.size();
     List<WalMessage> messages = append.request().messages();
     for (int i = 0; i < bodies.size(); i++) {
-      WalMessage given = messages.get(i);
-      MessageHeader header = given.header().stamped(take(), lastConfirmed);
-      WalMessage message = given.withBody(bodies.get(i)).withHeader(header);
-      int at = batch.size();
+      WalMessage original = messages.get(i);
+      MessageHeader header = original.header().stamped(nextTick(), lastConfirmed);
+      WalMessage message = original.withBody(bodies.get(i)).withHeader(header);
+      int index = batch.size();
       add(message);
-      batch.addSpan(at, at + 1, false);
+      batch.addUnit(index, index + 1, false);
       switch (message.scope()) {
         case VCHANNEL -> batch.markExclusive(message.vchannel());
         case PCHANNEL -> batch.markExclusive();
@@ -161,12 +161,12 @@ final class BatchStamper {
       }
       working.apply(WalUnit.of(message, MessageId.NONE));
     }
-    batch.addWaiting(append, from, batch.size(), batch.lastTick());
+    batch.addCaller(append, from, batch.size(), batch.lastTick());
   }
 
   private void stampTxn(PendingAppend append, List<Message> bodies) {
     int begin = batch.size();
-    HybridTs beginTick = take();
+    HybridTs beginTick = nextTick();
     long txnId = beginTick.value();
     MessageHeader plain = MessageHeader.of(append.vchannel());
     add(
@@ -175,16 +175,16 @@ final class BatchStamper {
             new Message.BeginTxn(KEEPALIVE_MS)));
     List<WalMessage> messages = append.request().messages();
     for (int i = 0; i < bodies.size(); i++) {
-      MessageHeader header = messages.get(i).header().stamped(take(), lastConfirmed);
+      MessageHeader header = messages.get(i).header().stamped(nextTick(), lastConfirmed);
       add(new WalMessage(header.inTxn(txnId), bodies.get(i)));
     }
     int commit = batch.size();
-    HybridTs commitTick = take();
+    HybridTs commitTick = nextTick();
     add(
         new WalMessage(
             plain.stamped(commitTick, lastConfirmed).inTxn(txnId),
             new Message.CommitTxn(bodies.size())));
-    batch.addSpan(begin, commit + 1, true);
+    batch.addUnit(begin, commit + 1, true);
     List<WalMessage> stamped = batch.records().subList(begin + 1, commit);
     working.apply(
         TxnAssembler.unit(
@@ -193,15 +193,15 @@ final class BatchStamper {
             commitTick,
             MessageId.NONE,
             MessageId.NONE));
-    batch.addWaiting(append, begin + 1, commit, commitTick);
+    batch.addCaller(append, begin + 1, commit, commitTick);
   }
 
-  private HybridTs take() {
-    Invariant.check(left > 0, "ticks of a batch ran out");
+  private HybridTs nextTick() {
+    Invariant.check(ticksLeft > 0, "ticks of a batch ran out");
     HybridTs tick = next;
     ticks.allocate(tick);
     next = tick.plus(1);
-    left--;
+    ticksLeft--;
     return tick;
   }
 
@@ -210,10 +210,10 @@ final class BatchStamper {
         new ByteWriter((int) Math.min(Integer.MAX_VALUE - 64, 128 + PendingAppend.sizeOf(message)));
     MessageCodec.encode(message, out);
     // The given rows may be views of a far larger request, which the tail must not keep alive.
-    WalMessage kept =
+    WalMessage retained =
         message.body() instanceof Message.Insert
             ? message.withBody(MessageCodec.decode(out.buffer(), 0, out.size()).body())
             : message;
-    batch.addRecord(kept, ByteBuffer.wrap(out.buffer(), 0, out.size()));
+    batch.addRecord(retained, ByteBuffer.wrap(out.buffer(), 0, out.size()));
   }
 }

@@ -59,7 +59,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by: its loop; public methods may be called from anywhere.
 public final class PChannelSequencer {
-  private static final int MAILBOX = 1 << 16;
+  private static final int MAILBOX_CAPACITY = 1 << 16;
 
   /// Ticks asked for at once, save for a single append that needs more.
   private static final int MAX_GRANT = 1 << 14;
@@ -72,7 +72,7 @@ public final class PChannelSequencer {
   private final ChannelTail tail;
   private final TsoService tso;
   private final SegmentAssigner assigner;
-  private final AutoSealer seals;
+  private final AutoSealer sealer;
   private final FaultHandler faults;
   private final SequencerMetrics metrics;
   private final Clock clock;
@@ -94,23 +94,23 @@ public final class PChannelSequencer {
   private final TickWatermark ticks;
   private final TickDemand demand = new TickDemand();
   private final WriteConflicts conflicts;
-  private final SegmentIdPool ids;
+  private final SegmentIdPool segmentIds;
   private final ArrayDeque<AppendBatch> inFlight = new ArrayDeque<>();
   private final List<Meter> gauges;
   private final Timers.Cancellable sealTimer;
-  private Timers.@Nullable Cancellable interval;
+  private Timers.@Nullable Cancellable tickTimer;
   private boolean pumping;
   private boolean pumpAgain;
   private boolean confirming;
   private boolean crashed;
   private boolean asking;
   private @Nullable Grant grant;
-  private boolean rework;
+  private boolean workingStale;
   private boolean sealDue;
   private boolean wakeAllDue;
   private long syncedAtNanos;
-  private boolean followedBefore;
-  private long changes;
+  private boolean hadSubscribers;
+  private long version;
 
   /// Ticks from the TSO, and whether they are for appends and for one to publish.
   private record Grant(TimestampRange range, boolean appends, boolean tick) {}
@@ -125,10 +125,10 @@ public final class PChannelSequencer {
     this.faults = services.faults();
     this.metrics = services.metrics();
     this.clock = services.threads().clock();
-    this.seals = new AutoSealer(services.sealing(), clock);
+    this.sealer = new AutoSealer(services.sealing(), clock);
     this.timers = services.threads().timers();
     this.name = "streaming/sequencer/" + log.pchannel();
-    this.loop = services.threads().loop(name, MAILBOX);
+    this.loop = services.threads().loop(name, MAILBOX_CAPACITY);
     this.owner = new ChannelTerm(log.pchannel(), log.term());
     this.queue = new AppendQueue(config.maxQueuedAppends());
     this.txns =
@@ -140,8 +140,8 @@ public final class PChannelSequencer {
         new WriteConflicts(
             confirmed.lastTick(),
             (delay, task) -> timers.after(delay, loop, guarded(() -> runAndPump(task))));
-    this.ids = new SegmentIdPool(tso);
-    this.gauges = metrics.watch(log.pchannel(), ticks);
+    this.segmentIds = new SegmentIdPool(tso);
+    this.gauges = metrics.registerGauges(log.pchannel(), ticks);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }
 
@@ -167,7 +167,7 @@ public final class PChannelSequencer {
     try {
       AppendValidator.checkShape(request);
       Throwable reason = closeReason;
-      DbException rejected = reason != null ? notHere(reason) : queue.offer(append);
+      DbException rejected = reason != null ? notAvailable(reason) : queue.offer(append);
       if (rejected != null) {
         reply.completeExceptionally(rejected);
         return reply;
@@ -182,7 +182,7 @@ public final class PChannelSequencer {
 
   /// See [io.elanus.wire.service.StreamingService#unlockKeys].
   public CompletableFuture<Done> unlockKeys(WriteHeader write) {
-    return onLoop(() -> runAndPump(() -> conflicts.unlock(write)));
+    return callOnLoop(() -> runAndPump(() -> conflicts.unlock(write)));
   }
 
   /// Transactions of several appends.
@@ -191,13 +191,13 @@ public final class PChannelSequencer {
   }
 
   /// See [io.elanus.wire.service.StreamingService#forgetBroadcast].
-  public CompletableFuture<Boolean> forget(BroadcastId id, List<VChannel> vchannels) {
-    return onLoop(() -> {
+  public CompletableFuture<Boolean> forgetBroadcast(BroadcastId id, List<VChannel> vchannels) {
+    return callOnLoop(() -> {
       for (VChannel vchannel : vchannels) {
-        confirmed.forget(id, vchannel);
-        working.forget(id, vchannel);
+        confirmed.forgetBroadcast(id, vchannel);
+        working.forgetBroadcast(id, vchannel);
       }
-      changes++;
+      version++;
       return true;
     });
   }
@@ -211,26 +211,28 @@ public final class PChannelSequencer {
   }
 
   /// Starts the tick interval: to be called when a reader has joined.
-  public void follow() {
-    run(() -> {
-      if (interval == null && closeReason == null) {
-        armInterval();
+  public void ensurePeriodicTicks() {
+    runOnLoop(() -> {
+      if (tickTimer == null && closeReason == null) {
+        schedulePeriodicTick();
       }
     });
   }
 
   /// The confirmed state, and how often it has changed since the start.
-  public record StateAt(ChannelState.Snapshot snapshot, long changes) {}
+  public record VersionedState(ChannelState.Snapshot snapshot, long version) {}
 
-  /// The confirmed state if it changed since `changesSeen` and can be trusted.
-  public CompletableFuture<@Nullable StateAt> stateSince(long changesSeen) {
-    return onLoop(() ->
-        crashed || changes == changesSeen ? null : new StateAt(confirmed.snapshot(), changes));
+  /// The confirmed state if it changed since `knownVersion` and can be trusted.
+  public CompletableFuture<@Nullable VersionedState> stateSince(long knownVersion) {
+    return callOnLoop(() ->
+        crashed || version == knownVersion
+            ? null
+            : new VersionedState(confirmed.snapshot(), version));
   }
 
   /// Refuses further appends with `reason`; completes when those in flight are answered.
   public CompletableFuture<Void> close(Throwable reason) {
-    run(() -> shut(reason));
+    runOnLoop(() -> shutDown(reason));
     return drained;
   }
 
@@ -243,7 +245,7 @@ public final class PChannelSequencer {
 
   private void requestPump() {
     if (pumpQueued.compareAndSet(false, true)) {
-      run(() -> {
+      runOnLoop(() -> {
         pumpQueued.set(false);
         pump();
       });
@@ -286,24 +288,24 @@ public final class PChannelSequencer {
     conflicts.requeue(queue);
     Throwable reason = closeReason;
     if (reason != null) {
-      refuseAll(notHere(reason));
+      rejectQueued(notAvailable(reason));
       return false;
     }
     Grant unused = grant;
     if (unused != null) {
       grant = null;
-      begin(unused);
+      startBatch(unused);
       return true;
     }
-    if (asking || (rework && !inFlight.isEmpty())) {
+    if (asking || (workingStale && !inFlight.isEmpty())) {
       return false;
     }
-    if (rework) {
+    if (workingStale) {
       working = confirmed.copy();
-      rework = false;
+      workingStale = false;
     }
-    boolean room = inFlight.size() < config.maxInFlightBatches() && !barrierInFlight();
-    boolean batch = room && (sealDue || headIsReady());
+    boolean hasCapacity = inFlight.size() < config.maxInFlightBatches() && !barrierInFlight();
+    boolean batch = hasCapacity && (sealDue || advanceToStampable());
     if (!batch && !demand.isPending()) {
       return false;
     }
@@ -321,12 +323,12 @@ public final class PChannelSequencer {
 
   /// Settles appends at the head that need no stamping; false when none is left, or the head has to
   /// wait for the first try of the same.
-  private boolean headIsReady() {
+  private boolean advanceToStampable() {
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
-      if (isInFlight(head)) {
+      if (duplicatesInFlight(head)) {
         return false;
       }
-      if (!settle(head)) {
+      if (!completeWithoutWrite(head)) {
         return true;
       }
       queue.poll();
@@ -335,24 +337,24 @@ public final class PChannelSequencer {
   }
 
   /// Whether `append` repeats one that is stamped, but not durable yet.
-  private boolean isInFlight(PendingAppend append) {
-    return working.replyTo(append.first()) != null && confirmed.replyTo(append.first()) == null;
+  private boolean duplicatesInFlight(PendingAppend append) {
+    return working.findReply(append.first()) != null && confirmed.findReply(append.first()) == null;
   }
 
   /// Answers an append that is late or a repetition; false when it has to be stamped.
-  private boolean settle(PendingAppend append) {
+  private boolean completeWithoutWrite(PendingAppend append) {
     if (append.context().deadline().hasPassed(clock)) {
-      refuse(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append waited too long"));
+      reject(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append waited too long"));
       return true;
     }
-    AppendReply first = confirmed.replyTo(append.first());
+    AppendReply first = confirmed.findReply(append.first());
     if (first != null) {
-      queue.answered();
+      queue.release();
       append.reply().complete(first);
       return true;
     }
     if (working.isSettled(append.first())) {
-      refuse(
+      reject(
           append,
           DbException.of(
               ErrorCode.CANCELED, "append came after its end: it may be carried out or not"));
@@ -368,14 +370,14 @@ public final class PChannelSequencer {
       return true;
     }
     if (tick) {
-      demand.asked();
+      demand.markRequested();
     }
     asking = true;
     CallContext context =
         new CallContext(Deadline.after(clock, config.tsoTimeout()), name + "/tick");
     tso.allocTimestamp(context, new AllocTimestamp(count, tick ? owner : null))
         .whenComplete((range, failure) ->
-            run(() -> {
+            runOnLoop(() -> {
               asking = false;
               if (failure != null) {
                 tsoFailed(Futures.unwrap(failure), tick);
@@ -391,9 +393,9 @@ public final class PChannelSequencer {
 
   private int ticksForBatch() {
     long bytes = 0;
-    int count = sealDue ? seals.due(working).size() : 0;
+    int count = sealDue ? sealer.segmentsToSeal(working).size() : 0;
     for (PendingAppend append : queue.all()) {
-      int need = BatchStamper.ticksFor(append, working);
+      int need = BatchStamper.maxTicksFor(append, working);
       if (count > 0 && (count + need > MAX_GRANT || bytes > config.maxBatchBytes())) {
         break;
       }
@@ -405,7 +407,7 @@ public final class PChannelSequencer {
 
   private void tsoFailed(Throwable failure, boolean tick) {
     if (failure instanceof DbException e && e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE && tick) {
-      shut(e);
+      shutDown(e);
       return;
     }
     DbException error =
@@ -413,35 +415,35 @@ public final class PChannelSequencer {
             ? e
             : DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "no timestamp: " + failure)
                 .causedBy(failure);
-    refuseAll(error.asRetriable());
+    rejectQueued(error.asRetriable());
   }
 
-  private void begin(Grant given) {
-    TimestampRange range = given.range();
-    int usable = range.count() - (given.tick() ? 1 : 0);
+  private void startBatch(Grant granted) {
+    TimestampRange range = granted.range();
+    int usable = range.count() - (granted.tick() ? 1 : 0);
     BatchStamper stamper =
         new BatchStamper(
             working,
             ticks,
             assigner,
-            ids,
+            segmentIds,
             confirmed.position(),
             new TimestampRange(range.first(), usable));
-    if (given.appends() && !rework) {
+    if (granted.appends() && !workingStale) {
       if (sealDue) {
         sealDue = false;
-        seals.stamp(stamper, working);
+        sealer.stamp(stamper, working);
       }
       stampQueued(stamper);
     }
     AppendBatch batch = stamper.batch();
-    if (given.tick()) {
+    if (granted.tick()) {
       ticks.allocate(range.last());
       batch.grant(range.last());
     }
     if (batch.size() > 0) {
       send(batch);
-    } else if (given.tick()) {
+    } else if (granted.tick()) {
       batch.succeed(List.of());
       inFlight.add(batch);
       confirmDone();
@@ -453,22 +455,22 @@ public final class PChannelSequencer {
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
       if (batch.bytes() > config.maxBatchBytes()
           || batch.excludes(head.vchannel())
-          || isInFlight(head)
-          || BatchStamper.ticksFor(head, working) > stamper.ticksLeft()) {
+          || duplicatesInFlight(head)
+          || BatchStamper.maxTicksFor(head, working) > stamper.ticksLeft()) {
         return;
       }
-      if (!settle(head) && passesChecks(head)) {
+      if (!completeWithoutWrite(head) && admit(head)) {
         int segments = stamper.segmentsFor(head);
-        if (!ids.has(segments)) {
+        if (!segmentIds.has(segments)) {
           fetchIds(segments);
           return;
         }
         stamper.stamp(head);
-        conflicts.stamped(head, working);
+        conflicts.recordWrite(head, working);
         if (batch.excludesAll()) {
-          txns.failAll();
+          txns.abortAll();
         } else if (batch.excludes(head.vchannel())) {
-          txns.fail(head.vchannel());
+          txns.abort(head.vchannel());
         }
       }
       queue.poll();
@@ -476,15 +478,15 @@ public final class PChannelSequencer {
   }
 
   /// Returns false if `append` was rejected, or set aside until its keys are unlocked.
-  private boolean passesChecks(PendingAppend append) {
+  private boolean admit(PendingAppend append) {
     try {
       for (WalMessage message : append.request().messages()) {
         AppendValidator.checkState(message, working);
       }
-      assigner.checkRoom(working.shard(append.vchannel()), append.request().messages());
+      assigner.checkMemory(working.shard(append.vchannel()), append.request().messages());
       return conflicts.admit(append, working);
     } catch (DbException e) {
-      refuse(append, e);
+      reject(append, e);
       return false;
     }
   }
@@ -493,14 +495,15 @@ public final class PChannelSequencer {
     asking = true;
     CallContext context =
         new CallContext(Deadline.after(clock, config.tsoTimeout()), name + "/segment-ids");
-    ids.ask(context, count)
+    segmentIds
+        .fetch(context, count)
         .whenComplete((range, failure) ->
-            run(() -> {
+            runOnLoop(() -> {
               asking = false;
               if (failure != null) {
                 tsoFailed(Futures.unwrap(failure), false);
               } else {
-                ids.add(range);
+                segmentIds.add(range);
               }
               pump();
             }));
@@ -512,7 +515,7 @@ public final class PChannelSequencer {
     inFlight.add(batch);
     CompletableFuture<List<MessageId>> appended = log.append(batch.encoded());
     appended.whenComplete((positions, failure) ->
-        run(() -> {
+        runOnLoop(() -> {
           if (failure != null) {
             batch.fail(Futures.unwrap(failure));
           } else {
@@ -536,7 +539,7 @@ public final class PChannelSequencer {
         if (failure == null) {
           confirm(head);
         } else {
-          failed(head, failure);
+          onBatchFailed(head, failure);
         }
         inFlight.poll();
       }
@@ -557,14 +560,14 @@ public final class PChannelSequencer {
     }
     publish(batch, units);
     if (!units.isEmpty()) {
-      changes++;
-      metrics.appended(batch.size(), batch.bytes());
-      sealDue |= closeReason == null && seals.appended(batch.bytes(), confirmed);
+      version++;
+      metrics.recordBatch(batch.size(), batch.bytes());
+      sealDue |= closeReason == null && sealer.recordAppend(batch.bytes(), confirmed);
     }
-    batch.answer();
+    batch.completeCallers();
     for (PendingAppend append : batch.appends()) {
-      queue.answered();
-      metrics.answered(clock.nanoTime() - append.arrivedNanos());
+      queue.release();
+      metrics.recordLatency(clock.nanoTime() - append.arrivedNanos());
     }
   }
 
@@ -581,32 +584,32 @@ public final class PChannelSequencer {
 
   private void afterSync(HybridTs tick) {
     long now = clock.nanoTime();
-    boolean followed = tail.isFollowed();
-    if (followed && followedBefore) {
-      metrics.synced(now - syncedAtNanos);
+    boolean hasSubscribers = tail.hasSubscribers();
+    if (hasSubscribers && hadSubscribers) {
+      metrics.recordTickInterval(now - syncedAtNanos);
     }
-    followedBefore = followed;
+    hadSubscribers = hasSubscribers;
     syncedAtNanos = now;
-    demand.met(tick);
+    demand.markPublished(tick);
     if (wakeAllDue) {
       wakeAllDue = false;
       tail.wakeAll();
     }
   }
 
-  private void failed(AppendBatch batch, Throwable failure) {
-    metrics.failed();
-    rework = true;
+  private void onBatchFailed(AppendBatch batch, Throwable failure) {
+    metrics.recordFailure();
+    workingStale = true;
     ticks.confirm(batch.lastTick());
     for (PendingAppend append : batch.appends()) {
-      refuse(append, failure);
+      reject(append, failure);
     }
-    boolean lost =
+    boolean fatal =
         !(failure instanceof DbException e)
             || e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE
             || e.code() == ErrorCode.DATA_INTEGRITY;
-    if (lost) {
-      shut(failure);
+    if (fatal) {
+      shutDown(failure);
       return;
     }
     HybridTs granted = batch.granted();
@@ -634,20 +637,20 @@ public final class PChannelSequencer {
     if (closeReason != null) {
       return;
     }
-    seals.share(confirmed);
-    if (!rework && !seals.due(working).isEmpty()) {
+    sealer.reportUsage(confirmed);
+    if (!workingStale && !sealer.segmentsToSeal(working).isEmpty()) {
       sealDue = true;
       pump();
     }
   }
 
-  private void armInterval() {
-    interval = timers.after(config.tickInterval(), loop, guarded(this::intervalPassed));
+  private void schedulePeriodicTick() {
+    tickTimer = timers.after(config.tickInterval(), loop, guarded(this::onPeriodicTick));
   }
 
-  private void intervalPassed() {
-    interval = null;
-    if (closeReason != null || !tail.isFollowed()) {
+  private void onPeriodicTick() {
+    tickTimer = null;
+    if (closeReason != null || !tail.hasSubscribers()) {
       return; // Whoever joins later calls `follow` after it has joined.
     }
     if (clock.nanoTime() - syncedAtNanos < config.tickInterval().toNanos()) {
@@ -657,26 +660,26 @@ public final class PChannelSequencer {
       wakeAllDue = true;
       pump();
     }
-    armInterval();
+    schedulePeriodicTick();
   }
 
   // ---- ending
 
-  private void shut(Throwable reason) {
+  private void shutDown(Throwable reason) {
     if (closeReason != null) {
       return;
     }
     closeReason = reason;
     sealTimer.cancel();
-    if (interval != null) {
-      interval.cancel();
+    if (tickTimer != null) {
+      tickTimer.cancel();
     }
-    metrics.unwatch(gauges);
-    seals.leave();
-    txns.close(notHere(reason));
+    metrics.removeGauges(gauges);
+    sealer.releaseUsage();
+    txns.close(notAvailable(reason));
     conflicts.unlockAll();
     conflicts.requeue(queue);
-    refuseAll(notHere(reason));
+    rejectQueued(notAvailable(reason));
     tail.close(reason);
     closed.complete(reason);
     if (inFlight.isEmpty()) {
@@ -684,19 +687,19 @@ public final class PChannelSequencer {
     }
   }
 
-  private void refuseAll(Throwable error) {
+  private void rejectQueued(Throwable error) {
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
       queue.poll();
-      refuse(head, error);
+      reject(head, error);
     }
   }
 
-  private void refuse(PendingAppend append, Throwable error) {
-    queue.answered();
+  private void reject(PendingAppend append, Throwable error) {
+    queue.release();
     append.reply().completeExceptionally(error);
   }
 
-  private DbException notHere(Throwable reason) {
+  private DbException notAvailable(Throwable reason) {
     return DbException.described(
             ErrorCode.CHANNEL_NOT_AVAILABLE,
             log.pchannel() + " is not open here: " + reason.getMessage())
@@ -721,18 +724,18 @@ public final class PChannelSequencer {
   /// Ends the channel without trusting its state: what is in flight is answered as unknown.
   private void crash(RuntimeException cause) {
     crashed = true;
-    shut(cause);
+    shutDown(cause);
     log.close();
     for (AppendBatch batch : inFlight) {
       for (PendingAppend append : batch.appends()) {
-        append.reply().completeExceptionally(notHere(cause));
+        append.reply().completeExceptionally(notAvailable(cause));
       }
     }
     inFlight.clear();
     drained.complete(null);
   }
 
-  private void run(Runnable task) {
+  private void runOnLoop(Runnable task) {
     Runnable safe = guarded(task);
     if (loop.isCurrent()) {
       safe.run();
@@ -743,16 +746,17 @@ public final class PChannelSequencer {
     } catch (RejectedExecutionException e) {
       // The mailbox is bounded far above what can be queued here, so the loop is closed.
       pumpQueued.set(false);
-      refuseInbox(e);
+      rejectInbox(e);
     }
   }
 
-  private void refuseInbox(RejectedExecutionException cause) {
-    Consumer<PendingAppend> refuse = append -> append.reply().completeExceptionally(notHere(cause));
-    queue.drainInbox(refuse);
+  private void rejectInbox(RejectedExecutionException cause) {
+    Consumer<PendingAppend> reject =
+        append -> append.reply().completeExceptionally(notAvailable(cause));
+    queue.drainInbox(reject);
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> onLoop(
+  private <T extends @Nullable Object> CompletableFuture<T> callOnLoop(
       java.util.function.Supplier<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
@@ -766,7 +770,7 @@ public final class PChannelSequencer {
             }
           }));
     } catch (RejectedExecutionException e) {
-      result.completeExceptionally(notHere(e));
+      result.completeExceptionally(notAvailable(e));
     }
     return result;
   }

@@ -12,30 +12,30 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Owned by: the sequencer's loop.
 final class SegmentIdPool {
-  private static final int CHUNK = 16;
+  private static final int FETCH_SIZE = 16;
 
   private final TsoService tso;
-  private final ArrayDeque<SegmentId> stock = new ArrayDeque<>();
+  private final ArrayDeque<SegmentId> available = new ArrayDeque<>();
 
   SegmentIdPool(TsoService tso) {
     this.tso = tso;
   }
 
   boolean has(int count) {
-    return stock.size() >= count;
+    return available.size() >= count;
   }
 
   SegmentId take() {
-    return stock.removeFirst();
+    return available.removeFirst();
   }
 
-  CompletableFuture<IdRange> ask(CallContext context, int count) {
-    return tso.allocId(context, new AllocId(Math.max(CHUNK, count)));
+  CompletableFuture<IdRange> fetch(CallContext context, int count) {
+    return tso.allocId(context, new AllocId(Math.max(FETCH_SIZE, count)));
   }
 
   void add(IdRange range) {
     for (int i = 0; i < range.count(); i++) {
-      stock.add(new SegmentId(range.first() + i));
+      available.add(new SegmentId(range.first() + i));
     }
   }
 }

@@ -47,8 +47,8 @@ public final class SequencerMetrics {
     return Counter.builder(name).description(description).register(registry);
   }
 
-  /// Gauges of one PChannel; to be removed with [#unwatch].
-  List<Meter> watch(PChannel pchannel, TickWatermark ticks) {
+  /// Gauges of one PChannel; to be removed with [#removeGauges].
+  List<Meter> registerGauges(PChannel pchannel, TickWatermark ticks) {
     return List.of(
         gauge("milvus_wal_last_allocated_time_tick", pchannel, ticks::allocatedMs),
         gauge("milvus_wal_last_confirmed_time_tick", pchannel, ticks::confirmedMs));
@@ -61,11 +61,11 @@ public final class SequencerMetrics {
         .register(registry);
   }
 
-  void unwatch(List<Meter> meters) {
+  void removeGauges(List<Meter> meters) {
     meters.forEach(registry::remove);
   }
 
-  void appended(int messageCount, long byteCount) {
+  void recordBatch(int messageCount, long byteCount) {
     messages.increment(messageCount);
     bytes.increment((double) byteCount);
   }
@@ -82,16 +82,16 @@ public final class SequencerMetrics {
     segments.increment();
   }
 
-  void failed() {
+  void recordFailure() {
     failures.increment();
   }
 
   /// A tick was shown, `nanos` after the one before.
-  void synced(long nanos) {
+  void recordTickInterval(long nanos) {
     tickInterval.record(Duration.ofNanos(nanos));
   }
 
-  void answered(long nanos) {
+  void recordLatency(long nanos) {
     duration.record(Duration.ofNanos(nanos));
   }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: guarded by `lock`.
 final class TxnManager implements TxnService {
-  private static final Duration KEEPALIVE_LIMIT = Duration.ofMinutes(10);
+  private static final Duration MAX_KEEPALIVE = Duration.ofMinutes(10);
 
   private final long term;
   private final Threads threads;
@@ -45,7 +45,7 @@ final class TxnManager implements TxnService {
   private final TreeMap<Long, Session> sessions = new TreeMap<>();
 
   @GuardedBy("lock")
-  private int begun;
+  private int nextSequence;
 
   @GuardedBy("lock")
   private @Nullable DbException closed;
@@ -71,7 +71,7 @@ final class TxnManager implements TxnService {
     final Duration keepalive;
     final List<WalMessage> messages = new ArrayList<>();
     long bytes;
-    long endsAtNanos;
+    long expiresAtNanos;
     Timers.@Nullable Cancellable timer;
 
     Session(VChannel vchannel, Duration keepalive) {
@@ -82,21 +82,21 @@ final class TxnManager implements TxnService {
 
   @Override
   public CompletableFuture<TxnBegun> beginTxn(CallContext context, BeginTxn request) {
-    Duration asked = request.keepalive();
-    if (asked.isNegative() || asked.compareTo(KEEPALIVE_LIMIT) > 0) {
+    Duration requested = request.keepalive();
+    if (requested.isNegative() || requested.compareTo(MAX_KEEPALIVE) > 0) {
       return CompletableFuture.failedFuture(
-          DbException.invalid("keepalive", "at most " + KEEPALIVE_LIMIT, asked));
+          DbException.invalid("keepalive", "at most " + MAX_KEEPALIVE, requested));
     }
     Session session =
-        new Session(request.vchannel(), asked.isZero() ? config.txnKeepalive() : asked);
+        new Session(request.vchannel(), requested.isZero() ? config.txnKeepalive() : requested);
     synchronized (lock) {
       if (closed != null) {
         return CompletableFuture.failedFuture(closed);
       }
-      long id = term << 32 | begun++;
+      long id = term << 32 | nextSequence++;
       sessions.put(id, session);
       renew(session);
-      arm(id, session, session.keepalive);
+      scheduleExpiry(id, session, session.keepalive);
       return CompletableFuture.completedFuture(
           new TxnBegun(session.vchannel, id, session.keepalive));
     }
@@ -161,13 +161,13 @@ final class TxnManager implements TxnService {
   }
 
   /// A message took `vchannel` for itself: transactions open there fail.
-  void fail(VChannel vchannel) {
-    dropThose(session -> session.vchannel.equals(vchannel));
+  void abort(VChannel vchannel) {
+    abortIf(session -> session.vchannel.equals(vchannel));
   }
 
   /// A message took the PChannel for itself.
-  void failAll() {
-    dropThose(_ -> true);
+  void abortAll() {
+    abortIf(_ -> true);
   }
 
   /// Every transaction fails, and later ones are refused with `reason`.
@@ -175,14 +175,14 @@ final class TxnManager implements TxnService {
     synchronized (lock) {
       closed = reason;
     }
-    dropThose(_ -> true);
+    abortIf(_ -> true);
   }
 
-  private void dropThose(Predicate<Session> which) {
+  private void abortIf(Predicate<Session> filter) {
     synchronized (lock) {
       for (Long id : List.copyOf(sessions.keySet())) {
         Session session = sessions.get(id);
-        if (session != null && which.test(session)) {
+        if (session != null && filter.test(session)) {
           remove(id, session);
         }
       }
@@ -219,22 +219,22 @@ final class TxnManager implements TxnService {
 
   @GuardedBy("lock")
   private void renew(Session session) {
-    session.endsAtNanos = threads.clock().nanoTime() + session.keepalive.toNanos();
+    session.expiresAtNanos = threads.clock().nanoTime() + session.keepalive.toNanos();
   }
 
   @GuardedBy("lock")
-  private void arm(long id, Session session, Duration pause) {
-    session.timer = threads.timers().after(pause, Runnable::run, () -> check(id, session));
+  private void scheduleExpiry(long id, Session session, Duration delay) {
+    session.timer = threads.timers().after(delay, Runnable::run, () -> checkExpiry(id, session));
   }
 
-  private void check(long id, Session session) {
+  private void checkExpiry(long id, Session session) {
     synchronized (lock) {
       if (sessions.get(id) != session) {
         return;
       }
-      long left = session.endsAtNanos - threads.clock().nanoTime();
-      if (left > 0) {
-        arm(id, session, Duration.ofNanos(left));
+      long remainingNanos = session.expiresAtNanos - threads.clock().nanoTime();
+      if (remainingNanos > 0) {
+        scheduleExpiry(id, session, Duration.ofNanos(remainingNanos));
       } else {
         remove(id, session);
       }

@@ -131,7 +131,7 @@ final class WriteConflicts {
 
   /// Records an append that was just applied to `state`, and releases its lock. If its batch fails
   /// later, the record only causes a needless retry.
-  void stamped(PendingAppend append, ChannelState state) {
+  void recordWrite(PendingAppend append, ChannelState state) {
     ShardState shard = state.shard(append.vchannel());
     int count = WriteKeyHashes.count(append);
     if (shard == null || (count == 0 && !removesRows(append))) {

@@ -29,7 +29,7 @@ import java.util.zip.GZIPOutputStream;
 /// | key | value |
 /// | --- | --- |
 /// | `streaming/<pchannel>/owner` | the term, decimal |
-/// | `streaming/<pchannel>/state` | [io.elanus.role.streaming.shard.ChannelState.Snapshot], JSON with gzip |
+/// | `streaming/<pchannel>/state` | [ChannelState.Snapshot], JSON with gzip |
 /// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint], JSON |
 ///
 /// Thread-safe: immutable, the store is.
@@ -37,7 +37,7 @@ public final class RecoveryStore {
   private static final int CLAIM_ATTEMPTS = 8;
 
   /// Flush points stored, and removed, with one transaction; etcd takes 128 operations.
-  private static final int AT_ONCE = 50;
+  private static final int POINTS_PER_TXN = 50;
 
   private final MetaStore meta;
   private final PChannel pchannel;
@@ -54,10 +54,11 @@ public final class RecoveryStore {
   }
 
   /// What was stored.
-  public record Stored(ChannelState.Snapshot state, SortedMap<VChannel, FlushPoint> flushPoints) {}
+  public record Checkpoint(
+      ChannelState.Snapshot state, SortedMap<VChannel, FlushPoint> flushPoints) {}
 
   /// Becomes the owner (error 503 when a higher term is), then reads what the owners before left.
-  public CompletableFuture<Stored> claim() {
+  public CompletableFuture<Checkpoint> claim() {
     return claim(CLAIM_ATTEMPTS)
         .thenCompose(_ -> meta.range(KeyRange.prefix(prefix)))
         .thenApply(this::decode);
@@ -72,7 +73,7 @@ public final class RecoveryStore {
             KeyValue entry = found.get();
             long stored = Long.parseLong(new String(entry.value(), StandardCharsets.UTF_8));
             if (stored > term) {
-              throw lost("term " + stored + " owns it");
+              throw fenced("term " + stored + " owns it");
             }
             if (stored == term) {
               return CompletableFuture.completedFuture(true);
@@ -87,36 +88,36 @@ public final class RecoveryStore {
                   return CompletableFuture.completedFuture(true);
                 }
                 if (attempts == 0) {
-                  throw lost("its owner keeps changing");
+                  throw fenced("its owner keeps changing");
                 }
                 return claim(attempts - 1);
               });
         });
   }
 
-  private Stored decode(RangeResult range) {
+  private Checkpoint decode(RangeResult range) {
     ChannelState.Snapshot state = ChannelState.Snapshot.EMPTY;
     SortedMap<VChannel, FlushPoint> points = new TreeMap<>();
     for (KeyValue entry : range.entries()) {
       String name = entry.key().substring(prefix.length());
       if (name.equals("state")) {
-        state = WireJson.read(unpacked(entry.value()), ChannelState.Snapshot.class);
+        state = WireJson.read(decompress(entry.value()), ChannelState.Snapshot.class);
       } else if (name.startsWith("flush/")) {
         FlushPoint point = WireJson.read(entry.value(), FlushPoint.class);
         points.put(point.vchannel(), point);
       }
     }
-    return new Stored(state, points);
+    return new Checkpoint(state, points);
   }
 
   /// Stores the sequencer's state. Error 503 when this term is not the owner any more.
   public CompletableFuture<Void> saveState(ChannelState.Snapshot state) {
-    return write(Txn.builder().put(prefix + "state", packed(WireJson.write(state))));
+    return write(Txn.builder().put(prefix + "state", compress(WireJson.write(state))));
   }
 
   /// Schemas resemble each other: with thousands of collections the text is far above what etcd
   /// takes as one value (1.5 MB), and about a twentieth of it packed.
-  private static byte[] packed(byte[] json) {
+  private static byte[] compress(byte[] json) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
       gzip.write(json);
@@ -127,7 +128,7 @@ public final class RecoveryStore {
   }
 
   /// Earlier versions stored the text itself.
-  private static byte[] unpacked(byte[] stored) {
+  private static byte[] decompress(byte[] stored) {
     if (stored.length > 0 && stored[0] == '{') {
       return stored;
     }
@@ -143,12 +144,12 @@ public final class RecoveryStore {
   /// Stores flush points and removes those of dropped VChannels. Error 503 as above.
   public CompletableFuture<Void> saveFlushPoints(List<FlushPoint> points, List<VChannel> dropped) {
     List<CompletableFuture<Void>> parts = new ArrayList<>();
-    for (int from = 0; from < Math.max(points.size(), dropped.size()); from += AT_ONCE) {
+    for (int from = 0; from < Math.max(points.size(), dropped.size()); from += POINTS_PER_TXN) {
       Txn.Builder txn = Txn.builder();
-      for (FlushPoint point : part(points, from)) {
+      for (FlushPoint point : slice(points, from)) {
         txn.put(prefix + "flush/" + point.vchannel().name(), WireJson.write(point));
       }
-      for (VChannel vchannel : part(dropped, from)) {
+      for (VChannel vchannel : slice(dropped, from)) {
         txn.delete(prefix + "flush/" + vchannel.name());
       }
       parts.add(write(txn));
@@ -156,21 +157,21 @@ public final class RecoveryStore {
     return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new));
   }
 
-  private static <T> List<T> part(List<T> all, int from) {
-    return all.subList(Math.min(from, all.size()), Math.min(from + AT_ONCE, all.size()));
+  private static <T> List<T> slice(List<T> all, int from) {
+    return all.subList(Math.min(from, all.size()), Math.min(from + POINTS_PER_TXN, all.size()));
   }
 
   private CompletableFuture<Void> write(Txn.Builder txn) {
     return meta.txn(txn.ifValue(prefix + "owner", owner).build())
         .thenAccept(result -> {
           if (!result.succeeded()) {
-            throw lost("another term owns it");
+            throw fenced("another term owns it");
           }
         });
   }
 
-  private DbException lost(String why) {
+  private DbException fenced(String reason) {
     return DbException.described(
-        ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + " at term " + term + ": " + why);
+        ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + " at term " + term + ": " + reason);
   }
 }

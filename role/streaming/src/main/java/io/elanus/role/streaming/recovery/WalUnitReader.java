@@ -27,14 +27,14 @@ public final class WalUnitReader implements AutoCloseable {
   private final PChannel pchannel;
   private final TxnAssembler assembler = new TxnAssembler();
   private final ArrayDeque<WalRecord> readAhead = new ArrayDeque<>();
-  private MessageId resume;
+  private MessageId resumePosition;
   private MessageId lastSeen = MessageId.NONE;
   private boolean drained;
 
   private WalUnitReader(WalLog log, MessageId from) {
     this.reader = log.read(from);
     this.pchannel = log.pchannel();
-    this.resume = from;
+    this.resumePosition = from;
   }
 
   /// A reader whose first unit begins at or behind `from`. Messages share the reader's large
@@ -50,8 +50,8 @@ public final class WalUnitReader implements AutoCloseable {
     List<WalUnit> units = new ArrayList<>();
     readAhead.addAll(reader.readBatch(maxBytes));
     drained = readAhead.isEmpty();
-    int wanted = readAhead.size();
-    while (!drained && (wanted-- > 0 || (assembler.isInTxn() && limit.isAfter(lastSeen)))) {
+    int remaining = readAhead.size();
+    while (!drained && (remaining-- > 0 || (assembler.isInTxn() && limit.isAfter(lastSeen)))) {
       WalRecord record = nextRecord();
       if (record == null) {
         drained = true;
@@ -66,7 +66,7 @@ public final class WalUnitReader implements AutoCloseable {
         units.add(unit);
       }
       if (!assembler.isInTxn()) {
-        resume = record.id().next();
+        resumePosition = record.id().next();
       }
     }
     return units;
@@ -95,8 +95,8 @@ public final class WalUnitReader implements AutoCloseable {
   }
 
   /// Where another reader would go on: behind the last complete unit.
-  public MessageId resume() {
-    return resume;
+  public MessageId resumePosition() {
+    return resumePosition;
   }
 
   @Override

@@ -35,7 +35,7 @@ public final class ChannelState {
   private static final int MAX_BROADCASTS = 1 << 16;
 
   /// Far above the time for which a proxy tries a write again.
-  private static final Duration WRITER_IDLE = Duration.ofMinutes(10);
+  private static final Duration WRITER_IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   private final TreeMap<VChannel, ShardState> shards = new TreeMap<>();
   private final TreeMap<BroadcastKey, Appended> broadcasts = new TreeMap<>();
@@ -168,7 +168,7 @@ public final class ChannelState {
 
   /// What was answered when the append that begins with `first` came before, as a copy of a
   /// broadcast or as a client's write; null when it is not known.
-  public @Nullable AppendReply replyTo(WalMessage first) {
+  public @Nullable AppendReply findReply(WalMessage first) {
     BroadcastHeader broadcast = first.header().broadcast();
     if (broadcast != null) {
       Appended copy = broadcasts.get(new BroadcastKey(broadcast.id(), first.vchannel()));
@@ -203,14 +203,14 @@ public final class ChannelState {
   }
 
   /// Positions of copies that their consumer acknowledges and that nobody forgot yet.
-  public List<MessageId> toAcknowledge() {
+  public List<MessageId> unacknowledgedCopies() {
     return broadcasts.values().stream()
         .filter(copy -> copy.acks() == MessageType.Acks.SYNC_UP)
         .map(Appended::id)
         .toList();
   }
 
-  public void forget(BroadcastId id, VChannel vchannel) {
+  public void forgetBroadcast(BroadcastId id, VChannel vchannel) {
     broadcasts.remove(new BroadcastKey(id, vchannel));
   }
 
@@ -237,11 +237,11 @@ public final class ChannelState {
       return known;
     }
     // A proxy has started: time to forget those that have ended.
-    HybridTs oldest = lastTick.minusMs(WRITER_IDLE.toMillis());
+    HybridTs oldest = lastTick.minusMs(WRITER_IDLE_TIMEOUT.toMillis());
     writers.values().removeIf(each -> oldest.isAfter(each.lastTick()));
-    WriterState fresh = new WriterState();
-    writers.put(id, fresh);
-    return fresh;
+    WriterState created = new WriterState();
+    writers.put(id, created);
+    return created;
   }
 
   /// A record that forms no unit lies at `id` (a transaction cut off by a crash).
@@ -255,9 +255,9 @@ public final class ChannelState {
     VChannel vchannel = message.vchannel();
     BroadcastHeader broadcast = message.header().broadcast();
     if (broadcast != null) {
-      remember(broadcast, message, id);
+      recordBroadcast(broadcast, message, id);
     }
-    follow(message);
+    trackReplication(message);
     if (vchannel.isControlChannel()) {
       return;
     }
@@ -275,7 +275,7 @@ public final class ChannelState {
     }
   }
 
-  private void follow(WalMessage message) {
+  private void trackReplication(WalMessage message) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate != null) {
       source = new Source(replicate.clusterId(), replicate.timeTick());
@@ -314,7 +314,7 @@ public final class ChannelState {
     }
   }
 
-  private void remember(BroadcastHeader header, WalMessage message, MessageId position) {
+  private void recordBroadcast(BroadcastHeader header, WalMessage message, MessageId position) {
     BroadcastId id = header.id();
     MessageType.Acks acks =
         message.header().wantsAck() ? MessageType.Acks.SYNC_UP : MessageType.Acks.FAST;

@@ -11,9 +11,9 @@ public final class GrowingBudget {
 
   /// A segment below this part of the high mark is not worth sealing for its memory, and each
   /// PChannel may append as much before it counts its growing rows again.
-  private static final int PART = 32;
+  private static final int GRANULARITY_DIVISOR = 32;
 
-  private static final long PART_LIMIT = 8 << 20;
+  private static final long MAX_GRANULARITY_BYTES = 8 << 20;
 
   private final long highBytes;
   private final long lowBytes;
@@ -25,12 +25,12 @@ public final class GrowingBudget {
   }
 
   /// The smallest amount that matters.
-  public long partBytes() {
-    return Math.min(PART_LIMIT, highBytes / PART);
+  public long granularityBytes() {
+    return Math.min(MAX_GRANULARITY_BYTES, highBytes / GRANULARITY_DIVISOR);
   }
 
   /// A PChannel's share has changed by `bytes`.
-  public void change(long bytes) {
+  public void add(long bytes) {
     totalBytes.addAndGet(bytes);
   }
 

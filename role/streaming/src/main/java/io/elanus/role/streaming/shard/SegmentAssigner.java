@@ -38,10 +38,10 @@ public final class SegmentAssigner {
 
   /// Fails with the retriable `RATE_LIMIT` if `messages` need a new segment and the process has no
   /// memory for one.
-  public void checkRoom(@Nullable ShardState shard, List<WalMessage> messages) {
+  public void checkMemory(@Nullable ShardState shard, List<WalMessage> messages) {
     if (shard != null
         && memory.isMetadataFull()
-        && newSegments(shard, messages.stream().map(WalMessage::body).toList()) > 0) {
+        && countNewSegments(shard, messages.stream().map(WalMessage::body).toList()) > 0) {
       throw DbException.described(
           ErrorCode.RATE_LIMIT,
           "there is no memory for more segments; flush or release collections, or raise "
@@ -51,10 +51,10 @@ public final class SegmentAssigner {
   }
 
   /// Bodies with their segments filled in, and the CreateSegment bodies that have to go first.
-  public record Assigned(List<Message> before, List<Message> bodies) {}
+  public record Assigned(List<Message> creates, List<Message> bodies) {}
 
   /// How many new segment ids [#assign] will take for `bodies`.
-  public int newSegments(ShardState shard, List<Message> bodies) {
+  public int countNewSegments(ShardState shard, List<Message> bodies) {
     TreeSet<PartitionId> missing = new TreeSet<>();
     for (Message body : bodies) {
       if (body instanceof Message.Insert insert && shard.segmentOf(insert.partitionId()) == null) {
@@ -65,7 +65,7 @@ public final class SegmentAssigner {
   }
 
   public Assigned assign(ShardState shard, List<Message> bodies, Supplier<SegmentId> ids) {
-    List<Message> before = new ArrayList<>();
+    List<Message> creates = new ArrayList<>();
     List<Message> assigned = new ArrayList<>(bodies.size());
     TreeMap<PartitionId, SegmentId> created = new TreeMap<>();
     for (Message body : bodies) {
@@ -79,18 +79,18 @@ public final class SegmentAssigner {
       if (segment == null) {
         segment = ids.get();
         created.put(partition, segment);
-        before.add(
+        creates.add(
             new Message.CreateSegment(
                 shard.collectionId(), partition, segment, shard.schemaVersion()));
       }
       assigned.add(insert.withSegment(segment));
     }
-    return new Assigned(before, assigned);
+    return new Assigned(creates, assigned);
   }
 
   /// Flush bodies for the segments that `bodies` filled: at most one a partition, and one more when
   /// the shard's segments together are too large.
-  public List<Message> full(ShardState shard, List<Message> bodies) {
+  public List<Message> sealFull(ShardState shard, List<Message> bodies) {
     TreeMap<PartitionId, GrowingSegmentState> full = new TreeMap<>();
     boolean inserted = false;
     for (Message body : bodies) {
@@ -116,7 +116,7 @@ public final class SegmentAssigner {
   }
 
   /// Segments that are idle, too old, or hold back too much of the log.
-  public List<GrowingSegmentState> stale(ShardState shard, long nowMs, long channelBytes) {
+  public List<GrowingSegmentState> findStale(ShardState shard, long nowMs, long channelBytes) {
     List<GrowingSegmentState> stale = new ArrayList<>();
     for (GrowingSegmentState segment : shard.growing()) {
       long idleMs = nowMs - segment.lastTick().physicalMs();
@@ -132,7 +132,7 @@ public final class SegmentAssigner {
   }
 
   /// The segments to seal because the node's growing rows take too much, largest first.
-  public List<GrowingSegmentState> forMemory(ChannelState state, GrowingBudget budget) {
+  public List<GrowingSegmentState> findLargestOverBudget(ChannelState state, GrowingBudget budget) {
     long excess = budget.excessBytes();
     List<GrowingSegmentState> chosen = new ArrayList<>();
     if (excess <= 0) {
@@ -147,7 +147,7 @@ public final class SegmentAssigner {
             .reversed()
             .thenComparing(GrowingSegmentState::id));
     for (GrowingSegmentState segment : all) {
-      if (excess <= 0 || segment.bytes() < budget.partBytes()) {
+      if (excess <= 0 || segment.bytes() < budget.granularityBytes()) {
         break;
       }
       chosen.add(segment);
@@ -157,7 +157,7 @@ public final class SegmentAssigner {
   }
 
   /// Flush bodies for segments of `shard` among `segments`.
-  public List<Message> flushes(ShardState shard, List<GrowingSegmentState> segments) {
+  public List<Message> seal(ShardState shard, List<GrowingSegmentState> segments) {
     List<Message> flushes = new ArrayList<>();
     for (GrowingSegmentState segment : segments) {
       if (shard.segment(segment.id()) != null) {
@@ -168,7 +168,7 @@ public final class SegmentAssigner {
   }
 
   /// Flush bodies for all growing segments.
-  public List<Message> all(ShardState shard) {
+  public List<Message> sealAll(ShardState shard) {
     List<Message> flushes = new ArrayList<>();
     for (GrowingSegmentState segment : shard.growing()) {
       flushes.add(flush(shard, segment));
@@ -177,7 +177,7 @@ public final class SegmentAssigner {
   }
 
   /// Growing segments that hold rows, by id.
-  public static List<SegmentId> withRows(ShardState shard) {
+  public static List<SegmentId> nonEmptySegmentIds(ShardState shard) {
     return shard.growing().stream()
         .filter(segment -> segment.rows() > 0)
         .map(GrowingSegmentState::id)

@@ -39,7 +39,7 @@ public final class ChannelTail {
   private static final long SLICE_BYTES = 8 << 20;
 
   /// What may wait before a reader of everything is woken for rows and deletes alone.
-  private static final long LAZY_BYTES = 256 << 10;
+  private static final long LAZY_WAKE_BYTES = 256 << 10;
 
   private final WalLog log;
   private final TailConfig config;
@@ -59,7 +59,7 @@ public final class ChannelTail {
   private final TreeMap<VChannel, HybridTs> demands = new TreeMap<>();
 
   @GuardedBy("lock")
-  private long heldBytes;
+  private long cachedBytes;
 
   @GuardedBy("lock")
   private MessageId end;
@@ -70,9 +70,9 @@ public final class ChannelTail {
   @GuardedBy("lock")
   private @Nullable Throwable closed;
 
-  private volatile boolean followed;
+  private volatile boolean hasSubscribers;
 
-  /// VChannels whose DropCollection is published; left again with [#dropSeen].
+  /// VChannels whose DropCollection is published; left again with [#clearDropped].
   private final ConcurrentSkipListSet<VChannel> dropped = new ConcurrentSkipListSet<>();
 
   /// One published batch. `after` is the last position before it.
@@ -144,20 +144,21 @@ public final class ChannelTail {
             synced,
             tick);
       }
-      cursors.forEach(cursor -> cursor.published(units, vchannels));
+      cursors.forEach(cursor -> cursor.onPublished(units, vchannels));
       Entry entry = new Entry(end, List.copyOf(units), vchannels, tick, bytes);
       end = last;
       synced = tick;
       if (cached && closed == null) {
         entries.put(last.value(), entry);
-        heldBytes += bytes;
+        cachedBytes += bytes;
         freed = evict(config.capacityBytes());
       } else {
         // The entries must reach the end without a gap.
         freed = evict(0) + (cached ? bytes : 0);
-        evicted(last, entry);
+        notifyEvicted(last, entry);
       }
-      collectMet(vchannels, urgent || entries.isEmpty() || heldBytes >= LAZY_BYTES, woken);
+      collectCursorsToWake(
+          vchannels, urgent || entries.isEmpty() || cachedBytes >= LAZY_WAKE_BYTES, woken);
     }
     memory.uncache(freed);
     woken.forEach(TailCursor::wake);
@@ -168,18 +169,18 @@ public final class ChannelTail {
     if (memory.tryCache(bytes)) {
       return true;
     }
-    trimTo(Math.max(0, heldBytes() - bytes));
+    trimTo(Math.max(0, cachedBytes() - bytes));
     return memory.tryCache(bytes);
   }
 
   /// Returns how many bytes of `vchannel` its slowest reader is behind; 0 once the tail is closed.
   public long backlogBytes(VChannel vchannel) {
     synchronized (lock) {
-      long most = 0;
+      long max = 0;
       for (TailCursor cursor : cursors) {
-        most = Math.max(most, cursor.backlog().bytes(vchannel));
+        max = Math.max(max, cursor.backlog().bytes(vchannel));
       }
-      return closed == null ? most : 0;
+      return closed == null ? max : 0;
     }
   }
 
@@ -204,29 +205,29 @@ public final class ChannelTail {
     synchronized (lock) {
       Invariant.check(tick.isAfter(synced), "publishing tick %s after %s", tick, synced);
       synced = tick;
-      collectMet(new TreeSet<>(), false, woken);
+      collectCursorsToWake(new TreeSet<>(), false, woken);
     }
     woken.forEach(TailCursor::wake);
   }
 
   @GuardedBy("lock")
-  private void collectMet(
-      SortedSet<VChannel> vchannels, boolean everything, List<TailCursor> woken) {
-    SortedSet<VChannel> concerned = vchannels;
+  private void collectCursorsToWake(
+      SortedSet<VChannel> vchannels, boolean wakeUnfiltered, List<TailCursor> woken) {
+    SortedSet<VChannel> affected = vchannels;
     if (!demands.isEmpty()) {
-      concerned = new TreeSet<>(vchannels);
-      var each = demands.entrySet().iterator();
-      while (each.hasNext()) {
-        Map.Entry<VChannel, HybridTs> demand = each.next();
+      affected = new TreeSet<>(vchannels);
+      var iterator = demands.entrySet().iterator();
+      while (iterator.hasNext()) {
+        Map.Entry<VChannel, HybridTs> demand = iterator.next();
         if (synced.isAtLeast(demand.getValue())) {
-          concerned.add(demand.getKey());
-          each.remove();
+          affected.add(demand.getKey());
+          iterator.remove();
         }
       }
     }
     for (TailCursor cursor : cursors) {
       VChannel filter = cursor.filter();
-      if (filter == null ? everything : concerned.contains(filter)) {
+      if (filter == null ? wakeUnfiltered : affected.contains(filter)) {
         woken.add(cursor);
       }
     }
@@ -238,7 +239,7 @@ public final class ChannelTail {
     List<TailCursor> woken = new ArrayList<>();
     synchronized (lock) {
       for (TailCursor cursor : cursors) {
-        if (cursor.filter() != null || heldBytes > 0) {
+        if (cursor.filter() != null || cachedBytes > 0) {
           woken.add(cursor);
         }
       }
@@ -267,13 +268,13 @@ public final class ChannelTail {
 
   /// A cursor over the units of `filter` (all when null) from position `from` on (inclusive). It
   /// doesn't deliver before [TailCursor#wake].
-  public TailCursor cursor(
+  public TailCursor openCursor(
       @Nullable VChannel filter, MessageId from, Loop loop, UnitListener listener) {
     synchronized (lock) {
       TailCursor cursor = new TailCursor(this, filter, from, loop, listener);
       cursors.add(cursor);
-      followed |= filter != null;
-      metrics.scanners(1);
+      hasSubscribers |= filter != null;
+      metrics.addScanners(1);
       return cursor;
     }
   }
@@ -281,12 +282,12 @@ public final class ChannelTail {
   void remove(TailCursor cursor) {
     synchronized (lock) {
       if (cursors.remove(cursor)) {
-        metrics.scanners(-1);
-        followed = cursors.stream().anyMatch(c -> c.filter() != null);
+        metrics.addScanners(-1);
+        hasSubscribers = cursors.stream().anyMatch(c -> c.filter() != null);
         demands.keySet().retainAll(filters());
       }
     }
-    advanced();
+    onCursorAdvanced();
   }
 
   @GuardedBy("lock")
@@ -302,8 +303,8 @@ public final class ChannelTail {
   }
 
   /// Whether anybody but the flusher reads.
-  public boolean isFollowed() {
-    return followed;
+  public boolean hasSubscribers() {
+    return hasSubscribers;
   }
 
   public HybridTs synced() {
@@ -319,22 +320,22 @@ public final class ChannelTail {
     }
   }
 
-  long heldBytes() {
+  long cachedBytes() {
     synchronized (lock) {
-      return heldBytes;
+      return cachedBytes;
     }
   }
 
   /// The smallest position that a live cursor still has to read; behind the end when there is none.
-  public MessageId needed() {
+  public MessageId retentionPosition() {
     synchronized (lock) {
-      MessageId least = end.next();
+      MessageId slowest = end.next();
       for (TailCursor cursor : cursors) {
-        if (least.isAfter(cursor.next())) {
-          least = cursor.next();
+        if (slowest.isAfter(cursor.next())) {
+          slowest = cursor.next();
         }
       }
-      return least;
+      return slowest;
     }
   }
 
@@ -359,7 +360,7 @@ public final class ChannelTail {
   }
 
   /// The reader of everything has reached the drop.
-  public void dropSeen(VChannel vchannel) {
+  public void clearDropped(VChannel vchannel) {
     dropped.remove(vchannel);
   }
 
@@ -370,7 +371,7 @@ public final class ChannelTail {
   }
 
   /// Returns what follows the position of `cursor`.
-  Slice take(TailCursor cursor) {
+  Slice nextSlice(TailCursor cursor) {
     MessageId next = cursor.next();
     VChannel filter = cursor.filter();
     synchronized (lock) {
@@ -418,7 +419,7 @@ public final class ChannelTail {
   }
 
   /// Forgets what all cursors have read. Called by cursors as they advance.
-  void advanced() {
+  void onCursorAdvanced() {
     trimTo(config.capacityBytes());
   }
 
@@ -431,30 +432,30 @@ public final class ChannelTail {
   }
 
   @GuardedBy("lock")
-  private void evicted(MessageId last, Entry entry) {
-    cursors.forEach(cursor -> cursor.evicted(last, entry.vchannels()));
+  private void notifyEvicted(MessageId last, Entry entry) {
+    cursors.forEach(cursor -> cursor.onEvicted(last, entry.vchannels()));
   }
 
   @GuardedBy("lock")
   private long evict(long maxBytes) {
-    long before = heldBytes;
-    MessageId least = end.next();
+    long before = cachedBytes;
+    MessageId slowest = end.next();
     for (TailCursor cursor : cursors) {
-      if (least.isAfter(cursor.next())) {
-        least = cursor.next();
+      if (slowest.isAfter(cursor.next())) {
+        slowest = cursor.next();
       }
     }
     while (!entries.isEmpty()) {
       Map.Entry<Long, Entry> oldest = entries.firstEntry();
-      boolean read = oldest.getKey() < least.value();
-      if (!read && heldBytes <= maxBytes) {
+      boolean read = oldest.getKey() < slowest.value();
+      if (!read && cachedBytes <= maxBytes) {
         break;
       }
       entries.pollFirstEntry();
-      heldBytes -= oldest.getValue().bytes();
-      evicted(new MessageId(oldest.getKey()), oldest.getValue());
+      cachedBytes -= oldest.getValue().bytes();
+      notifyEvicted(new MessageId(oldest.getKey()), oldest.getValue());
     }
-    return before - heldBytes;
+    return before - cachedBytes;
   }
 
   WalLog log() {

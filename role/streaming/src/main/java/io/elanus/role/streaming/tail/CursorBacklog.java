@@ -13,19 +13,19 @@ final class CursorBacklog {
   private final Map<VChannel, Long> bytes = new ConcurrentHashMap<>();
 
   /// Units up to here are not counted. Used by the reader only.
-  private MessageId settled;
+  private MessageId deliveredUpTo;
 
   CursorBacklog(MessageId end) {
-    this.settled = end;
+    this.deliveredUpTo = end;
   }
 
-  void published(WalUnit unit) {
+  void onPublished(WalUnit unit) {
     add(unit.vchannel(), unit.heapBytes());
   }
 
-  void delivered(WalUnit unit) {
-    if (unit.last().isAfter(settled)) {
-      settled = unit.last();
+  void onDelivered(WalUnit unit) {
+    if (unit.last().isAfter(deliveredUpTo)) {
+      deliveredUpTo = unit.last();
       add(unit.vchannel(), -unit.heapBytes());
     }
   }

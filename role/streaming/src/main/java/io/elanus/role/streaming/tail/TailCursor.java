@@ -29,10 +29,10 @@ public final class TailCursor implements WalTail.Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(TailCursor.class);
 
   /// A full mailbox is tried again this often before the reader counts as lost: 10 s.
-  private static final int HAND_OVER_ATTEMPTS = 1000;
+  private static final int MAX_SUBMIT_ATTEMPTS = 1000;
 
-  private static final Duration HAND_OVER_PAUSE = Duration.ofMillis(10);
-  private static final Duration READ_AGAIN_PAUSE = Duration.ofSeconds(1);
+  private static final Duration SUBMIT_RETRY_DELAY = Duration.ofMillis(10);
+  private static final Duration READ_RETRY_DELAY = Duration.ofSeconds(1);
 
   private final ChannelTail tail;
   private final @Nullable VChannel filter;
@@ -77,17 +77,17 @@ public final class TailCursor implements WalTail.Subscription {
     return backlog;
   }
 
-  void published(List<WalUnit> units, Set<VChannel> vchannels) {
+  void onPublished(List<WalUnit> units, Set<VChannel> vchannels) {
     if (filter == null || vchannels.contains(filter)) {
       for (WalUnit unit : units) {
         if (filter == null || filter.equals(unit.vchannel())) {
-          backlog.published(unit);
+          backlog.onPublished(unit);
         }
       }
     }
   }
 
-  void evicted(MessageId last, Set<VChannel> vchannels) {
+  void onEvicted(MessageId last, Set<VChannel> vchannels) {
     if ((filter == null || vchannels.contains(filter)) && last.isAfter(lastEvicted)) {
       lastEvicted = last;
     }
@@ -156,7 +156,7 @@ public final class TailCursor implements WalTail.Subscription {
     if (cancelled || reading || paused) {
       return;
     }
-    switch (tail.take(this)) {
+    switch (tail.nextSlice(this)) {
       case ChannelTail.Slice.Closed closed -> fail(closed.reason());
       case ChannelTail.Slice.Behind behind -> {
         reading = true;
@@ -176,11 +176,11 @@ public final class TailCursor implements WalTail.Subscription {
   }
 
   private void deliver(List<WalUnit> units, HybridTs tick, MessageId position) {
-    units.forEach(backlog::delivered);
+    units.forEach(backlog::onDelivered);
     boolean moved = position.isAfter(next);
     next = position;
     if (moved) {
-      tail.advanced();
+      tail.onCursorAdvanced();
     }
     if (!units.isEmpty() || tick.isAfter(delivered)) {
       delivered = HybridTs.max(delivered, tick);
@@ -204,14 +204,14 @@ public final class TailCursor implements WalTail.Subscription {
       permit.close();
       closeIfIdle();
     } else {
-      onLoop(result, permit, HAND_OVER_ATTEMPTS);
+      onLoop(result, permit, MAX_SUBMIT_ATTEMPTS);
     }
   }
 
   private Runnable read(MessageId from, MessageId limit, MemoryGate.Permit permit) {
     try {
       WalUnitReader units = reader;
-      if (units != null && !units.resume().equals(from)) {
+      if (units != null && !units.resumePosition().equals(from)) {
         closeReader(); // Memory has served the cursor since: it is further than this reader.
         units = null;
       }
@@ -222,14 +222,14 @@ public final class TailCursor implements WalTail.Subscription {
       List<WalUnit> found = units.next(tail.config().readChunkBytes(), limit);
       permit.growTo(found.stream().mapToLong(WalUnit::heapBytes).sum());
       boolean done = units.isDone(limit);
-      MessageId position = done ? limit.next() : units.resume();
+      MessageId position = done ? limit.next() : units.resumePosition();
       if (done) {
         closeReader();
       }
-      tail.metrics().scanned(found.size());
-      List<WalUnit> wanted = wanted(found, from);
+      tail.metrics().recordScan(found.size());
+      List<WalUnit> matching = selectMatching(found, from);
       HybridTs tick = found.isEmpty() ? HybridTs.ZERO : found.getLast().tick();
-      return () -> chunkRead(wanted, tick, position);
+      return () -> onChunkRead(matching, tick, position);
     } catch (RuntimeException e) {
       closeReader();
       if (e instanceof DbException db && db.isRetriable()) {
@@ -237,7 +237,7 @@ public final class TailCursor implements WalTail.Subscription {
             .addKeyValue("pchannel", tail.log().pchannel())
             .addKeyValue("from", from)
             .log("the log can't be read and is tried again: {}", e.getMessage());
-        return () -> tail.timers().after(READ_AGAIN_PAUSE, loop, this::readAgain);
+        return () -> tail.timers().after(READ_RETRY_DELAY, loop, this::retryRead);
       }
       Throwable reason = isTruncated(e) ? truncated(from, e) : e;
       return () -> {
@@ -248,23 +248,23 @@ public final class TailCursor implements WalTail.Subscription {
     }
   }
 
-  private void readAgain() {
+  private void retryRead() {
     reading = false;
     wake();
   }
 
-  private List<WalUnit> wanted(List<WalUnit> found, MessageId from) {
-    List<WalUnit> wanted = new ArrayList<>();
+  private List<WalUnit> selectMatching(List<WalUnit> found, MessageId from) {
+    List<WalUnit> matching = new ArrayList<>();
     for (WalUnit unit : found) {
       boolean matches = filter == null || filter.equals(unit.vchannel());
       if (matches && !from.isAfter(unit.last())) {
-        wanted.add(unit);
+        matching.add(unit);
       }
     }
-    return wanted;
+    return matching;
   }
 
-  private void chunkRead(List<WalUnit> units, HybridTs tick, MessageId position) {
+  private void onChunkRead(List<WalUnit> units, HybridTs tick, MessageId position) {
     reading = false;
     if (cancelled) {
       return;
@@ -287,7 +287,7 @@ public final class TailCursor implements WalTail.Subscription {
         return;
       }
       tail.timers()
-          .after(HAND_OVER_PAUSE, tail.blocking(), () -> onLoop(task, permit, attempts - 1));
+          .after(SUBMIT_RETRY_DELAY, tail.blocking(), () -> onLoop(task, permit, attempts - 1));
     }
   }
 

@@ -19,11 +19,11 @@ public final class TailMetrics {
             .register(registry);
   }
 
-  void scanners(int change) {
+  void addScanners(int change) {
     scanners.addAndGet(change);
   }
 
-  void scanned(int messages) {
+  void recordScan(int messages) {
     scanned.increment(messages);
   }
 }

@@ -9,27 +9,27 @@ import io.elanus.base.time.HybridTs;
 ///
 /// Owned by: the sequencer's loop.
 public final class TickDemand {
-  private HybridTs wanted = HybridTs.ZERO;
+  private HybridTs demanded = HybridTs.ZERO;
 
   /// A reader waits for a tick of at least `atLeast`.
   public void demand(HybridTs atLeast) {
-    wanted = HybridTs.max(wanted, atLeast);
+    demanded = HybridTs.max(demanded, atLeast);
   }
 
   /// Whether a grant should be asked for.
   public boolean isPending() {
-    return !wanted.equals(HybridTs.ZERO);
+    return !demanded.equals(HybridTs.ZERO);
   }
 
   /// A grant is being asked for everything demanded so far.
-  public void asked() {
-    wanted = HybridTs.ZERO;
+  public void markRequested() {
+    demanded = HybridTs.ZERO;
   }
 
   /// `tick` is about to be published: demands up to it are met.
-  public void met(HybridTs tick) {
-    if (tick.isAtLeast(wanted)) {
-      wanted = HybridTs.ZERO;
+  public void markPublished(HybridTs tick) {
+    if (tick.isAtLeast(demanded)) {
+      demanded = HybridTs.ZERO;
     }
   }
 }

@@ -24,21 +24,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Confined to the caller.
 public final class TxnAssembler {
-  private long open;
+  private long openTxnId;
   private MessageId begin = MessageId.NONE;
   private final List<WalMessage> bodies = new ArrayList<>();
   private final List<MessageId> ids = new ArrayList<>();
 
   /// True while records of an unfinished transaction are held.
   public boolean isInTxn() {
-    return open != 0;
+    return openTxnId != 0;
   }
 
   /// Takes the next record; the unit that it completes, or null. Error 1009 when a commit doesn't
   /// match what lies before it. A TimeTick gives a unit of itself.
   public @Nullable WalUnit next(WalMessage message, MessageId id) {
     long txn = message.header().txnId();
-    if (open != 0 && txn != open) {
+    if (openTxnId != 0 && txn != openTxnId) {
       drop();
     }
     if (txn == 0) {
@@ -46,11 +46,11 @@ public final class TxnAssembler {
     }
     if (message.body() instanceof Message.BeginTxn) {
       drop();
-      open = txn;
+      openTxnId = txn;
       begin = id;
       return null;
     }
-    if (open == 0) {
+    if (openTxnId == 0) {
       return null;
     }
     if (message.body() instanceof Message.CommitTxn commit) {
@@ -72,7 +72,7 @@ public final class TxnAssembler {
           "commit at "
               + id
               + " of transaction "
-              + open
+              + openTxnId
               + " counts "
               + commit.bodies()
               + " messages, the log has "
@@ -98,7 +98,7 @@ public final class TxnAssembler {
   }
 
   private void drop() {
-    open = 0;
+    openTxnId = 0;
     begin = MessageId.NONE;
     bodies.clear();
     ids.clear();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class RecoveryStoreTest {
   @Test
-  void aChannelMayCarryMoreShardsThanATransactionTakes() {
+  void splitsManyFlushPointsAcrossTransactions() {
     TestThreads threads = new TestThreads();
     FaultyMetaStore meta =
         new FaultyMetaStore(new MemoryMetaStore(threads.clock(), threads.timers()));

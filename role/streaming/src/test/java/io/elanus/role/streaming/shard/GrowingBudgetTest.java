@@ -8,16 +8,16 @@ class GrowingBudgetTest {
   private static final long MB = 1 << 20;
 
   @Test
-  void aSmallBudgetHoldsFewerGrowingRows() {
+  void thresholdsScaleWithBudget() {
     GrowingBudget small = new GrowingBudget(32 * MB);
     GrowingBudget large = new GrowingBudget(4096 * MB);
-    small.change(40 * MB);
-    large.change(40 * MB);
+    small.add(40 * MB);
+    large.add(40 * MB);
 
     assertThat(small.isExceeded()).isTrue();
     assertThat(small.excessBytes()).isEqualTo(24 * MB);
-    assertThat(small.partBytes()).isEqualTo(MB);
+    assertThat(small.granularityBytes()).isEqualTo(MB);
     assertThat(large.isExceeded()).isFalse();
-    assertThat(large.partBytes()).isEqualTo(8 * MB);
+    assertThat(large.granularityBytes()).isEqualTo(8 * MB);
   }
 }

@@ -34,21 +34,21 @@ final class WriterStateTest {
   }
 
   @Test
-  void theOldestOfTooManyWritesCountAsSettledAndNotAsNew() {
+  void evictedWritesCountAsSettled() {
     WalMessage first = write(1, 1, new HybridTs(1));
     WalMessage last = first;
     for (int i = 2; i <= 20_000; i++) {
       last = write(1, i, new HybridTs(i));
     }
 
-    assertThat(state.replyTo(first)).isNull();
+    assertThat(state.findReply(first)).isNull();
     assertThat(state.isSettled(first)).isTrue();
-    assertThat(state.replyTo(last)).isNotNull();
+    assertThat(state.findReply(last)).isNotNull();
     assertThat(state.snapshot().writers().getFirst().writes()).hasSizeLessThan(20_000);
   }
 
   @Test
-  void aWriteThatManyOthersOvertookIsStillNew() {
+  void overtakenWriteIsNotSettled() {
     for (int i = 2; i <= 20_000; i++) {
       write(1, i, new HybridTs(i));
     }
@@ -60,17 +60,17 @@ final class WriterStateTest {
   }
 
   @Test
-  void aWriterThatWasSilentForLongIsForgottenWhenANewOneComes() {
+  void evictsIdleWriterWhenNewWriterAppears() {
     HybridTs start = HybridTs.of(1_000_000, 0);
     WalMessage silent = write(1, 1, start);
     WalMessage busy = write(2, 1, start.plus(1));
     HybridTs later = HybridTs.of(start.physicalMs() + Duration.ofMinutes(11).toMillis(), 0);
     write(2, 2, later);
-    assertThat(state.replyTo(silent)).isNotNull();
+    assertThat(state.findReply(silent)).isNotNull();
 
     write(3, 1, later.plus(1));
 
-    assertThat(state.replyTo(silent)).isNull();
-    assertThat(state.replyTo(busy)).isNotNull();
+    assertThat(state.findReply(silent)).isNull();
+    assertThat(state.findReply(busy)).isNotNull();
   }
 }

@@ -78,30 +78,30 @@ final class ChannelTailTest {
     tail.publish(List.of(WalUnit.of(message, id)), id, tick);
   }
 
-  private Listener follow(VChannel vchannel, Loop loop) {
+  private Listener subscribe(VChannel vchannel, Loop loop) {
     Listener listener = new Listener();
-    tail.cursor(vchannel, MessageId.NONE, loop, listener).wake();
+    tail.openCursor(vchannel, MessageId.NONE, loop, listener).wake();
     return listener;
   }
 
   @Test
-  void aReaderThatDoesNotReadDoesNotMakeMemoryGrow() {
-    Listener slow = follow(A, threads.loop("slow", 100));
+  void stalledReaderDoesNotGrowCache() {
+    Listener slow = subscribe(A, threads.loop("slow", 100));
     for (int i = 0; i < 1000; i++) {
       publish(A);
-      assertThat(tail.heldBytes()).isLessThanOrEqualTo(CAPACITY_BYTES);
+      assertThat(tail.cachedBytes()).isLessThanOrEqualTo(CAPACITY_BYTES);
     }
 
     threads.pump();
 
     assertThat(slow.units).hasSize(1000);
     assertThat(slow.units.getLast().tick()).isEqualTo(new HybridTs(1000));
-    assertThat(tail.heldBytes()).isZero();
+    assertThat(tail.cachedBytes()).isZero();
   }
 
   @Test
-  void aReaderThatFallsBehindAgainGetsEveryUnitOnce() {
-    Listener slow = follow(A, threads.loop("slow", 100));
+  void repeatedlyLaggingReaderGetsEachUnitOnce() {
+    Listener slow = subscribe(A, threads.loop("slow", 100));
     for (int round = 1; round <= 3; round++) {
       for (int i = 0; i < 1000; i++) {
         publish(A);
@@ -115,8 +115,8 @@ final class ChannelTailTest {
   }
 
   @Test
-  void aLogThatCannotBeReadForAMomentIsReadLater() {
-    Listener slow = follow(A, threads.loop("slow", 100));
+  void retriesTransientReadFailure() {
+    Listener slow = subscribe(A, threads.loop("slow", 100));
     for (int i = 0; i < 1000; i++) {
       publish(A);
     }
@@ -130,19 +130,19 @@ final class ChannelTailTest {
   }
 
   @Test
-  void whatEveryReaderHasReadIsForgotten() {
-    follow(A, threads.loop("a", 100));
+  void evictsUnitsReadByAllCursors() {
+    subscribe(A, threads.loop("a", 100));
     publish(A);
-    assertThat(tail.heldBytes()).isPositive();
+    assertThat(tail.cachedBytes()).isPositive();
 
     threads.pump();
 
-    assertThat(tail.heldBytes()).isZero();
+    assertThat(tail.cachedBytes()).isZero();
   }
 
   @Test
   void readersOfOtherChannelsAreNotWoken() {
-    Listener other = follow(B, threads.loop("b", 100));
+    Listener other = subscribe(B, threads.loop("b", 100));
     threads.pump();
     int calls = other.calls;
 
@@ -157,8 +157,8 @@ final class ChannelTailTest {
   }
 
   @Test
-  void aReaderThatAskedIsWokenByTheNextTick() {
-    Listener reader = follow(B, threads.loop("b", 100));
+  void demandedTickWakesReader() {
+    Listener reader = subscribe(B, threads.loop("b", 100));
     publish(A);
     threads.pump();
 
@@ -182,20 +182,20 @@ final class ChannelTailTest {
   }
 
   @Test
-  void theLogIsKeptForTheSlowestReader() {
+  void retainsLogForSlowestReader() {
     publish(A);
     publish(A);
-    assertThat(tail.needed()).isEqualTo(tail.end().next());
+    assertThat(tail.retentionPosition()).isEqualTo(tail.end().next());
 
-    follow(A, threads.loop("a", 100));
-    assertThat(tail.needed()).isEqualTo(MessageId.NONE);
+    subscribe(A, threads.loop("a", 100));
+    assertThat(tail.retentionPosition()).isEqualTo(MessageId.NONE);
     threads.pump();
-    assertThat(tail.needed()).isEqualTo(tail.end().next());
+    assertThat(tail.retentionPosition()).isEqualTo(tail.end().next());
   }
 
   @Test
-  void aReaderSkipsEvictedUnitsOfOtherChannelsWithoutReadingTheLog() {
-    Listener quiet = follow(B, threads.loop("quiet", 100));
+  void skipsEvictedUnitsOfOtherChannelsWithoutLogRead() {
+    Listener quiet = subscribe(B, threads.loop("quiet", 100));
     publish(B);
     threads.pump();
     for (int i = 0; i < 1000; i++) {
@@ -209,8 +209,8 @@ final class ChannelTailTest {
   }
 
   @Test
-  void theBacklogIsCountedPerChannelUntilItIsRead() {
-    follow(A, threads.loop("slow", 100));
+  void tracksBacklogPerVChannel() {
+    subscribe(A, threads.loop("slow", 100));
     for (int i = 0; i < 1000; i++) {
       publish(A);
       publish(B);

@@ -46,13 +46,13 @@ final class TickWatermarkTest {
     TickDemand demand = new TickDemand();
     demand.demand(ts(5));
     demand.demand(ts(9));
-    demand.met(ts(8));
+    demand.markPublished(ts(8));
     assertThat(demand.isPending()).isTrue();
-    demand.met(ts(9));
+    demand.markPublished(ts(9));
     assertThat(demand.isPending()).isFalse();
 
     demand.demand(ts(20));
-    demand.asked();
+    demand.markRequested();
     assertThat(demand.isPending()).isFalse();
   }
 }

@@ -35,7 +35,7 @@ final class TxnAssemblerTest {
   }
 
   @Test
-  void aMessageOutsideTransactionsIsAUnit() {
+  void standaloneMessageFormsUnit() {
     WalUnit unit = Objects.requireNonNull(next(0, delete(1)));
 
     assertThat(unit.tick()).isEqualTo(new HybridTs(101));
@@ -57,7 +57,7 @@ final class TxnAssemblerTest {
   }
 
   @Test
-  void aTransactionThatWasCutOffIsDropped() {
+  void dropsIncompleteTransaction() {
     next(7, new Message.BeginTxn(10));
     next(7, delete(1));
 
@@ -66,13 +66,13 @@ final class TxnAssemblerTest {
   }
 
   @Test
-  void aTransactionWhoseBeginWasNotReadIsSkipped() {
+  void skipsTransactionWithoutBegin() {
     assertThat(next(7, delete(1))).isNull();
     assertThat(next(7, new Message.CommitTxn(1))).isNull();
   }
 
   @Test
-  void aRolledBackTransactionIsDropped() {
+  void dropsRolledBackTransaction() {
     next(7, new Message.BeginTxn(10));
     next(7, delete(1));
 
@@ -81,7 +81,7 @@ final class TxnAssemblerTest {
   }
 
   @Test
-  void aCommitThatCountsOtherwiseIsDamage() {
+  void detectsCommitCountMismatch() {
     next(7, new Message.BeginTxn(10));
     next(7, delete(1));
 

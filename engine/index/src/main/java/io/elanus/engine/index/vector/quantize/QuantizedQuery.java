@@ -60,7 +60,8 @@ public final class QuantizedQuery {
   }
 
   /// Rounds the tables of bytes, whose halves must add to a product independently of each other, to
-  /// what [FastScanKernels#scoreGroup] takes: an entry a value of a half.
+  /// what [io.elanus.engine.index.vector.kernel.FastScanKernels#scoreGroup] takes: an entry a value
+  /// of a half.
   public void prepareFastScan(int bytes) {
     float widest = Float.MIN_NORMAL;
     nibbleOffset = offset;

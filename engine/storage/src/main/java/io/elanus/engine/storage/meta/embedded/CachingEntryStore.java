@@ -18,69 +18,69 @@ final class CachingEntryStore implements EntryStore {
   static final long MAX_BYTES = 8 << 20;
 
   /// A larger value would push out many small ones.
-  private static final int LARGEST_VALUE = 16 << 10;
+  private static final int MAX_VALUE_BYTES = 16 << 10;
 
   /// Objects and table around an entry.
-  private static final long OVERHEAD = 200;
+  private static final long ENTRY_OVERHEAD_BYTES = 200;
 
-  private final EntryStore backing;
+  private final EntryStore delegate;
   private final LinkedHashMap<String, KeyValue> entries = new LinkedHashMap<>(16, 0.75f, true);
   private final long maxBytes;
-  private long size;
+  private long sizeBytes;
 
-  CachingEntryStore(EntryStore backing, long maxBytes) {
-    this.backing = backing;
+  CachingEntryStore(EntryStore delegate, long maxBytes) {
+    this.delegate = delegate;
     this.maxBytes = maxBytes;
   }
 
   @Override
   public @Nullable KeyValue get(String key) {
-    KeyValue known = entries.get(key);
-    if (known == null) {
-      known = backing.get(key);
-      if (known != null) {
-        keep(known);
+    KeyValue cached = entries.get(key);
+    if (cached == null) {
+      cached = delegate.get(key);
+      if (cached != null) {
+        cache(cached);
       }
     }
-    return known;
+    return cached;
   }
 
   @Override
   public List<KeyValue> range(KeyRange range, int limit) {
-    return backing.range(range, limit);
+    return delegate.range(range, limit);
   }
 
   @Override
   public void write(SortedMap<String, CommitGroup.Change> changes, long revision) {
-    backing.write(changes, revision);
+    delegate.write(changes, revision);
     changes.forEach((key, change) -> {
-      forget(key);
+      invalidate(key);
       KeyValue entry = change.entry();
       if (entry != null) {
-        keep(entry);
+        cache(entry);
       }
     });
   }
 
-  private void forget(String key) {
+  private void invalidate(String key) {
     KeyValue before = entries.remove(key);
-    size -= before == null ? 0 : sizeOf(before);
+    sizeBytes -= before == null ? 0 : sizeOf(before);
   }
 
-  private void keep(KeyValue entry) {
-    if (entry.value().length > LARGEST_VALUE) {
+  private void cache(KeyValue entry) {
+    if (entry.value().length > MAX_VALUE_BYTES) {
       return;
     }
     entries.put(entry.key(), entry);
-    size += sizeOf(entry);
+    sizeBytes += sizeOf(entry);
     Iterator<KeyValue> oldest = entries.values().iterator();
-    while (size > maxBytes) {
-      size -= sizeOf(oldest.next());
+    while (sizeBytes > maxBytes) {
+      sizeBytes -= sizeOf(oldest.next());
       oldest.remove();
     }
   }
 
   private static long sizeOf(KeyValue entry) {
-    return OVERHEAD + entry.key().length() + entry.value().length;
+    return ENTRY_OVERHEAD_BYTES + entry.key().length() + entry.value().length;
   }
 }

@@ -61,7 +61,7 @@ final class CommitGroup {
   /// Applies `txn` or nothing of it; throws when it names a lease that has ended.
   TxnResult apply(Txn txn) {
     for (Compare compare : txn.compares()) {
-      if (!holds(compare)) {
+      if (!evaluate(compare)) {
         return new TxnResult(false, revision);
       }
     }
@@ -70,15 +70,15 @@ final class CommitGroup {
         throw LeaseTable.notFound(put.lease());
       }
     }
-    TreeSet<String> gone = new TreeSet<>(MetaStoreKeys::compare);
+    TreeSet<String> deletedKeys = new TreeSet<>(MetaStoreKeys::compare);
     for (Delete delete : txn.deletes()) {
-      addExisting(delete.range(), gone);
+      addExisting(delete.range(), deletedKeys);
     }
-    if (gone.isEmpty() && txn.puts().isEmpty()) {
+    if (deletedKeys.isEmpty() && txn.puts().isEmpty()) {
       return new TxnResult(true, revision);
     }
     revision++;
-    gone.forEach(this::delete);
+    deletedKeys.forEach(this::delete);
     List<Put> puts = new ArrayList<>(txn.puts());
     puts.sort((a, b) -> MetaStoreKeys.compare(a.key(), b.key()));
     puts.forEach(this::put);
@@ -87,7 +87,7 @@ final class CommitGroup {
 
   /// Deletes the keys attached to `lease` and ends it.
   TxnResult revoke(LeaseId lease) {
-    List<String> keys = leases.end(lease);
+    List<String> keys = leases.remove(lease);
     if (!keys.isEmpty()) {
       revision++;
       keys.forEach(this::delete);
@@ -95,7 +95,7 @@ final class CommitGroup {
     return new TxnResult(true, revision);
   }
 
-  private boolean holds(Compare compare) {
+  private boolean evaluate(Compare compare) {
     KeyValue entry = get(compare.key());
     return switch (compare) {
       case Compare.Absent _ -> entry == null;

@@ -24,25 +24,25 @@ final class EntryCodec {
   static final byte[] REVISION_KEY = "m/revision".getBytes(StandardCharsets.US_ASCII);
   static final byte[] FORMAT_KEY = "m/format".getBytes(StandardCharsets.US_ASCII);
   static final long FORMAT = 1;
-  private static final byte USER = 'k';
-  private static final byte LEASE_MARK = 'l';
+  private static final byte USER_KEY_PREFIX = 'k';
+  private static final byte LEASE_MARKER_PREFIX = 'l';
   private static final int HEADER_BYTES = 24;
 
   private EntryCodec() {}
 
-  static byte[] key(String key) {
-    return stored(USER, key);
+  static byte[] encodeKey(String key) {
+    return withPrefix(USER_KEY_PREFIX, key);
   }
 
-  static byte[] leaseMark(String key) {
-    return stored(LEASE_MARK, key);
+  static byte[] leaseMarker(String key) {
+    return withPrefix(LEASE_MARKER_PREFIX, key);
   }
 
-  static byte[] leaseMarksEnd() {
-    return new byte[] {LEASE_MARK + 1};
+  static byte[] leaseMarkersEnd() {
+    return new byte[] {LEASE_MARKER_PREFIX + 1};
   }
 
-  private static byte[] stored(byte kind, String key) {
+  private static byte[] withPrefix(byte kind, String key) {
     byte[] utf8 = key.getBytes(StandardCharsets.UTF_8);
     byte[] stored = new byte[utf8.length + 1];
     stored[0] = kind;
@@ -51,15 +51,15 @@ final class EntryCodec {
   }
 
   /// First stored key behind every user key.
-  static byte[] end() {
-    return new byte[] {USER + 1};
+  static byte[] userKeysEnd() {
+    return new byte[] {USER_KEY_PREFIX + 1};
   }
 
-  static String keyOf(byte[] stored) {
+  static String decodeKey(byte[] stored) {
     return new String(stored, 1, stored.length - 1, StandardCharsets.UTF_8);
   }
 
-  static byte[] value(KeyValue entry) {
+  static byte[] encodeEntry(KeyValue entry) {
     return ByteBuffer.allocate(HEADER_BYTES + entry.value().length)
         .order(ByteOrder.LITTLE_ENDIAN)
         .putLong(entry.createRevision())
@@ -69,7 +69,7 @@ final class EntryCodec {
         .array();
   }
 
-  static KeyValue entry(String key, byte[] stored) {
+  static KeyValue decodeEntry(String key, byte[] stored) {
     if (stored.length < HEADER_BYTES) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY, "metadata entry " + key + " has " + stored.length + " bytes");

@@ -44,7 +44,7 @@ final class LeaseTable implements AutoCloseable {
   private static final class Grant {
     final long ttlNanos;
     final TreeSet<String> keys = new TreeSet<>(MetaStoreKeys::compare);
-    long endsAtNanos;
+    long expiresAtNanos;
     Timers.@Nullable Cancellable timer;
 
     Grant(long ttlNanos) {
@@ -63,9 +63,9 @@ final class LeaseTable implements AutoCloseable {
     synchronized (lock) {
       LeaseId id = new LeaseId(++lastId);
       Grant grant = new Grant(ttl.toNanos());
-      grant.endsAtNanos = clock.nanoTime() + grant.ttlNanos;
+      grant.expiresAtNanos = clock.nanoTime() + grant.ttlNanos;
       grants.put(id, grant);
-      arm(id, grant, grant.ttlNanos);
+      scheduleExpiry(id, grant, grant.ttlNanos);
       return id;
     }
   }
@@ -76,24 +76,24 @@ final class LeaseTable implements AutoCloseable {
       if (grant == null) {
         throw notFound(id);
       }
-      grant.endsAtNanos = clock.nanoTime() + grant.ttlNanos;
+      grant.expiresAtNanos = clock.nanoTime() + grant.ttlNanos;
     }
   }
 
   @GuardedBy("lock")
-  private void arm(LeaseId id, Grant grant, long nanos) {
-    grant.timer = timers.after(Duration.ofNanos(nanos), Runnable::run, () -> check(id));
+  private void scheduleExpiry(LeaseId id, Grant grant, long nanos) {
+    grant.timer = timers.after(Duration.ofNanos(nanos), Runnable::run, () -> checkExpiry(id));
   }
 
-  private void check(LeaseId id) {
+  private void checkExpiry(LeaseId id) {
     synchronized (lock) {
       Grant grant = grants.get(id);
       if (grant == null || closed) {
         return;
       }
-      long left = grant.endsAtNanos - clock.nanoTime();
-      if (left > 0) {
-        arm(id, grant, left);
+      long remainingNanos = grant.expiresAtNanos - clock.nanoTime();
+      if (remainingNanos > 0) {
+        scheduleExpiry(id, grant, remainingNanos);
         return;
       }
     }
@@ -128,7 +128,7 @@ final class LeaseTable implements AutoCloseable {
   }
 
   /// Removes the lease; answers the keys that were attached to it.
-  List<String> end(LeaseId id) {
+  List<String> remove(LeaseId id) {
     synchronized (lock) {
       Grant grant = grants.remove(id);
       if (grant == null) {

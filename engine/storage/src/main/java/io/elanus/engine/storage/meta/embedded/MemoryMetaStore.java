@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// A [io.elanus.engine.storage.meta.MetaStore] that keeps nothing beyond its own life; for tests
-/// and throw-away databases. Futures complete before the call returns.
+/// A [MetaStore] that keeps nothing beyond its own life; for tests and throw-away databases.
+/// Futures complete before the call returns.
 ///
 /// Thread-safe: guarded by `lock`.
 public final class MemoryMetaStore implements MetaStore {
@@ -38,7 +38,7 @@ public final class MemoryMetaStore implements MetaStore {
   private final TreeMap<String, KeyValue> entries = new TreeMap<>(MetaStoreKeys::compare);
 
   @GuardedBy("lock")
-  private final TxnCommitter core;
+  private final TxnCommitter committer;
 
   @GuardedBy("lock")
   private boolean closed;
@@ -46,12 +46,12 @@ public final class MemoryMetaStore implements MetaStore {
   /// `clock` and `timers` drive the leases.
   public MemoryMetaStore(Clock clock, Timers timers) {
     this.leases = new LeaseTable(clock, timers, this::revokeLease);
-    this.core = new TxnCommitter(new TreeBacking(), leases, watches, 0);
+    this.committer = new TxnCommitter(new MapEntryStore(), leases, watches, 0);
   }
 
   /// Entries in the map; called by the core, always under `lock`.
   @SuppressWarnings("GuardedBy")
-  private final class TreeBacking implements EntryStore {
+  private final class MapEntryStore implements EntryStore {
     @Override
     public @Nullable KeyValue get(String key) {
       return entries.get(key);
@@ -94,7 +94,7 @@ public final class MemoryMetaStore implements MetaStore {
     return ImmediateFutures.of(() -> {
       synchronized (lock) {
         checkOpen();
-        return Optional.ofNullable(entries.get(MetaStoreKeys.valid(key)));
+        return Optional.ofNullable(entries.get(MetaStoreKeys.validate(key)));
       }
     });
   }
@@ -104,10 +104,10 @@ public final class MemoryMetaStore implements MetaStore {
     return ImmediateFutures.of(() -> {
       synchronized (lock) {
         checkOpen();
-        int wanted = limit == Integer.MAX_VALUE ? limit : limit + 1;
-        List<KeyValue> found = new TreeBacking().range(range, wanted);
+        int fetchLimit = limit == Integer.MAX_VALUE ? limit : limit + 1;
+        List<KeyValue> found = new MapEntryStore().range(range, fetchLimit);
         boolean more = found.size() > limit;
-        return new RangeResult(more ? found.subList(0, limit) : found, core.revision(), more);
+        return new RangeResult(more ? found.subList(0, limit) : found, committer.revision(), more);
       }
     });
   }
@@ -119,15 +119,15 @@ public final class MemoryMetaStore implements MetaStore {
   }
 
   private CompletableFuture<TxnResult> run(TxnCommitter.Op op) {
-    List<Runnable> answers;
+    List<Runnable> completions;
     synchronized (lock) {
       if (closed) {
         return ImmediateFutures.failed(
             DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
       }
-      answers = core.commit(List.of(op));
+      completions = committer.commit(List.of(op));
     }
-    answers.forEach(Runnable::run);
+    completions.forEach(Runnable::run);
     return op.future();
   }
 

@@ -50,10 +50,10 @@ final class RevisionMark implements AutoCloseable {
     }
   }
 
-  private void readSlot(long at) throws IOException {
+  private void readSlot(long offset) throws IOException {
     slot.clear();
     while (slot.hasRemaining()) {
-      if (file.read(slot, at + slot.position()) < 0) {
+      if (file.read(slot, offset + slot.position()) < 0) {
         return;
       }
     }
@@ -78,9 +78,9 @@ final class RevisionMark implements AutoCloseable {
     crc.reset();
     crc.update(slot.duplicate().flip());
     slot.putInt((int) crc.getValue()).flip();
-    long at = generation % 2 == 0 ? 0 : SLOT_DISTANCE;
+    long offset = generation % 2 == 0 ? 0 : SLOT_DISTANCE;
     while (slot.hasRemaining()) {
-      file.write(slot, at + slot.position());
+      file.write(slot, offset + slot.position());
     }
   }
 

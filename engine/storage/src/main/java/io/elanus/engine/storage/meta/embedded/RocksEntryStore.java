@@ -42,18 +42,18 @@ import org.slf4j.LoggerFactory;
 /// the process.
 final class RocksEntryStore implements EntryStore, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RocksEntryStore.class);
-  private static final int MANY_LOGS = 16;
+  private static final int MAX_UNFLUSHED_LOGS = 16;
 
-  private final Path folder;
+  private final Path directory;
   private final List<RocksObject> owned = new ArrayList<>();
   private final WriteOptions syncWrite;
   private final RevisionMark mark;
   private final RocksDB db;
-  private final ReadWriteLock guard = new ReentrantReadWriteLock();
+  private final ReadWriteLock closeLock = new ReentrantReadWriteLock();
   private boolean closed;
 
   private RocksEntryStore(Path directory, RocksOptions sizes) throws IOException, RocksDBException {
-    this.folder = directory;
+    this.directory = directory;
     Path database = directory.resolve("rocks");
     RocksDB opened = null;
     RevisionMark openedMark = null;
@@ -63,7 +63,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       syncWrite = own(new WriteOptions().setSync(true));
       opened = RocksDB.open(options(sizes, countLogs(database)), database.toString());
       checkFormat(opened);
-      checkHolds(opened, openedMark.revision());
+      checkRevision(opened, openedMark.revision());
       mark = openedMark;
       db = opened;
     } catch (IOException | RocksDBException | DbException e) {
@@ -88,13 +88,14 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   }
 
   private static DbException cannotOpen(Path directory, Exception cause) {
-    String text = String.valueOf(cause.getMessage());
-    ErrorCode code = text.contains("orruption") ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
+    String message = String.valueOf(cause.getMessage());
+    ErrorCode code = message.contains("orruption") ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
     String advice =
         code == ErrorCode.DATA_INTEGRITY
             ? "; restore the folder from a backup"
             : "; is another process using it, is it readable, is there room?";
-    return DbException.described(code, "can't open metadata in " + directory + ": " + text + advice)
+    return DbException.described(
+            code, "can't open metadata in " + directory + ": " + message + advice)
         .causedBy(cause);
   }
 
@@ -104,14 +105,14 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     }
   }
 
-  private void checkHolds(RocksDB opened, long atLeast) throws RocksDBException {
+  private void checkRevision(RocksDB opened, long atLeast) throws RocksDBException {
     byte[] stored = opened.get(EntryCodec.REVISION_KEY);
     long found = stored == null ? 0 : EntryCodec.number(stored);
     if (found < atLeast) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY,
           "metadata in "
-              + folder
+              + directory
               + " ends with revision "
               + found
               + " but revision "
@@ -148,7 +149,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setAvoidFlushDuringShutdown(true)
         // Opening is fastest when old logs are only replayed, but they mustn't pile up.
-        .setAvoidFlushDuringRecovery(logs < MANY_LOGS)
+        .setAvoidFlushDuringRecovery(logs < MAX_UNFLUSHED_LOGS)
         .setSkipStatsUpdateOnDbOpen(true)
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0)
@@ -165,41 +166,41 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     }
     long format = EntryCodec.number(found);
     if (format > EntryCodec.FORMAT) {
-      throw FormatErrors.newer("metadata in " + folder, format, EntryCodec.FORMAT);
+      throw FormatErrors.newer("metadata in " + directory, format, EntryCodec.FORMAT);
     }
     if (format != EntryCodec.FORMAT) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY,
           "metadata in "
-              + folder
+              + directory
               + " has format version "
               + format
               + ", which never was; restore the folder from a backup");
     }
   }
 
-  private interface Use<T extends @Nullable Object> {
+  private interface DbCall<T extends @Nullable Object> {
     T run() throws RocksDBException;
   }
 
-  private <T extends @Nullable Object> T read(Use<T> use) {
-    guard.readLock().lock();
+  private <T extends @Nullable Object> T withOpenDb(DbCall<T> call) {
+    closeLock.readLock().lock();
     try {
       if (closed) {
         throw DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed");
       }
-      return use.run();
+      return call.run();
     } catch (RocksDBException e) {
       throw DbException.described(
-              ErrorCode.IO_FAILED, "metadata in " + folder + ": " + e.getMessage())
+              ErrorCode.IO_FAILED, "metadata in " + directory + ": " + e.getMessage())
           .causedBy(e);
     } finally {
-      guard.readLock().unlock();
+      closeLock.readLock().unlock();
     }
   }
 
   long revision() {
-    return read(() -> {
+    return withOpenDb(() -> {
       byte[] stored = db.get(EntryCodec.REVISION_KEY);
       return stored == null ? 0 : EntryCodec.number(stored);
     });
@@ -207,15 +208,15 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
 
   @Override
   public @Nullable KeyValue get(String key) {
-    return this.<@Nullable KeyValue>read(() -> {
-      byte[] stored = db.get(EntryCodec.key(key));
-      return stored == null ? null : EntryCodec.entry(key, stored);
+    return this.<@Nullable KeyValue>withOpenDb(() -> {
+      byte[] stored = db.get(EntryCodec.encodeKey(key));
+      return stored == null ? null : EntryCodec.decodeEntry(key, stored);
     });
   }
 
   @Override
   public List<KeyValue> range(KeyRange range, int limit) {
-    return read(() -> {
+    return withOpenDb(() -> {
       try (ReadOptions options = new ReadOptions()) {
         return scan(range, limit, options);
       }
@@ -224,11 +225,11 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
 
   /// Entries and the revision they were read at, from one snapshot.
   RangeResult rangeAtRevision(KeyRange range, int limit) {
-    return read(() -> {
+    return withOpenDb(() -> {
       try (Snapshot snapshot = db.getSnapshot();
           ReadOptions options = new ReadOptions().setSnapshot(snapshot)) {
-        int wanted = limit == Integer.MAX_VALUE ? limit : limit + 1;
-        List<KeyValue> found = scan(range, wanted, options);
+        int fetchLimit = limit == Integer.MAX_VALUE ? limit : limit + 1;
+        List<KeyValue> found = scan(range, fetchLimit, options);
         byte[] stored = db.get(options, EntryCodec.REVISION_KEY);
         long revision = stored == null ? 0 : EntryCodec.number(stored);
         boolean more = found.size() > limit;
@@ -239,17 +240,17 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
 
   private List<KeyValue> scan(KeyRange range, int limit, ReadOptions options)
       throws RocksDBException {
-    byte[] to = range.to() == null ? EntryCodec.end() : EntryCodec.key(range.to());
+    byte[] to = range.to() == null ? EntryCodec.userKeysEnd() : EntryCodec.encodeKey(range.to());
     List<KeyValue> found = new ArrayList<>();
     try (Slice upper = new Slice(to)) {
       options.setIterateUpperBound(upper);
-      try (RocksIterator at = db.newIterator(options)) {
-        for (at.seek(EntryCodec.key(range.from()));
-            found.size() < limit && at.isValid();
-            at.next()) {
-          found.add(EntryCodec.entry(EntryCodec.keyOf(at.key()), at.value()));
+      try (RocksIterator iterator = db.newIterator(options)) {
+        for (iterator.seek(EntryCodec.encodeKey(range.from()));
+            found.size() < limit && iterator.isValid();
+            iterator.next()) {
+          found.add(EntryCodec.decodeEntry(EntryCodec.decodeKey(iterator.key()), iterator.value()));
         }
-        at.status();
+        iterator.status();
       }
     }
     return found;
@@ -257,16 +258,16 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
 
   @Override
   public void write(SortedMap<String, CommitGroup.Change> changes, long revision) {
-    read(() -> {
+    withOpenDb(() -> {
       try (WriteBatch batch = new WriteBatch()) {
         for (var change : changes.entrySet()) {
           KeyValue entry = change.getValue().entry();
           if (entry == null) {
-            batch.delete(EntryCodec.key(change.getKey()));
+            batch.delete(EntryCodec.encodeKey(change.getKey()));
           } else {
-            batch.put(EntryCodec.key(change.getKey()), EntryCodec.value(entry));
+            batch.put(EntryCodec.encodeKey(change.getKey()), EntryCodec.encodeEntry(entry));
             if (!entry.lease().isNone()) {
-              batch.put(EntryCodec.leaseMark(change.getKey()), new byte[0]);
+              batch.put(EntryCodec.leaseMarker(change.getKey()), new byte[0]);
             }
           }
         }
@@ -283,53 +284,53 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       mark.write(revision);
     } catch (IOException e) {
       // The entries are durable all the same; only their loss wouldn't be noticed.
-      log.atWarn().addKeyValue("folder", folder).setCause(e).log("revision mark not written");
+      log.atWarn().addKeyValue("folder", directory).setCause(e).log("revision mark not written");
     }
   }
 
   /// Leases end with the process that granted them: deletes the keys that still name one. Marks may
   /// be left from keys that were changed since, so each entry is looked at.
   void dropLeasedKeys() {
-    TreeMap<String, CommitGroup.Change> dead = new TreeMap<>(MetaStoreKeys::compare);
-    List<byte[]> marks = leaseMarks();
-    for (byte[] mark : marks) {
-      String key = EntryCodec.keyOf(mark);
+    TreeMap<String, CommitGroup.Change> deletes = new TreeMap<>(MetaStoreKeys::compare);
+    List<byte[]> markers = leaseMarkers();
+    for (byte[] marker : markers) {
+      String key = EntryCodec.decodeKey(marker);
       KeyValue entry = get(key);
       if (entry != null && !entry.lease().isNone()) {
-        dead.put(key, new CommitGroup.Change(null));
+        deletes.put(key, new CommitGroup.Change(null));
       }
     }
-    if (!dead.isEmpty()) {
-      write(dead, revision() + 1);
+    if (!deletes.isEmpty()) {
+      write(deletes, revision() + 1);
     }
-    read(() -> {
-      for (byte[] mark : marks) {
-        db.delete(mark);
+    withOpenDb(() -> {
+      for (byte[] marker : markers) {
+        db.delete(marker);
       }
       return true;
     });
   }
 
-  private List<byte[]> leaseMarks() {
-    return read(() -> {
-      List<byte[]> marks = new ArrayList<>();
+  private List<byte[]> leaseMarkers() {
+    return withOpenDb(() -> {
+      List<byte[]> markers = new ArrayList<>();
       try (ReadOptions options = new ReadOptions();
-          Slice upper = new Slice(EntryCodec.leaseMarksEnd())) {
+          Slice upper = new Slice(EntryCodec.leaseMarkersEnd())) {
         options.setIterateUpperBound(upper);
-        try (RocksIterator at = db.newIterator(options)) {
-          for (at.seek(EntryCodec.leaseMark("")); at.isValid(); at.next()) {
-            marks.add(at.key());
+        try (RocksIterator iterator = db.newIterator(options)) {
+          for (iterator.seek(EntryCodec.leaseMarker("")); iterator.isValid(); iterator.next()) {
+            markers.add(iterator.key());
           }
-          at.status();
+          iterator.status();
         }
       }
-      return marks;
+      return markers;
     });
   }
 
   @Override
   public void close() {
-    guard.writeLock().lock();
+    closeLock.writeLock().lock();
     try {
       if (closed) {
         return;
@@ -339,7 +340,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
       closeMark();
       owned.reversed().forEach(RocksObject::close);
     } finally {
-      guard.writeLock().unlock();
+      closeLock.writeLock().unlock();
     }
   }
 
@@ -347,7 +348,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     try {
       mark.close();
     } catch (IOException e) {
-      log.atWarn().addKeyValue("folder", folder).setCause(e).log("revision mark not closed");
+      log.atWarn().addKeyValue("folder", directory).setCause(e).log("revision mark not closed");
     }
   }
 }

@@ -35,7 +35,7 @@ final class RocksLibrary {
     if (loaded) {
       return;
     }
-    Path directory = unpacked(cache);
+    Path directory = ensureUnpacked(cache);
     if (directory != null) {
       try {
         RocksDB.loadLibrary(List.of(directory.toAbsolutePath().toString()));
@@ -52,7 +52,7 @@ final class RocksLibrary {
 
   /// The folder that holds the library of this very version, filled if need be; null when it can't
   /// be.
-  private static @Nullable Path unpacked(Path cache) {
+  private static @Nullable Path ensureUnpacked(Path cache) {
     String resource = Environment.getJniLibraryFileName("rocksdb");
     URL url = RocksDB.class.getClassLoader().getResource(resource);
     if (url == null) {

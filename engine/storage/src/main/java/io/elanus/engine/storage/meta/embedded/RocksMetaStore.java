@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// The embedded [io.elanus.engine.storage.meta.MetaStore]: RocksDB in one folder. A committer takes
-/// all transactions that wait, evaluates their compares in order and writes them as one batch with
-/// one fsync, so concurrent callers share it. Reads come from RocksDB's memory or files.
+/// The embedded [MetaStore]: RocksDB in one folder. A committer takes all transactions that wait,
+/// evaluates their compares in order and writes them as one batch with one fsync, so concurrent
+/// callers share it. Reads come from RocksDB's memory or files.
 ///
 /// The folder holds the database (`rocks`), [RevisionMark] and the unpacked native library
 /// (`native`, which may be deleted). One process may use a folder (RocksDB locks it). Values are
@@ -36,11 +36,11 @@ import java.util.concurrent.RejectedExecutionException;
 public final class RocksMetaStore implements MetaStore {
   private static final int MAX_GROUP = 1024;
 
-  private final RocksEntryStore files;
+  private final RocksEntryStore entries;
   private final LeaseTable leases;
   private final WatchRegistry watches;
-  private final TxnCommitter core;
-  private final WorkPool committer;
+  private final TxnCommitter txnCommitter;
+  private final WorkPool commitThread;
   private final int maxPending;
   private final Object queueLock = new Object();
 
@@ -53,28 +53,28 @@ public final class RocksMetaStore implements MetaStore {
   @GuardedBy("queueLock")
   private boolean closed;
 
-  private RocksMetaStore(RocksEntryStore files, Threads threads, RocksOptions options) {
-    this.files = files;
+  private RocksMetaStore(RocksEntryStore entries, Threads threads, RocksOptions options) {
+    this.entries = entries;
     this.maxPending = options.maxPendingTxns();
     this.leases = new LeaseTable(threads.clock(), threads.timers(), this::revokeLease);
-    long revision = files.revision();
+    long revision = entries.revision();
     this.watches = new WatchRegistry(revision);
-    this.core =
+    this.txnCommitter =
         new TxnCommitter(
-            new CachingEntryStore(files, CachingEntryStore.MAX_BYTES), leases, watches, revision);
+            new CachingEntryStore(entries, CachingEntryStore.MAX_BYTES), leases, watches, revision);
     // A thread of its own: a native call would hold on to the carrier of a virtual one.
-    this.committer = threads.pool("meta/committer", 1, 16);
+    this.commitThread = threads.pool("meta/committer", 1, 16);
   }
 
   /// Opens or creates the store in `directory`. IO_FAILED when it can't be opened, DATA_INTEGRITY
   /// when its files are damaged, OPERATION_UNSUPPORTED when a newer version wrote it.
   public static RocksMetaStore open(Path directory, Threads threads, RocksOptions options) {
-    RocksEntryStore files = RocksEntryStore.open(directory, options);
+    RocksEntryStore entries = RocksEntryStore.open(directory, options);
     try {
-      files.dropLeasedKeys();
-      return new RocksMetaStore(files, threads, options);
+      entries.dropLeasedKeys();
+      return new RocksMetaStore(entries, threads, options);
     } catch (RuntimeException e) {
-      files.close();
+      entries.close();
       throw e;
     }
   }
@@ -85,12 +85,12 @@ public final class RocksMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<Optional<KeyValue>> get(String key) {
-    return ImmediateFutures.of(() -> Optional.ofNullable(files.get(MetaStoreKeys.valid(key))));
+    return ImmediateFutures.of(() -> Optional.ofNullable(entries.get(MetaStoreKeys.validate(key))));
   }
 
   @Override
   public CompletableFuture<RangeResult> range(KeyRange range, int limit) {
-    return ImmediateFutures.of(() -> files.rangeAtRevision(range, limit));
+    return ImmediateFutures.of(() -> entries.rangeAtRevision(range, limit));
   }
 
   @Override
@@ -115,7 +115,7 @@ public final class RocksMetaStore implements MetaStore {
       scheduled = true;
     }
     try {
-      committer.execute(this::drain);
+      commitThread.execute(this::drain);
     } catch (RejectedExecutionException e) {
       failQueued(e);
     }
@@ -151,7 +151,7 @@ public final class RocksMetaStore implements MetaStore {
           queue.subList(0, MAX_GROUP).clear();
         }
       }
-      core.commit(group).forEach(Runnable::run);
+      txnCommitter.commit(group).forEach(Runnable::run);
     }
   }
 
@@ -186,7 +186,7 @@ public final class RocksMetaStore implements MetaStore {
       closed = true;
     }
     leases.close();
-    committer.close();
-    files.close();
+    commitThread.close();
+    entries.close();
   }
 }

@@ -24,14 +24,14 @@ final class TxnCommitter {
 
   record RevokeOp(LeaseId lease, CompletableFuture<TxnResult> future) implements Op {}
 
-  private final EntryStore backing;
+  private final EntryStore store;
   private final LeaseTable leases;
   private final WatchRegistry watches;
   private volatile long revision;
-  private volatile @Nullable DbException broken;
+  private volatile @Nullable DbException fatalError;
 
-  TxnCommitter(EntryStore backing, LeaseTable leases, WatchRegistry watches, long revision) {
-    this.backing = backing;
+  TxnCommitter(EntryStore store, LeaseTable leases, WatchRegistry watches, long revision) {
+    this.store = store;
     this.leases = leases;
     this.watches = watches;
     this.revision = revision;
@@ -45,34 +45,34 @@ final class TxnCommitter {
   /// Applies `ops` with one durable write. Answers what completes their futures, to be run when no
   /// lock is held; events have been handed to the watches by then.
   List<Runnable> commit(List<Op> ops) {
-    List<Runnable> answers = new ArrayList<>(ops.size());
-    DbException stopped = broken;
+    List<Runnable> completions = new ArrayList<>(ops.size());
+    DbException stopped = fatalError;
     if (stopped != null) {
-      ops.forEach(op -> answers.add(() -> op.future().completeExceptionally(stopped)));
-      return answers;
+      ops.forEach(op -> completions.add(() -> op.future().completeExceptionally(stopped)));
+      return completions;
     }
-    CommitGroup overlay = new CommitGroup(backing, leases, revision);
+    CommitGroup group = new CommitGroup(store, leases, revision);
     try {
       for (Op op : ops) {
-        answers.add(apply(overlay, op));
+        completions.add(apply(group, op));
       }
-      if (!overlay.changes().isEmpty()) {
-        backing.write(overlay.changes(), overlay.revision());
+      if (!group.changes().isEmpty()) {
+        store.write(group.changes(), group.revision());
       }
     } catch (RuntimeException e) {
-      return stop(ops, e);
+      return failPermanently(ops, e);
     }
-    revision = overlay.revision();
-    watches.publish(overlay.events(), overlay.revision());
-    return answers;
+    revision = group.revision();
+    watches.publish(group.events(), group.revision());
+    return completions;
   }
 
-  private static Runnable apply(CommitGroup overlay, Op op) {
+  private static Runnable apply(CommitGroup group, Op op) {
     try {
       TxnResult result =
           switch (op) {
-            case TxnOp txn -> overlay.apply(txn.txn());
-            case RevokeOp revoke -> overlay.revoke(revoke.lease());
+            case TxnOp txn -> group.apply(txn.txn());
+            case RevokeOp revoke -> group.revoke(revoke.lease());
           };
       return () -> op.future().complete(result);
     } catch (DbException e) {
@@ -85,7 +85,7 @@ final class TxnCommitter {
 
   /// After a failed write nobody knows what the disk holds, so nothing more is accepted: an answer
   /// based on the old state could contradict what the next open finds.
-  private List<Runnable> stop(List<Op> ops, RuntimeException cause) {
+  private List<Runnable> failPermanently(List<Op> ops, RuntimeException cause) {
     DbException failure =
         DbException.described(
                 ErrorCode.IO_FAILED,
@@ -93,9 +93,9 @@ final class TxnCommitter {
                     + cause.getMessage()
                     + "); make room or repair the disk, then restart")
             .causedBy(cause);
-    broken = failure;
-    List<Runnable> answers = new ArrayList<>(ops.size());
-    ops.forEach(op -> answers.add(() -> op.future().completeExceptionally(failure)));
-    return answers;
+    fatalError = failure;
+    List<Runnable> completions = new ArrayList<>(ops.size());
+    ops.forEach(op -> completions.add(() -> op.future().completeExceptionally(failure)));
+    return completions;
   }
 }

@@ -17,7 +17,7 @@ final class WatchRegistry {
   private final Object lock = new Object();
 
   @GuardedBy("lock")
-  private final List<Follower> followers = new ArrayList<>();
+  private final List<Watcher> watchers = new ArrayList<>();
 
   @GuardedBy("lock")
   private long publishedRevision;
@@ -28,41 +28,41 @@ final class WatchRegistry {
 
   Watch add(String prefix, Executor executor, WatchListener listener) {
     synchronized (lock) {
-      Follower follower =
-          new Follower(
+      Watcher watcher =
+          new Watcher(
               KeyRange.prefix(prefix), new WatchQueue(executor, listener), publishedRevision);
-      followers.add(follower);
-      return follower;
+      watchers.add(watcher);
+      return watcher;
     }
   }
 
   /// Hands the events of whole transactions to the followers; `revision` is the last one's.
   void publish(List<WatchEvent> events, long revision) {
-    List<Follower> woken = new ArrayList<>();
+    List<Watcher> woken = new ArrayList<>();
     synchronized (lock) {
       publishedRevision = revision;
-      for (Follower follower : followers) {
-        List<WatchEvent> wanted = new ArrayList<>();
+      for (Watcher watcher : watchers) {
+        List<WatchEvent> matching = new ArrayList<>();
         for (WatchEvent event : events) {
-          if (follower.range.contains(event.key())) {
-            wanted.add(event);
+          if (watcher.range.contains(event.key())) {
+            matching.add(event);
           }
         }
-        if (!wanted.isEmpty() && follower.queue.add(wanted)) {
-          woken.add(follower);
+        if (!matching.isEmpty() && watcher.queue.add(matching)) {
+          woken.add(watcher);
         }
       }
     }
-    woken.forEach(follower -> follower.queue.schedule());
+    woken.forEach(watcher -> watcher.queue.schedule());
   }
 
   /// One watch.
-  private final class Follower implements Watch {
+  private final class Watcher implements Watch {
     private final KeyRange range;
     private final WatchQueue queue;
     private final long startRevision;
 
-    Follower(KeyRange range, WatchQueue queue, long startRevision) {
+    Watcher(KeyRange range, WatchQueue queue, long startRevision) {
       this.range = range;
       this.queue = queue;
       this.startRevision = startRevision;
@@ -77,7 +77,7 @@ final class WatchRegistry {
     public void close() {
       queue.close();
       synchronized (lock) {
-        followers.remove(this);
+        watchers.remove(this);
       }
     }
   }

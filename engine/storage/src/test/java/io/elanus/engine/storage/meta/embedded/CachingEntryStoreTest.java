@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class CachingEntryStoreTest {
-  private static final class Engine implements EntryStore {
+  private static final class CountingStore implements EntryStore {
     final TreeMap<String, KeyValue> entries = new TreeMap<>();
-    int lookUps;
+    int lookups;
 
     @Override
     public @Nullable KeyValue get(String key) {
-      lookUps++;
+      lookups++;
       return entries.get(key);
     }
 
@@ -42,7 +42,7 @@ class CachingEntryStoreTest {
     }
   }
 
-  private final Engine engine = new Engine();
+  private final CountingStore delegate = new CountingStore();
 
   private static SortedMap<String, CommitGroup.Change> put(String key, int bytes, long revision) {
     KeyValue entry = new KeyValue(key, new byte[bytes], revision, revision, LeaseId.NONE);
@@ -50,41 +50,41 @@ class CachingEntryStoreTest {
   }
 
   @Test
-  void whatWasWrittenIsNotLookedUpInTheEngine() {
-    CachingEntryStore recent = new CachingEntryStore(engine, 10_000);
-    recent.write(put("a", 100, 1), 1);
+  void servesWrittenEntriesFromCache() {
+    CachingEntryStore cache = new CachingEntryStore(delegate, 10_000);
+    cache.write(put("a", 100, 1), 1);
 
-    KeyValue found = recent.get("a");
+    KeyValue found = cache.get("a");
 
-    assertThat(found).isEqualTo(engine.entries.get("a"));
-    assertThat(engine.lookUps).isZero();
+    assertThat(found).isEqualTo(delegate.entries.get("a"));
+    assertThat(delegate.lookups).isZero();
   }
 
   @Test
-  void oldOnesAreForgottenBeyondTheBound() {
-    CachingEntryStore recent = new CachingEntryStore(engine, 1_000);
+  void evictsOldestEntriesOverCapacity() {
+    CachingEntryStore cache = new CachingEntryStore(delegate, 1_000);
     for (int i = 0; i < 10; i++) {
-      recent.write(put("k" + i, 100, i), i);
+      cache.write(put("k" + i, 100, i), i);
     }
 
-    recent.get("k9");
-    int afterTheNewest = engine.lookUps;
-    recent.get("k0");
+    cache.get("k9");
+    int afterTheNewest = delegate.lookups;
+    cache.get("k0");
 
     assertThat(afterTheNewest).isZero();
-    assertThat(engine.lookUps).isEqualTo(1);
+    assertThat(delegate.lookups).isEqualTo(1);
   }
 
   @Test
-  void agreesWithTheEngineWhateverIsWritten() {
-    CachingEntryStore recent = new CachingEntryStore(engine, 3_000);
+  void matchesDelegateUnderRandomWrites() {
+    CachingEntryStore cache = new CachingEntryStore(delegate, 3_000);
     Rng rng = new Rng(7);
     for (int i = 0; i < 5_000; i++) {
       String key = "k" + rng.nextInt(20);
       switch (rng.nextInt(3)) {
-        case 0 -> recent.write(put(key, rng.nextInt(400), i), i);
-        case 1 -> recent.write(new TreeMap<>(Map.of(key, new CommitGroup.Change(null))), i);
-        default -> assertThat(recent.get(key)).isEqualTo(engine.entries.get(key));
+        case 0 -> cache.write(put(key, rng.nextInt(400), i), i);
+        case 1 -> cache.write(new TreeMap<>(Map.of(key, new CommitGroup.Change(null))), i);
+        default -> assertThat(cache.get(key)).isEqualTo(delegate.entries.get(key));
       }
     }
   }

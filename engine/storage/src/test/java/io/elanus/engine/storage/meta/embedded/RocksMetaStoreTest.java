@@ -35,15 +35,15 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 class RocksMetaStoreTest extends PersistentMetaStoreContract {
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Override
   protected MetaStore open() {
-    return RocksMetaStore.open(folder.resolve("meta"), threads);
+    return RocksMetaStore.open(directory.resolve("meta"), threads);
   }
 
   private List<Path> logs() throws IOException {
-    try (Stream<Path> files = Files.list(folder.resolve("meta/rocks"))) {
+    try (Stream<Path> files = Files.list(directory.resolve("meta/rocks"))) {
       return files.filter(file -> file.toString().endsWith(".log")).sorted().toList();
     }
   }
@@ -54,7 +54,7 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     }
   }
 
-  private void assertDamaged() {
+  private void assertCorrupt() {
     assertThatThrownBy(this::open)
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
@@ -63,24 +63,24 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
-  void logThatLostItsEndIsDamage() throws IOException {
+  void detectsTruncatedLog() throws IOException {
     fill(20);
     store.close();
     Path log = logs().getLast();
     byte[] content = Files.readAllBytes(log);
     Files.write(log, java.util.Arrays.copyOf(content, content.length - 10));
 
-    assertDamaged();
-    assertDamaged();
+    assertCorrupt();
+    assertCorrupt();
   }
 
   @Test
-  void formatOfANewerVersionIsRefusedForGood() throws RocksDBException {
+  void rejectsNewerFormatVersion() throws RocksDBException {
     store.close();
     byte[] newer = ByteBuffer.allocate(8).order(ByteOrder.LITTLE_ENDIAN).putLong(3).array();
     try (Options options = new Options();
         WriteOptions sync = new WriteOptions().setSync(true);
-        RocksDB db = RocksDB.open(options, folder.resolve("meta/rocks").toString())) {
+        RocksDB db = RocksDB.open(options, directory.resolve("meta/rocks").toString())) {
       db.put(sync, "m/format".getBytes(StandardCharsets.US_ASCII), newer);
     }
 
@@ -92,14 +92,14 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
               assertThat(e.isRetriable()).isFalse();
             })
         .hasMessageContainingAll(
-            folder.resolve("meta").toString(),
+            directory.resolve("meta").toString(),
             "format version 3",
             "reads up to 1",
             "start it with the newer version");
   }
 
   @Test
-  void flippedByteInTheLogIsDamage() throws IOException {
+  void detectsBitFlipInLog() throws IOException {
     fill(20);
     store.close();
     Path log = logs().getLast();
@@ -107,12 +107,12 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     content[content.length / 2] ^= 1;
     Files.write(log, content);
 
-    assertDamaged();
-    assertDamaged();
+    assertCorrupt();
+    assertCorrupt();
   }
 
   @Test
-  void unfinishedRecordAtTheEndIsCutSilently() throws IOException {
+  void ignoresTornTail() throws IOException {
     fill(5);
     store.close();
     Path log = logs().getLast();
@@ -127,14 +127,14 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   @Test
-  void folderInUseCantBeOpenedAgain() {
+  void rejectsDirectoryInUse() {
     assertThatThrownBy(this::open)
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED));
   }
 
   @Test
-  void logsDontPileUpOverRestarts() throws IOException {
+  void logCountStaysBoundedAcrossRestarts() throws IOException {
     for (int i = 0; i < 40; i++) {
       fill(1);
       store.close();
@@ -149,7 +149,7 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
   void concurrentCompareAndSetsLoseNoUpdate() throws Exception {
     store.close();
     try (SystemThreads real = new SystemThreads("t", (_, fault) -> fault.printStackTrace());
-        MetaStore shared = RocksMetaStore.open(folder.resolve("shared"), real);
+        MetaStore shared = RocksMetaStore.open(directory.resolve("shared"), real);
         ExecutorService pool = Executors.newFixedThreadPool(4)) {
       Callable<Integer> adder =
           () -> {
@@ -167,13 +167,13 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
   }
 
   private static boolean increment(MetaStore shared) throws Exception {
-    Optional<KeyValue> now = shared.get("counter").get();
-    byte[] next = {(byte) (now.isEmpty() ? 1 : now.get().value()[0] + 1)};
+    Optional<KeyValue> current = shared.get("counter").get();
+    byte[] next = {(byte) (current.isEmpty() ? 1 : current.get().value()[0] + 1)};
     Txn.Builder txn = Txn.builder().put("counter", next);
-    if (now.isEmpty()) {
+    if (current.isEmpty()) {
       txn.ifAbsent("counter");
     } else {
-      txn.ifModRevision("counter", now.get().modRevision());
+      txn.ifModRevision("counter", current.get().modRevision());
     }
     TxnResult result = shared.txn(txn.build()).get();
     return result.succeeded();

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class TxnCommitterTest {
-  private static final class FailingBacking implements EntryStore {
+  private static final class FailingStore implements EntryStore {
     final TreeMap<String, KeyValue> entries = new TreeMap<>();
     boolean failWrites;
     int writes;
@@ -55,11 +55,11 @@ class TxnCommitterTest {
     }
   }
 
-  private final FailingBacking backing = new FailingBacking();
-  private final WatchRegistry hub = new WatchRegistry(0);
-  private final TxnCommitter core =
+  private final FailingStore store = new FailingStore();
+  private final WatchRegistry watches = new WatchRegistry(0);
+  private final TxnCommitter committer =
       new TxnCommitter(
-          backing, new LeaseTable(SystemClock.INSTANCE, (_, _, _) -> () -> {}, _ -> {}), hub, 0);
+          store, new LeaseTable(SystemClock.INSTANCE, (_, _, _) -> () -> {}, _ -> {}), watches, 0);
 
   private static TxnCommitter.TxnOp put(String key) {
     return new TxnCommitter.TxnOp(
@@ -67,26 +67,26 @@ class TxnCommitterTest {
   }
 
   @Test
-  void aGroupIsOneWrite() {
+  void commitsGroupWithOneWrite() {
     List<TxnCommitter.Op> group = List.of(put("a"), put("b"), put("c"));
 
-    core.commit(group).forEach(Runnable::run);
+    committer.commit(group).forEach(Runnable::run);
 
-    assertThat(backing.writes).isEqualTo(1);
-    assertThat(core.revision()).isEqualTo(3);
+    assertThat(store.writes).isEqualTo(1);
+    assertThat(committer.revision()).isEqualTo(3);
     assertThat(group).allMatch(op -> op.future().isDone());
   }
 
   @Test
-  void nothingIsAnsweredOrWatchedBeforeTheWrite() {
+  void defersCompletionToCaller() {
     List<WatchEvent> seen = new ArrayList<>();
-    hub.add("", Runnable::run, listener(seen));
+    watches.add("", Runnable::run, listener(seen));
     TxnCommitter.TxnOp op = put("a");
 
-    List<Runnable> answers = core.commit(List.of(op));
+    List<Runnable> completions = committer.commit(List.of(op));
 
     assertThat(op.future()).isNotDone();
-    answers.forEach(Runnable::run);
+    completions.forEach(Runnable::run);
     assertThat(op.future()).isDone();
     assertThat(seen).hasSize(1);
   }
@@ -99,8 +99,8 @@ class TxnCommitterTest {
       }
 
       @Override
-      public void onLost(Throwable why) {
-        throw new AssertionError(why);
+      public void onLost(Throwable reason) {
+        throw new AssertionError(reason);
       }
     };
   }
@@ -108,15 +108,15 @@ class TxnCommitterTest {
   @Test
   void failedWriteFailsItsGroupAndStopsTheStore() {
     List<WatchEvent> seen = new ArrayList<>();
-    hub.add("", Runnable::run, listener(seen));
-    core.commit(List.of(put("a"))).forEach(Runnable::run);
-    backing.failWrites = true;
+    watches.add("", Runnable::run, listener(seen));
+    committer.commit(List.of(put("a"))).forEach(Runnable::run);
+    store.failWrites = true;
     List<TxnCommitter.Op> group = List.of(put("b"), put("c"));
-    core.commit(group).forEach(Runnable::run);
-    backing.failWrites = false;
+    committer.commit(group).forEach(Runnable::run);
+    store.failWrites = false;
     TxnCommitter.TxnOp later = put("d");
 
-    core.commit(List.of(later)).forEach(Runnable::run);
+    committer.commit(List.of(later)).forEach(Runnable::run);
 
     List<TxnCommitter.Op> rejected = new ArrayList<>(group);
     rejected.add(later);
@@ -127,8 +127,8 @@ class TxnCommitterTest {
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.IO_FAILED))
           .hasMessageContaining("No space left");
     }
-    assertThat(backing.entries).containsOnlyKeys("a");
-    assertThat(core.revision()).isEqualTo(1);
+    assertThat(store.entries).containsOnlyKeys("a");
+    assertThat(committer.revision()).isEqualTo(1);
     assertThat(seen).hasSize(1);
   }
 }
