@@ -83,14 +83,14 @@ public record FieldSchema(
 
   /// Dimension of a vector field; 0 for other types.
   public int dim() {
-    String dim = typeParams.get("dim");
+    String dim = typeParams.get(TypeParamKeys.DIM);
     return dim == null ? 0 : Integer.parseInt(dim);
   }
 
   /// `max_length` in bytes of a VARCHAR field (or VARCHAR elements); `Integer.MAX_VALUE` when
   /// unset.
   public int maxLengthBytes() {
-    String length = typeParams.get("max_length");
+    String length = typeParams.get(TypeParamKeys.MAX_LENGTH);
     return length == null ? Integer.MAX_VALUE : Integer.parseInt(length);
   }
 
@@ -107,7 +107,7 @@ public record FieldSchema(
 
   /// `max_capacity`, the most elements of an ARRAY field's value; `Integer.MAX_VALUE` when unset.
   public int maxCapacity() {
-    String capacity = typeParams.get("max_capacity");
+    String capacity = typeParams.get(TypeParamKeys.MAX_CAPACITY);
     return capacity == null ? Integer.MAX_VALUE : Integer.parseInt(capacity);
   }
 

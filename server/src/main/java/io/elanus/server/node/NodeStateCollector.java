@@ -3,6 +3,7 @@ package io.elanus.server.node;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.role.coord.Coordinator;
@@ -208,7 +209,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
   private static Index index(IndexStatus status) {
     return new Index(
         status.index().name(),
-        status.index().buildParams().getOrDefault("index_type", ""),
+        IndexParamKeys.indexType(status.index().buildParams()),
         switch (status.state()) {
           case 1 -> "unissued";
           case 2 -> "in progress";

@@ -8,6 +8,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.trace.Tracer;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.server.config.NodeSettings;
@@ -74,7 +75,8 @@ public final class StandbyWarmup {
     FieldSchema.Flags key = new FieldSchema.Flags(true, false, false, false, false, false, false);
     FieldSchema id = FieldSchema.of(0, "id", DataType.INT64).withFlags(key);
     FieldSchema vector =
-        FieldSchema.of(0, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
+        FieldSchema.of(0, "v", DataType.FLOAT_VECTOR)
+            .withTypeParams(Map.of(TypeParamKeys.DIM, "2"));
     return new DdlRequest.CreateCollection(
         DatabaseMeta.DEFAULT_NAME,
         new CollectionSchema(name, "", false, 0, List.of(id, vector)),

@@ -6,10 +6,10 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.SharedStrings;
 import io.elanus.base.time.HybridTs;
 import java.time.ZoneId;
-import java.time.ZoneOffset;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -77,25 +77,17 @@ public record CollectionMeta(
 
   /// Where timestamps without an offset are local time: the property `timezone`, UTC without it.
   public ZoneId zone() {
-    String zone = options.properties().get("timezone");
-    return zone == null ? ZoneOffset.UTC : ZoneId.of(zone);
+    return PropertyKeys.timezone(options.properties());
   }
 
-  /// How long rows live; 0 for ever.
+  /// Returns the time to live of rows in milliseconds, or 0 if they do not expire by age.
   public long ttlMs() {
-    String seconds = options.properties().get(ExpiryRules.SECONDS);
-    try {
-      return seconds == null
-          ? 0
-          : Math.max(0, Math.multiplyExact(Long.parseLong(seconds.strip()), 1000L));
-    } catch (ArithmeticException | NumberFormatException e) {
-      return 0; // Checked when it was set; what is left is from a version that allowed more.
-    }
+    return PropertyKeys.ttlMs(options.properties());
   }
 
   /// The TIMESTAMPTZ field that says when each row is gone; null without one.
   public @Nullable String expiryField() {
-    return options.properties().get(ExpiryRules.FIELD);
+    return options.properties().get(PropertyKeys.TTL_FIELD);
   }
 
   /// The partitions in the order in which hashes of a partition key name them.

@@ -4,6 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 
 /// Checks of the properties that let rows expire: `collection.ttl.seconds` for all alike, or
@@ -11,8 +12,6 @@ import java.util.Map;
 ///
 /// Thread-safe: stateless.
 public final class ExpiryRules {
-  static final String SECONDS = "collection.ttl.seconds";
-  static final String FIELD = "ttl_field";
   private static final long MAX_SECONDS = 3_155_760_000L;
 
   private ExpiryRules() {}
@@ -20,8 +19,8 @@ public final class ExpiryRules {
   /// Of a collection with the properties `before`, which gets those of `set`.
   public static void check(
       CollectionSchema schema, Map<String, String> before, Map<String, String> set) {
-    String seconds = set.get(SECONDS);
-    String name = set.get(FIELD);
+    String seconds = set.get(PropertyKeys.TTL_SECONDS);
+    String name = set.get(PropertyKeys.TTL_FIELD);
     if (seconds != null) {
       checkSeconds(seconds);
     }
@@ -37,10 +36,10 @@ public final class ExpiryRules {
     if (seconds != null && name != null) {
       throw DbException.invalid("collection TTL and ttl field cannot be set at the same time");
     }
-    if (seconds != null && before.containsKey(FIELD)) {
+    if (seconds != null && before.containsKey(PropertyKeys.TTL_FIELD)) {
       throw DbException.invalid("ttl field is already exists, cannot be set collection TTL");
     }
-    if (name != null && before.containsKey(SECONDS)) {
+    if (name != null && before.containsKey(PropertyKeys.TTL_SECONDS)) {
       throw DbException.invalid("collection TTL is already set, cannot be set ttl field");
     }
   }

@@ -1,5 +1,6 @@
 package io.elanus.wire.meta;
 
+import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -12,13 +13,8 @@ public record LoadMode(@Nullable Boolean isMapped, @Nullable Warmup warmup) {
 
   /// What the properties of a field, a struct or an index say.
   static LoadMode of(Map<String, String> properties) {
-    return new LoadMode(mapped(properties), Warmup.ofStored(properties.get("warmup")));
-  }
-
-  /// `mmap.enabled`, which old catalogs may have as `mmap_enabled`.
-  static @Nullable Boolean mapped(Map<String, String> properties) {
-    String text = properties.getOrDefault("mmap.enabled", properties.get("mmap_enabled"));
-    return text == null ? null : Boolean.valueOf(text);
+    return new LoadMode(
+        PropertyKeys.mmap(properties), Warmup.ofStored(properties.get(PropertyKeys.WARMUP)));
   }
 
   /// This, and what `other` says of the rest.

@@ -4,6 +4,8 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import java.util.Collections;
 import java.util.List;
@@ -44,10 +46,13 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
     for (IndexMeta index : indexes) {
       FieldSchema field = schema.field(index.fieldId());
       boolean isVector = field != null && field.type().isVector();
-      boolean isOnDisk = "DISKANN".equals(index.buildParams().get("index_type"));
+      boolean isOnDisk = "DISKANN".equals(index.buildParams().get(IndexParamKeys.INDEX_TYPE));
       LoadMode fixed = isOnDisk ? new LoadMode(true, null) : LoadMode.UNSAID;
       LoadMode own = LoadMode.of(index.userParams());
-      Warmup rest = warmup(properties, isVector ? "vectorIndex" : "scalarIndex");
+      Warmup rest =
+          warmup(
+              properties,
+              isVector ? PropertyKeys.WARMUP_VECTOR_INDEX : PropertyKeys.WARMUP_SCALAR_INDEX);
       put(ofIndexes, index.id().value(), fixed.or(own).or(new LoadMode(null, rest)));
     }
     return new LoadModes(ofFields, ofIndexes);
@@ -70,11 +75,14 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
 
   private static LoadMode ofCollection(Map<String, String> properties, boolean isVector) {
     return new LoadMode(
-        LoadMode.mapped(properties), warmup(properties, isVector ? "vectorField" : "scalarField"));
+        PropertyKeys.mmap(properties),
+        warmup(
+            properties,
+            isVector ? PropertyKeys.WARMUP_VECTOR_FIELD : PropertyKeys.WARMUP_SCALAR_FIELD));
   }
 
-  private static @Nullable Warmup warmup(Map<String, String> properties, String what) {
-    return Warmup.ofStored(properties.get("warmup." + what));
+  private static @Nullable Warmup warmup(Map<String, String> properties, String key) {
+    return Warmup.ofStored(properties.get(key));
   }
 
   private static void put(Map<Long, LoadMode> modes, long id, LoadMode mode) {

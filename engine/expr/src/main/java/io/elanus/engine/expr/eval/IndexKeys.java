@@ -7,6 +7,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.engine.expr.index.Keys;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndex.Form;
@@ -35,8 +36,9 @@ public final class IndexKeys {
       FieldSchema field, Column column, Map<String, String> params, Workspace workspace) {
     int rows = column.rows();
     boolean isJson = field.type() == DataType.JSON;
-    List<String> path = isJson ? steps(params.getOrDefault("json_path", "")) : List.of();
-    if (params.getOrDefault("index_type", "").equalsIgnoreCase("NGRAM")) {
+    List<String> path =
+        isJson ? steps(params.getOrDefault(IndexParamKeys.JSON_PATH, "")) : List.of();
+    if (IndexParamKeys.indexType(params).equalsIgnoreCase("NGRAM")) {
       int characters = Grams.characters(number(params, "min_gram"), number(params, "max_gram"));
       KeySource grams =
           sink ->
@@ -49,7 +51,7 @@ public final class IndexKeys {
           Form.GRAMS, path, characters, List.of(), ValueIndexBuilder.build(rows, grams, workspace));
     }
     if (isJson) {
-      int types = typesOf(params.getOrDefault("json_cast_type", ""));
+      int types = typesOf(params.getOrDefault(IndexParamKeys.JSON_CAST_TYPE, ""));
       KeySource keys =
           sink -> {
             JsonKeys json = new JsonKeys(types, sink);

@@ -13,6 +13,7 @@ import io.elanus.engine.expr.tree.LikePattern;
 import io.elanus.engine.expr.tree.MatchMode;
 import io.elanus.engine.expr.tree.TimeShift;
 import io.elanus.engine.expr.tree.Value;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -139,7 +140,7 @@ final class Functions {
     if (field.type() != DataType.VARCHAR && field.type() != DataType.STRING) {
       throw ParseFailure.plan(what + " match operation on non-string is unsupported");
     }
-    String enabled = field.field().typeParams().getOrDefault("enable_match", "false");
+    String enabled = field.field().typeParams().getOrDefault(FieldAnalyzer.ENABLE_MATCH, "false");
     if (!Booleans.isTrue(enabled)) {
       throw ParseFailure.parameter(
           "field \"" + parser.textSince(from) + "\" does not enable match");

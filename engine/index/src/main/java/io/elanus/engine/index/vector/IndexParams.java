@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import java.util.List;
 import java.util.Locale;
@@ -56,7 +57,7 @@ public final class IndexParams {
   public static void validateBuild(
       IndexType type, DataType dataType, int dim, Map<String, String> params) {
     checkDataType(type, dataType);
-    checkMetric(type, dataType, params.get("metric_type"));
+    checkMetric(type, dataType, params.get(IndexParamKeys.METRIC_TYPE));
     if (dim < 1 && dataType != DataType.SPARSE_FLOAT_VECTOR) {
       throw DbException.invalid(
           "failed to check vector dimension, should be larger than 0 and smaller than math.MaxInt");

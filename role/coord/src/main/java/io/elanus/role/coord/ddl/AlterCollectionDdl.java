@@ -6,7 +6,9 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.message.Message;
@@ -33,13 +35,15 @@ final class AlterCollectionDdl {
   private static final int MAX_FIELDS = 64;
   private static final String FIELD_DESCRIPTION = "field.description";
 
-  /// How some clients write [DdlPropertyRules#MMAP]; it is stored as that.
-  private static final String MMAP_ALIAS = "mmap_enabled";
-
   private static final Set<String> FIELD_KEYS =
-      Set.of("max_length", "max_capacity", DdlPropertyRules.MMAP, MMAP_ALIAS, "warmup");
+      Set.of(
+          TypeParamKeys.MAX_LENGTH,
+          TypeParamKeys.MAX_CAPACITY,
+          PropertyKeys.MMAP,
+          PropertyKeys.MMAP_ALIAS,
+          PropertyKeys.WARMUP);
   private static final Set<String> DELETABLE_FIELD_KEYS =
-      Set.of(DdlPropertyRules.MMAP, MMAP_ALIAS, "warmup");
+      Set.of(PropertyKeys.MMAP, PropertyKeys.MMAP_ALIAS, PropertyKeys.WARMUP);
   private static final Set<String> SYSTEM_FIELDS =
       Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
 
@@ -77,7 +81,7 @@ final class AlterCollectionDdl {
 
   private DdlPlan checkCollection(AlterCollection request) {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
-    DdlPropertyRules.checkTimezone(request.set());
+    PropertyKeys.checkTimezone(request.set());
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
     ExpiryRules.check(meta.schema(), meta.options().properties(), request.set());
     if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {
@@ -184,16 +188,16 @@ final class AlterCollectionDdl {
     params.putAll(normalizeKeys(request.set()));
     params.remove(FIELD_DESCRIPTION);
     for (String key : request.deleteKeys()) {
-      params.remove(key.equals(MMAP_ALIAS) ? DdlPropertyRules.MMAP : key);
+      params.remove(key.equals(PropertyKeys.MMAP_ALIAS) ? PropertyKeys.MMAP : key);
     }
     return params;
   }
 
   private static Map<String, String> normalizeKeys(Map<String, String> params) {
     Map<String, String> normalized = new TreeMap<>(params);
-    String mmap = normalized.remove(MMAP_ALIAS);
+    String mmap = normalized.remove(PropertyKeys.MMAP_ALIAS);
     if (mmap != null) {
-      normalized.putIfAbsent(DdlPropertyRules.MMAP, mmap);
+      normalized.putIfAbsent(PropertyKeys.MMAP, mmap);
     }
     return normalized;
   }
@@ -208,13 +212,13 @@ final class AlterCollectionDdl {
         throw CatalogErrors.collectionLoaded(
             meta.name(), "can not alter collection field properties if collection loaded");
       }
-      if (loaded && key.equals(DdlPropertyRules.WARMUP)) {
+      if (loaded && key.equals(PropertyKeys.WARMUP)) {
         throw CatalogErrors.collectionLoaded(
             meta.name(), "can not alter warmup if collection loaded");
       }
     }
-    if (request.set().containsKey(DdlPropertyRules.WARMUP)) {
-      Warmup.of(String.valueOf(request.set().get(DdlPropertyRules.WARMUP)));
+    if (request.set().containsKey(PropertyKeys.WARMUP)) {
+      Warmup.of(String.valueOf(request.set().get(PropertyKeys.WARMUP)));
     }
     for (String key : request.deleteKeys()) {
       if (!DELETABLE_FIELD_KEYS.contains(key)) {

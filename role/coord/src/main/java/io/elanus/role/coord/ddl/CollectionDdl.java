@@ -8,6 +8,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
 import io.elanus.role.coord.catalog.Catalog;
@@ -41,7 +42,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: checks run on the broadcaster's loop, which owns the reservations.
 final class CollectionDdl {
-  private static final String TIMEZONE = "timezone";
   private static final String MAX_COLLECTIONS = "database.max.collections";
   private static final int DEFAULT_KEY_PARTITIONS = 16;
 
@@ -158,7 +158,8 @@ final class CollectionDdl {
   private static Map<String, String> withTimezone(
       Map<String, String> properties, DatabaseMeta database) {
     Map<String, String> complete = new TreeMap<>(properties);
-    complete.putIfAbsent(TIMEZONE, database.properties().getOrDefault(TIMEZONE, "UTC"));
+    complete.putIfAbsent(
+        PropertyKeys.TIMEZONE, database.properties().getOrDefault(PropertyKeys.TIMEZONE, "UTC"));
     return complete;
   }
 

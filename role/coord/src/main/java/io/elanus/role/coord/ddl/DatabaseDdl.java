@@ -3,6 +3,7 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.DatabaseId;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordConfig;
@@ -51,7 +52,7 @@ final class DatabaseDdl {
     if (catalog.databases().size() + reserved >= limit) {
       throw DbException.withFields(ErrorCode.DATABASE_NUM_LIMIT, "limit", limit);
     }
-    DdlPropertyRules.checkTimezone(request.properties());
+    PropertyKeys.checkTimezone(request.properties());
     reserved++;
     return new DdlPlan.Change(
         1,
@@ -77,7 +78,7 @@ final class DatabaseDdl {
       throw DbException.invalid(
           "alter database cannot modify properties and delete keys at the same time");
     }
-    DdlPropertyRules.checkTimezone(request.set());
+    PropertyKeys.checkTimezone(request.set());
     DatabaseMeta before = catalog.requireDatabase(request.name());
     Map<String, String> properties = new TreeMap<>(before.properties());
     properties.putAll(request.set());

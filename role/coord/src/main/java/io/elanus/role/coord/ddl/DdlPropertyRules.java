@@ -4,11 +4,12 @@ import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.Warmup;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -21,53 +22,40 @@ final class DdlPropertyRules {
   static final String DESCRIPTION = "collection.description";
   static final String CONSISTENCY = "consistency_level";
   static final String DYNAMIC_FIELD = "dynamicfield.enabled";
-  static final String MMAP = "mmap.enabled";
-  static final String WARMUP = "warmup";
-  private static final String OFFSET_CACHE = "indexoffsetcache.enabled";
-  private static final String LAZY_LOAD = "lazyload.enabled";
-  private static final String TIMEZONE = "timezone";
-  private static final String ISOLATION = "partitionkey.isolation";
-  private static final String QUERY_MODE = "query_mode";
-  private static final String ALLOW_AUTO_ID = "allow_insert_auto_id";
 
   private DdlPropertyRules() {}
 
-  static void checkTimezone(Map<String, String> properties) {
-    String zone = properties.get(TIMEZONE);
-    if (zone != null && !ZoneId.getAvailableZoneIds().contains(zone)) {
-      throw DbException.invalid("unknown or invalid IANA Time Zone ID: " + zone);
-    }
-  }
-
   /// Values of an index's properties.
   static void checkIndexProperties(Map<String, String> set) {
-    for (String key : List.of(MMAP, OFFSET_CACHE)) {
+    for (String key : List.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE)) {
       String value = set.getOrDefault(key, "true");
       if (Booleans.parse(value) == null) {
         throw DbException.invalid(
             "invalid " + key + " value: " + value + ", expected: true, false");
       }
     }
-    Warmup.check(set.getOrDefault(WARMUP, "sync"), "invalid warmup params");
+    Warmup.check(set.getOrDefault(PropertyKeys.WARMUP, "sync"), "invalid warmup params");
   }
 
   /// An index with this property has to be one that knows it.
   static void checkOffsetCache(Map<String, String> buildParams) {
-    if (Booleans.isTrue(buildParams.get(OFFSET_CACHE))
-        && !"BITMAP".equals(buildParams.get("index_type"))) {
+    if (Booleans.isTrue(buildParams.get(IndexParamKeys.OFFSET_CACHE))
+        && !"BITMAP".equals(buildParams.get(IndexParamKeys.INDEX_TYPE))) {
       throw DbException.invalid(
-          "invalid offset cache index params: only bitmap index support " + OFFSET_CACHE + " now");
+          "invalid offset cache index params: only bitmap index support "
+              + IndexParamKeys.OFFSET_CACHE
+              + " now");
     }
   }
 
   static boolean isWarmup(String key) {
-    return key.equals(WARMUP) || key.startsWith(WARMUP + ".");
+    return key.equals(PropertyKeys.WARMUP) || key.startsWith(PropertyKeys.WARMUP + ".");
   }
 
   /// Error 104: how data is held in memory can change only while it isn't.
   static void checkAlterableWhileLoaded(
       CollectionMeta meta, Map<String, String> set, List<String> deleteKeys) {
-    if (set.containsKey(MMAP) || set.containsKey(LAZY_LOAD)) {
+    if (set.containsKey(PropertyKeys.MMAP) || set.containsKey(PropertyKeys.LAZY_LOAD)) {
       throw CatalogErrors.collectionLoaded(
           meta.name(), "can not alter mmap properties if collection loaded");
     }
@@ -76,11 +64,11 @@ final class DdlPropertyRules {
           meta.name(), "can not alter warmup properties if collection loaded");
     }
     for (String key : deleteKeys) {
-      if (key.equals(MMAP)) {
+      if (key.equals(PropertyKeys.MMAP)) {
         throw CatalogErrors.collectionLoaded(
             meta.name(), "can not delete mmap properties if collection loaded");
       }
-      if (key.equals(LAZY_LOAD) || isWarmup(key)) {
+      if (key.equals(PropertyKeys.LAZY_LOAD) || isWarmup(key)) {
         throw CatalogErrors.collectionLoaded(
             meta.name(), "can not delete " + key + " properties if collection loaded");
       }
@@ -90,8 +78,8 @@ final class DdlPropertyRules {
   /// Error 702: vector indexes are built for the mode.
   static void checkIndexModes(
       CollectionMeta meta, Map<String, String> after, List<IndexMeta> indexes) {
-    if (changes(meta, after, ISOLATION)) {
-      if (Booleans.isTrue(after.get(ISOLATION))
+    if (changes(meta, after, PropertyKeys.PARTITION_KEY_ISOLATION)) {
+      if (PropertyKeys.hasPartitionKeyIsolation(after)
           && !SchemaAssembler.hasPartitionKey(meta.schema())) {
         throw DbException.invalid(
             "partition key isolation mode is enabled but no partition key field is set. Please set"
@@ -99,7 +87,7 @@ final class DdlPropertyRules {
       }
       checkNoVectorIndex(meta, indexes, "partition key isolation mode");
     }
-    if (changes(meta, after, QUERY_MODE)) {
+    if (changes(meta, after, PropertyKeys.QUERY_MODE)) {
       checkNoVectorIndex(meta, indexes, "query mode");
     }
   }
@@ -126,9 +114,11 @@ final class DdlPropertyRules {
   }
 
   static void checkAutoId(CollectionMeta meta, Map<String, String> set) {
-    if (Booleans.isTrue(set.get(ALLOW_AUTO_ID)) && !meta.schema().primaryKey().isAutoId()) {
+    if (PropertyKeys.allowsInsertAutoId(set) && !meta.schema().primaryKey().isAutoId()) {
       throw DbException.invalid(
-          "the value for " + ALLOW_AUTO_ID + " must be false when autoID is false");
+          "the value for "
+              + PropertyKeys.ALLOW_INSERT_AUTO_ID
+              + " must be false when autoID is false");
     }
   }
 

@@ -6,6 +6,8 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
@@ -29,11 +31,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: checks run on the broadcaster's loop.
 final class IndexDdl {
-  private static final String JSON_PATH = "json_path";
 
   /// Properties that AlterIndex may change and that duplicates are not told apart by.
   private static final Set<String> ALTERABLE_PROPERTIES =
-      Set.of("mmap.enabled", "indexoffsetcache.enabled", "warmup");
+      Set.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE, PropertyKeys.WARMUP);
 
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -96,7 +97,7 @@ final class IndexDdl {
   /// The field, or the dynamic one when the name is a key in it.
   private static FieldSchema fieldOf(CollectionMeta meta, CreateIndex request) {
     FieldSchema field = meta.schema().field(request.field());
-    if (field == null && request.buildParams().containsKey(JSON_PATH)) {
+    if (field == null && request.buildParams().containsKey(IndexParamKeys.JSON_PATH)) {
       field = meta.schema().dynamicField();
     }
     if (field == null) {
@@ -107,7 +108,7 @@ final class IndexDdl {
 
   /// The JSON path of an index, empty for other fields.
   private static String pathOf(FieldSchema field, Map<String, String> params) {
-    return field.type() == DataType.JSON ? params.getOrDefault(JSON_PATH, "") : "";
+    return field.type() == DataType.JSON ? params.getOrDefault(IndexParamKeys.JSON_PATH, "") : "";
   }
 
   private static String defaultName(List<IndexMeta> existing, FieldSchema field, String path) {

@@ -1,5 +1,6 @@
 package io.elanus.role.coord.index;
 
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
@@ -22,7 +23,7 @@ public final class IndexFilePolicy {
     if (collection.schema().field(index.fieldId()) == null) {
       return false;
     }
-    String type = index.buildParams().getOrDefault("index_type", "").toUpperCase(Locale.ROOT);
+    String type = IndexParamKeys.indexType(index.buildParams()).toUpperCase(Locale.ROOT);
     return !type.equals("FLAT") && !type.equals("BIN_FLAT");
   }
 

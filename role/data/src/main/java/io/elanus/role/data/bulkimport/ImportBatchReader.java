@@ -2,12 +2,12 @@ package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
-import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.rows.CsvOptions;
@@ -32,7 +32,6 @@ import tools.jackson.databind.JsonNode;
 ///
 /// Confined to the caller.
 final class ImportBatchReader implements AutoCloseable {
-  private static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
 
   /// The keys of a file are allocated as one range, whose length is an int.
   private static final long MAX_ROWS = 2_000_000_000;
@@ -57,8 +56,7 @@ final class ImportBatchReader implements AutoCloseable {
     this.collection = collection;
     this.generatesKeys = schema.primaryKey().isAutoId();
     this.rejectsKeys =
-        generatesKeys
-            && !Booleans.isTrue(collection.options().properties().get(ALLOW_INSERT_AUTO_ID));
+        generatesKeys && !PropertyKeys.allowsInsertAutoId(collection.options().properties());
     this.name = unit.name();
     try {
       this.source = open(files, unit);

@@ -8,6 +8,7 @@ import io.elanus.base.memory.IntArray;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.engine.segment.PrimaryKeySorter;
 import io.elanus.engine.segment.RowSorter;
 import io.elanus.engine.segment.SegmentWriter;
@@ -113,7 +114,8 @@ final class ClusteringCompactor {
     long step = Math.max(1, total / ((long) SAMPLES_PER_OUTPUT * maxOutputs));
     if (field.type().isVariableWidth()) {
       long maxLength =
-          Long.parseLong(field.typeParams().getOrDefault("max_length", "65535").strip());
+          Long.parseLong(
+              field.typeParams().getOrDefault(TypeParamKeys.MAX_LENGTH, "65535").strip());
       step = Math.max(step, Math.min(totalBytes, total * maxLength) / SAMPLE_BYTES);
     }
     long storedBytes = 0;

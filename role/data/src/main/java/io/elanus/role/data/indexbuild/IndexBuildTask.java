@@ -6,6 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.expr.eval.IndexKeys;
 import io.elanus.engine.expr.index.ScalarIndex;
@@ -80,7 +81,7 @@ public final class IndexBuildTask {
     IndexMeta index = request.index();
     Map<String, String> params = index.buildParams();
     BuildParams build = IndexParams.parseBuild(typeOf(params), params);
-    MetricType metric = MetricType.ofName(params.getOrDefault("metric_type", "")).ofVectors();
+    MetricType metric = IndexParamKeys.metricType(params).ofVectors();
     DataType elementType =
         field != null && field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : null;
     SealedSegment segment =
@@ -115,7 +116,7 @@ public final class IndexBuildTask {
   }
 
   private static IndexType typeOf(Map<String, String> params) {
-    String name = params.getOrDefault("index_type", "");
+    String name = IndexParamKeys.indexType(params);
     IndexType type = IndexType.ofName(name.toUpperCase(Locale.ROOT));
     if (type == null) {
       throw DbException.described(ErrorCode.INDEX_NOT_SUPPORTED, name);

@@ -4,6 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.wire.meta.Warmup;
 import io.elanus.wire.rows.StringEncodedTypes;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +67,7 @@ final class FieldValidator {
   }
 
   void checkDimension(FieldSchema field) {
-    String text = field.typeParams().get("dim");
+    String text = field.typeParams().get(TypeParamKeys.DIM);
     if (field.type() == DataType.SPARSE_FLOAT_VECTOR) {
       if (text != null) {
         throw DbException.invalid(
@@ -79,7 +81,7 @@ final class FieldValidator {
               + field.name()
               + ", check type param `dim` for vector field");
     }
-    long dim = number(text, "dim", field);
+    long dim = number(text, TypeParamKeys.DIM, field);
     int max = bounds.maxDimension();
     if (dim <= 1) {
       throw DbException.invalid("invalid dimension: " + dim + ". should be in range 2 ~ " + max);
@@ -99,7 +101,7 @@ final class FieldValidator {
   }
 
   void checkMaxLength(FieldSchema field, String collection) {
-    String text = field.typeParams().get("max_length");
+    String text = field.typeParams().get(TypeParamKeys.MAX_LENGTH);
     if (text == null) {
       throw DbException.of(
           ErrorCode.PARAMETER_MISSING,
@@ -108,7 +110,7 @@ final class FieldValidator {
               + ") of collection "
               + collection);
     }
-    long length = number(text, "max_length", field);
+    long length = number(text, TypeParamKeys.MAX_LENGTH, field);
     checkMaxLength(field.name(), length);
   }
 
@@ -127,7 +129,7 @@ final class FieldValidator {
   }
 
   private static void checkMaxCapacity(FieldSchema field, String collection) {
-    String text = field.typeParams().get("max_capacity");
+    String text = field.typeParams().get(TypeParamKeys.MAX_CAPACITY);
     if (text == null) {
       throw DbException.of(
           ErrorCode.PARAMETER_MISSING,
@@ -141,7 +143,7 @@ final class FieldValidator {
 
   /// A value for `max_capacity` of an ARRAY field.
   static void checkCapacity(FieldSchema field, String text) {
-    long capacity = number(text, "max_capacity", field);
+    long capacity = number(text, TypeParamKeys.MAX_CAPACITY, field);
     if (capacity <= 0 || capacity > 4096) {
       throw DbException.invalid(
           "the maximum capacity specified for a Array should be in (0, 4096]");
@@ -160,7 +162,7 @@ final class FieldValidator {
   }
 
   static void checkWarmup(String name, Map<String, String> params) {
-    String warmup = params.get("warmup");
+    String warmup = params.get(PropertyKeys.WARMUP);
     if (warmup != null) {
       Warmup.check(warmup, "invalid warmup policy for field " + name);
     }

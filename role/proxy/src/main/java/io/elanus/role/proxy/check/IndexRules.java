@@ -5,7 +5,9 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.index.vector.IndexParams;
@@ -29,15 +31,13 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 public final class IndexRules {
-  public static final String JSON_PATH = "json_path";
 
-  private static final String INDEX_TYPE = "index_type";
-  private static final String METRIC_TYPE = "metric_type";
   private static final String AUTOINDEX = "AUTOINDEX";
   private static final String PARAMS = "params";
 
   /// What DescribeIndex always has beside `params`.
-  private static final Set<String> OUTER = Set.of(INDEX_TYPE, METRIC_TYPE);
+  private static final Set<String> OUTER =
+      Set.of(IndexParamKeys.INDEX_TYPE, IndexParamKeys.METRIC_TYPE);
 
   private static final Set<String> SCALAR =
       new TreeSet<>(
@@ -65,12 +65,12 @@ public final class IndexRules {
     Map<String, String> params = new TreeMap<>(given);
     params.remove(PARAMS);
     params.putAll(nested);
-    params.remove("dim");
-    params.remove("max_length");
+    params.remove(TypeParamKeys.DIM);
+    params.remove(TypeParamKeys.MAX_LENGTH);
     params.values().removeIf(String::isEmpty);
     Resolved resolved = field.type().isVector() ? vector(field, params) : scalar(field, params);
     Map<String, String> user = resolved.userParams();
-    if (inner == null || AUTOINDEX.equals(user.get(INDEX_TYPE))) {
+    if (inner == null || AUTOINDEX.equals(user.get(IndexParamKeys.INDEX_TYPE))) {
       return resolved;
     }
     Map<String, String> echo = new TreeMap<>(user);
@@ -89,37 +89,38 @@ public final class IndexRules {
   }
 
   private static Resolved vector(FieldSchema field, Map<String, String> params) {
-    String type = params.getOrDefault(INDEX_TYPE, "");
+    String type = IndexParamKeys.indexType(params);
     Map<String, String> user = params;
     boolean isEmbedding =
         field.type() == DataType.FLOAT_VECTOR || field.type() == DataType.INT8_VECTOR;
     if (field.flags().functionOutput() && !isEmbedding) {
       boolean isText = field.type() == DataType.SPARSE_FLOAT_VECTOR;
       String metric = isText ? "BM25" : "MHJACCARD";
-      checkFunctionMetric(isText ? "BM25" : "MinHash", metric, params.get(METRIC_TYPE));
-      params.put(METRIC_TYPE, metric);
+      checkFunctionMetric(
+          isText ? "BM25" : "MinHash", metric, params.get(IndexParamKeys.METRIC_TYPE));
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
     }
     Map<String, String> build = new TreeMap<>(params);
     if (type.isEmpty() || type.equals(AUTOINDEX)) {
       user = autoindex(field, params);
       build = new TreeMap<>(user);
     }
-    String metric = build.get(METRIC_TYPE);
+    String metric = build.get(IndexParamKeys.METRIC_TYPE);
     if (metric == null || metric.isEmpty()) {
       throw DbException.invalid(
           "metric type not set for vector index", "valid index params", "invalid index params");
     }
     metric = metric.toUpperCase(Locale.ROOT);
-    build.put(METRIC_TYPE, metric);
+    build.put(IndexParamKeys.METRIC_TYPE, metric);
     checkMetric(field, metric);
-    String name = build.getOrDefault(INDEX_TYPE, "");
+    String name = IndexParamKeys.indexType(build);
     IndexType known = IndexType.ofName(name);
     if (known == null) {
       throw unknownVectorType(field, name);
     }
     if (field.type() == DataType.ARRAY_OF_VECTOR) {
       Map<String, String> ofElements = new TreeMap<>(build);
-      ofElements.put(METRIC_TYPE, MetricType.ofName(metric).ofVectors().name());
+      ofElements.put(IndexParamKeys.METRIC_TYPE, MetricType.ofName(metric).ofVectors().name());
       IndexParams.validateBuild(known, field.arrayElement(), field.dim(), ofElements);
     } else {
       IndexParams.validateBuild(known, field.type(), field.dim(), build);
@@ -152,15 +153,18 @@ public final class IndexRules {
   }
 
   private static Map<String, String> autoindex(FieldSchema field, Map<String, String> params) {
-    int named = params.containsKey(INDEX_TYPE) ? 1 : 0;
+    int named = params.containsKey(IndexParamKeys.INDEX_TYPE) ? 1 : 0;
     int extra = params.size() - named;
-    boolean metricOnly = extra == 0 || (extra == 1 && params.containsKey(METRIC_TYPE));
+    boolean metricOnly =
+        extra == 0 || (extra == 1 && params.containsKey(IndexParamKeys.METRIC_TYPE));
     if (!metricOnly) {
       throw DbException.invalid("only metric type can be passed when use AutoIndex");
     }
     Map<String, String> user = new TreeMap<>();
-    user.put(INDEX_TYPE, AUTOINDEX);
-    user.put(METRIC_TYPE, params.getOrDefault(METRIC_TYPE, defaultMetric(field)));
+    user.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
+    user.put(
+        IndexParamKeys.METRIC_TYPE,
+        params.getOrDefault(IndexParamKeys.METRIC_TYPE, defaultMetric(field)));
     return user;
   }
 
@@ -205,11 +209,11 @@ public final class IndexRules {
       case IVF_FLAT -> build.put("nlist", Integer.toString(parsed.nlist()));
       default -> {}
     }
-    if ("BM25".equals(build.get(METRIC_TYPE))) {
+    if ("BM25".equals(build.get(IndexParamKeys.METRIC_TYPE))) {
       build.putIfAbsent("bm25_k1", "1.2");
       build.putIfAbsent("bm25_b", "0.75");
     }
-    if ("MHJACCARD".equals(build.get(METRIC_TYPE))) {
+    if ("MHJACCARD".equals(build.get(IndexParamKeys.METRIC_TYPE))) {
       build.putIfAbsent("mh_lsh_band", "1");
       build.putIfAbsent("mh_element_bit_width", "8");
     }
@@ -217,13 +221,13 @@ public final class IndexRules {
 
   private static Resolved scalar(FieldSchema field, Map<String, String> params) {
     Map<String, String> build = new TreeMap<>(params);
-    String type = params.getOrDefault(INDEX_TYPE, "");
+    String type = IndexParamKeys.indexType(params);
     Map<String, String> user = params;
     if (type.isEmpty() || type.equals(AUTOINDEX)) {
       user = new TreeMap<>(params);
-      user.put(INDEX_TYPE, AUTOINDEX);
+      user.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
       type = defaultScalar(scalarOf(field));
-      build.put(INDEX_TYPE, type);
+      build.put(IndexParamKeys.INDEX_TYPE, type);
     } else {
       checkScalar(field, type, params);
     }
@@ -238,7 +242,7 @@ public final class IndexRules {
   /// 1100 for a path that leads elsewhere than into `field`.
   public static Map<String, String> withPointer(
       Map<String, String> buildParams, FieldSchema field, CollectionSchema schema) {
-    String path = buildParams.get(JSON_PATH);
+    String path = buildParams.get(IndexParamKeys.JSON_PATH);
     if (path == null) {
       return buildParams;
     }
@@ -247,10 +251,10 @@ public final class IndexRules {
       throw DbException.invalid("json_path " + path + " is not in field " + field.name());
     }
     Map<String, String> build = new TreeMap<>(buildParams);
-    build.remove(JSON_PATH);
+    build.remove(IndexParamKeys.JSON_PATH);
     if (!place.path().isEmpty()) {
       build.put(
-          JSON_PATH,
+          IndexParamKeys.JSON_PATH,
           place.path().stream().map(IndexRules::escaped).collect(Collectors.joining("/", "/", "")));
     }
     return build;
@@ -382,7 +386,7 @@ public final class IndexRules {
           "STL_SORT", Set.of("DOUBLE", "VARCHAR"));
 
   private static void checkJson(String type, Map<String, String> params) {
-    String given = params.get("json_cast_type");
+    String given = params.get(IndexParamKeys.JSON_CAST_TYPE);
     if (given == null) {
       throw DbException.of(ErrorCode.PARAMETER_MISSING, "json index must specify cast type");
     }

@@ -1,11 +1,11 @@
 package io.elanus.role.proxy.check;
 
-import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import java.util.Map;
 
 /// Validates the primary key, the partition key and the clustering key of a schema.
@@ -80,7 +80,7 @@ final class KeyFieldValidator {
       throw DbException.invalid(
           "num_partitions should only be specified with partition key field enabled");
     }
-    if (key == null && Booleans.isTrue(properties.get("partitionkey.isolation"))) {
+    if (key == null && PropertyKeys.hasPartitionKeyIsolation(properties)) {
       throw DbException.invalid(
           "partition key isolation mode is enabled but no partition key field is set. Please set"
               + " the partition key first");

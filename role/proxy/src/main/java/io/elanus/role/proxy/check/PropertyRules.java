@@ -2,8 +2,8 @@ package io.elanus.role.proxy.check;
 
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.wire.meta.Warmup;
-import java.time.ZoneId;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -16,31 +16,28 @@ public final class PropertyRules {
   private static final Set<String> WARMUP_KEYS =
       new TreeSet<>(
           Set.of(
-              "warmup.scalarField",
-              "warmup.scalarIndex",
-              "warmup.vectorField",
-              "warmup.vectorIndex"));
+              PropertyKeys.WARMUP_SCALAR_FIELD,
+              PropertyKeys.WARMUP_SCALAR_INDEX,
+              PropertyKeys.WARMUP_VECTOR_FIELD,
+              PropertyKeys.WARMUP_VECTOR_INDEX));
 
   private PropertyRules() {}
 
   public static void check(Map<String, String> properties) {
-    String mode = properties.get("query_mode");
-    if (mode != null && !mode.equals("large_topk")) {
+    String mode = properties.get(PropertyKeys.QUERY_MODE);
+    if (mode != null && !mode.equals(PropertyKeys.QUERY_MODE_LARGE_TOPK)) {
       throw DbException.invalid("invalid query_mode: " + mode);
     }
-    String isolation = properties.get("partitionkey.isolation");
+    String isolation = properties.get(PropertyKeys.PARTITION_KEY_ISOLATION);
     if (isolation != null && Booleans.parse(isolation) == null) {
       throw DbException.invalid("failed to parse partition key isolation property: " + isolation);
     }
-    String zone = properties.get("timezone");
-    if (zone != null && !ZoneId.getAvailableZoneIds().contains(zone)) {
-      throw DbException.invalid("unknown or invalid IANA Time Zone ID: " + zone);
-    }
+    PropertyKeys.checkTimezone(properties);
     properties.forEach(PropertyRules::checkWarmup);
   }
 
   private static void checkWarmup(String key, String value) {
-    if (key.equals("warmup")) {
+    if (key.equals(PropertyKeys.WARMUP)) {
       throw DbException.invalid(
           "warmup key 'warmup' is only allowed at field level, use"
               + " warmup.scalarField/warmup.scalarIndex/warmup.vectorField/warmup.vectorIndex at"

@@ -6,6 +6,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.wire.meta.ExpiryRules;
 import io.elanus.wire.service.DdlRequest;
 import java.nio.charset.StandardCharsets;
@@ -213,8 +214,8 @@ public final class SchemaRules {
 
   /// Validates a change of `max_length` or `max_capacity`. Other properties are not checked here.
   public void checkAlteredField(DdlRequest.AlterField alter, CollectionSchema schema) {
-    String length = alter.set().get("max_length");
-    String capacity = alter.set().get("max_capacity");
+    String length = alter.set().get(TypeParamKeys.MAX_LENGTH);
+    String capacity = alter.set().get(TypeParamKeys.MAX_CAPACITY);
     if (length == null && capacity == null) {
       return;
     }

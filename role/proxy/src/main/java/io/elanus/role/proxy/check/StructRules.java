@@ -6,6 +6,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import java.util.List;
 
 /// What arrays of structs must look like (schema contract, section 6).
@@ -101,7 +102,7 @@ public final class StructRules {
 
   private static void checkCapacities(StructSchema struct, List<FieldSchema> members) {
     for (FieldSchema member : members) {
-      String text = member.typeParams().get("max_capacity");
+      String text = member.typeParams().get(TypeParamKeys.MAX_CAPACITY);
       if (text == null) {
         throw DbException.of(
             ErrorCode.PARAMETER_MISSING,

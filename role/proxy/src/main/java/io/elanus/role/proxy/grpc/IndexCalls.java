@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.proto.common.IndexState;
 import io.elanus.wire.proto.common.LoadState;
@@ -98,7 +99,7 @@ final class IndexCalls {
   /// The field's name; of an index on a dynamic key, the key.
   private static String fieldName(IndexStatus status, Map<FieldId, String> names) {
     String name = names.getOrDefault(status.index().fieldId(), "");
-    String path = status.index().buildParams().getOrDefault("json_path", "");
+    String path = status.index().buildParams().getOrDefault(IndexParamKeys.JSON_PATH, "");
     if (!name.equals(CollectionSchema.DYNAMIC_FIELD) || !path.startsWith("/")) {
       return name;
     }

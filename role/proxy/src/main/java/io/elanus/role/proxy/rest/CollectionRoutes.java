@@ -8,6 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.CollectionMeta;
@@ -346,7 +347,8 @@ final class CollectionRoutes {
       index.put("indexName", status.index().name());
       FieldSchema field = schema.field(status.index().fieldId());
       index.put("fieldName", field == null ? "" : field.name());
-      index.put("metricType", status.index().userParams().getOrDefault("metric_type", ""));
+      index.put(
+          "metricType", status.index().userParams().getOrDefault(IndexParamKeys.METRIC_TYPE, ""));
     }
     out.put("load", stateName(load.state()));
     out.put("shardsNum", meta.shards());

@@ -4,6 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.check.SafetyOptions;
 import io.elanus.wire.service.CatalogService;
@@ -26,11 +28,11 @@ final class CreateCollectionRoute {
   /// Members of `params` that are properties under their own name.
   private static final List<String> SAME_PROPERTIES =
       List.of(
-          "mmap.enabled",
-          "warmup.scalarField",
-          "warmup.scalarIndex",
-          "warmup.vectorField",
-          "warmup.vectorIndex");
+          PropertyKeys.MMAP,
+          PropertyKeys.WARMUP_SCALAR_FIELD,
+          PropertyKeys.WARMUP_SCALAR_INDEX,
+          PropertyKeys.WARMUP_VECTOR_FIELD,
+          PropertyKeys.WARMUP_VECTOR_INDEX);
 
   private final ProxyApi proxy;
 
@@ -74,8 +76,8 @@ final class CreateCollectionRoute {
     if (params != null) {
       shards = number(params, "shardsNum", 1);
       partitions = number(params, "partitionsNum", 0);
-      copy(params, "ttlSeconds", properties, "collection.ttl.seconds");
-      copy(params, "partitionKeyIsolation", properties, "partitionkey.isolation");
+      copy(params, "ttlSeconds", properties, PropertyKeys.TTL_SECONDS);
+      copy(params, "partitionKeyIsolation", properties, PropertyKeys.PARTITION_KEY_ISOLATION);
       for (String same : SAME_PROPERTIES) {
         copy(params, same, properties, same);
       }
@@ -148,11 +150,11 @@ final class CreateCollectionRoute {
     }
     String metric = RestCall.text(node, "metricType", "");
     if (!metric.isEmpty()) {
-      params.put("metric_type", metric);
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
     }
     String type = RestCall.text(node, "indexType", "");
     if (!type.isEmpty()) {
-      params.put("index_type", type);
+      params.put(IndexParamKeys.INDEX_TYPE, type);
     }
     return params;
   }

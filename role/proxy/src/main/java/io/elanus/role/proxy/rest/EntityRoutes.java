@@ -4,13 +4,14 @@ import static io.elanus.role.proxy.rest.RestJson.NODES;
 import static java.util.Objects.requireNonNull;
 
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.BucketRequest;
 import io.elanus.role.proxy.api.Consistency;
@@ -88,8 +89,7 @@ final class EntityRoutes {
     boolean numbers = call.longsAsNumbers(); // The call isn't kept until the answer.
     return meta(call)
         .thenCompose(meta -> {
-          boolean acceptsKeys =
-              Booleans.isTrue(meta.options().properties().get("allow_insert_auto_id"));
+          boolean acceptsKeys = PropertyKeys.allowsInsertAutoId(meta.options().properties());
           RowReader.Mode mode = acceptsKeys ? RowReader.Mode.UPSERT : RowReader.Mode.INSERT;
           RowReader read = readRows(call.context(), meta.schema(), rows, mode);
           return proxy.insert(
@@ -393,7 +393,7 @@ final class EntityRoutes {
     }
     Map<String, String> params = new TreeMap<>();
     SearchParams.put(params, sub, "params");
-    putIfSet(params, "metric_type", RestCall.text(sub, "metricType", ""));
+    putIfSet(params, IndexParamKeys.METRIC_TYPE, RestCall.text(sub, "metricType", ""));
     putIfSet(params, "anns_field", RestCall.text(sub, "annsField", ""));
     String limit = RestCall.text(sub, "limit", "0");
     params.put("topk", limit.equals("0") ? DEFAULT_LIMIT : limit);

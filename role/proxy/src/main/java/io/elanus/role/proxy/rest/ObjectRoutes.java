@@ -4,6 +4,8 @@ import static io.elanus.role.proxy.rest.RestJson.NODES;
 
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.CollectionMeta;
@@ -194,9 +196,10 @@ final class ObjectRoutes {
     ObjectNode out = NODES.objectNode();
     out.put("indexName", status.index().name());
     out.put("fieldName", field == null ? "" : field.name());
-    out.put("indexType", params.getOrDefault("index_type", ""));
-    out.put("metricType", params.getOrDefault("metric_type", ""));
-    for (String property : List.of("mmap.enabled", "indexoffsetcache.enabled", "warmup")) {
+    out.put("indexType", IndexParamKeys.indexType(params));
+    out.put("metricType", params.getOrDefault(IndexParamKeys.METRIC_TYPE, ""));
+    for (String property :
+        List.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE, PropertyKeys.WARMUP)) {
       out.put(property, params.getOrDefault(property, ""));
     }
     out.put("totalRows", status.totalRows());

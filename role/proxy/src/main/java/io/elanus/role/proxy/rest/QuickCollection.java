@@ -4,6 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.proxy.check.IndexRules;
 import java.util.List;
 import java.util.Map;
@@ -41,11 +43,11 @@ record QuickCollection(CollectionSchema schema, Map<String, String> index) {
         };
     Map<String, String> keyParams = new TreeMap<>();
     if (text) {
-      String length = params == null ? "" : RestCall.text(params, "max_length", "");
+      String length = params == null ? "" : RestCall.text(params, TypeParamKeys.MAX_LENGTH, "");
       if (length.isEmpty()) {
-        throw RestCall.missing("max_length");
+        throw RestCall.missing(TypeParamKeys.MAX_LENGTH);
       }
-      keyParams.put("max_length", length);
+      keyParams.put(TypeParamKeys.MAX_LENGTH, length);
     }
     boolean autoId = call.flag("autoID", false);
     return FieldSchema.of(
@@ -87,11 +89,11 @@ record QuickCollection(CollectionSchema schema, Map<String, String> index) {
     if (dim != (int) dim) { // Its limits are checked with the schema, after the index.
       throw DbException.invalid("invalid dimension: " + dim);
     }
-    return field.withTypeParams(Map.of("dim", Long.toString(dim)));
+    return field.withTypeParams(Map.of(TypeParamKeys.DIM, Long.toString(dim)));
   }
 
   private static Map<String, String> index(FieldSchema vector, String metric) {
-    Map<String, String> params = new TreeMap<>(Map.of("index_type", "AUTOINDEX"));
+    Map<String, String> params = new TreeMap<>(Map.of(IndexParamKeys.INDEX_TYPE, "AUTOINDEX"));
     if (!metric.isEmpty()) {
       // The other metrics of bits are those of indexes that have to be asked for.
       if (vector.type() == DataType.BINARY_VECTOR
@@ -99,7 +101,7 @@ record QuickCollection(CollectionSchema schema, Map<String, String> index) {
           && !metric.equals("JACCARD")) {
         throw DbException.invalid("binary vector index does not support metric type: " + metric);
       }
-      params.put("metric_type", metric);
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
     }
     return IndexRules.resolve(vector, params).userParams();
   }

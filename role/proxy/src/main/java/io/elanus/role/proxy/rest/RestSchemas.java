@@ -11,6 +11,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.StructSchema;
+import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.check.StructRules;
 import io.elanus.wire.rows.JsonText;
@@ -81,7 +82,7 @@ final class RestSchemas {
     for (ObjectNode one : RestCall.objects(node, "fields")) {
       FieldSchema member = field(one, false);
       Map<String, String> params = new TreeMap<>(struct.typeParams());
-      params.keySet().retainAll(Set.of("max_capacity"));
+      params.keySet().retainAll(Set.of(TypeParamKeys.MAX_CAPACITY));
       params.putAll(member.clientParams());
       fields.add(StructRules.fieldOf(struct, member, isNullable).withTypeParams(params));
     }

@@ -4,6 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.wire.rows.JsonText;
@@ -28,18 +30,18 @@ final class SearchParams {
   /// Keys that stand beside `params` on the wire; every other one belongs inside.
   private static final List<String> OUTER =
       List.of(
-          "metric_type",
+          IndexParamKeys.METRIC_TYPE,
           "round_decimal",
           "ignore_growing",
           "hints",
           "offset",
-          "timezone",
+          PropertyKeys.TIMEZONE,
           "time_fields",
           "analyzer_name",
           "group_by_field",
           "group_size",
           "strict_group_size",
-          "json_path",
+          IndexParamKeys.JSON_PATH,
           "json_type",
           "strict_cast");
 
@@ -61,7 +63,7 @@ final class SearchParams {
                 inner.setAll(members);
               }
             } else if (key.equals("metricType")) {
-              out.put("metric_type", RestCall.scalarText(value));
+              out.put(IndexParamKeys.METRIC_TYPE, RestCall.scalarText(value));
             } else if (key.equals("ignoreGrowing")) {
               out.put("ignore_growing", RestCall.scalarText(value));
             } else if (OUTER.contains(key)) {

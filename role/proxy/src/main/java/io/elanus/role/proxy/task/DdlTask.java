@@ -6,6 +6,8 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.check.IndexRules;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.check.PropertyRules;
@@ -211,7 +213,7 @@ final class DdlTask {
     CollectionSchema schema = create.schema();
     Map<String, String> properties = create.options().properties();
     schemas.checkCollection(schema, create.shards(), create.partitions(), properties);
-    ZoneId zone = ZoneId.of(properties.getOrDefault("timezone", "UTC"));
+    ZoneId zone = PropertyKeys.timezone(properties);
     List<FieldSchema> fields = new ArrayList<>();
     for (FieldSchema field : schema.fields()) {
       FieldSchema.Flags flags = field.flags().computed(schema.functionOf(field) != null);
@@ -321,7 +323,7 @@ final class DdlTask {
       if (field == null) {
         throw DbException.invalid("cannot create index on non-exist field: " + create.field());
       }
-      params.putIfAbsent(IndexRules.JSON_PATH, create.field());
+      params.putIfAbsent(IndexParamKeys.JSON_PATH, create.field());
     }
     IndexRules.Resolved rules = IndexRules.resolve(field, params);
     return new DdlRequest.CreateIndex(

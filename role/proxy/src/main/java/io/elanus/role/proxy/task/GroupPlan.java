@@ -5,6 +5,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
@@ -49,7 +50,8 @@ record GroupPlan(GroupKey key, int size) {
     if (field != null && field.type() != DataType.JSON) {
       return new GroupPlan(new GroupKey(field, List.of(), null, false), size);
     }
-    FieldRef place = place(name, RequestParams.text(params, "json_path").strip(), schema);
+    FieldRef place =
+        place(name, RequestParams.text(params, IndexParamKeys.JSON_PATH).strip(), schema);
     return new GroupPlan(
         new GroupKey(
             place.field(),

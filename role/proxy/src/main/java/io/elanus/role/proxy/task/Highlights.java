@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
@@ -98,7 +99,7 @@ final class Highlights {
   }
 
   private static Marked ofSearch(CachedCollection collection, SearchRequest request) {
-    if (!RequestParams.text(request.params(), "metric_type").equals("BM25")) {
+    if (!RequestParams.text(request.params(), IndexParamKeys.METRIC_TYPE).equals("BM25")) {
       // The contract's text names no metric.
       throw DbException.invalid(
           "Search highlight only support with metric type \"BM25\" but was: ");

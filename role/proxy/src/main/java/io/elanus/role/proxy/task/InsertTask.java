@@ -5,6 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -18,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe.
 final class InsertTask {
-  static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
 
   private final ProxyDeps parts;
   private final WriteSteps steps;
@@ -57,7 +57,7 @@ final class InsertTask {
     FieldSchema key = collection.primaryKey();
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
-      if (!collection.isEnabled(ALLOW_INSERT_AUTO_ID)) {
+      if (!collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
         int fields = collection.schema().fields().size();
         throw DbException.invalid("more fieldData has pass in", fields, fields + 1);
       }

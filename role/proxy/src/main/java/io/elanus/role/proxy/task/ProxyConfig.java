@@ -2,6 +2,7 @@ package io.elanus.role.proxy.task;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.proxy.access.AccessConfig;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Limits;
@@ -142,6 +143,8 @@ public record ProxyConfig(
   /// Returns the read limits of a collection, which are higher if its `query_mode` is `large_topk`.
   public Limits limits(CachedCollection collection) {
     Limits limits = new Limits(requests.maxNq(), requests.maxTopK(), requests.maxQueryWindow());
-    return collection.isProperty("query_mode", "large_topk") ? limits.large() : limits;
+    return collection.isProperty(PropertyKeys.QUERY_MODE, PropertyKeys.QUERY_MODE_LARGE_TOPK)
+        ? limits.large()
+        : limits;
   }
 }

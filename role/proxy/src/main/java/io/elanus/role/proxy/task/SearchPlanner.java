@@ -7,6 +7,8 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.Expr;
@@ -118,7 +120,7 @@ final class SearchPlanner {
             partitions,
             ignoreGrowing,
             iterating,
-            RequestParams.text(params, "metric_type"),
+            RequestParams.text(params, IndexParamKeys.METRIC_TYPE),
             searchParams,
             null),
         iterator,
@@ -281,7 +283,7 @@ final class SearchPlanner {
 
   private static void checkIsolation(CachedCollection collection, FilterPlan filter) {
     FieldSchema key = collection.partitionKey();
-    if (key == null || !collection.isEnabled("partitionkey.isolation")) {
+    if (key == null || !collection.isEnabled(PropertyKeys.PARTITION_KEY_ISOLATION)) {
       return;
     }
     TenantIsolation.check(filter.expr(), key);

@@ -6,6 +6,7 @@ import io.elanus.base.error.Invariant;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -138,7 +139,7 @@ final class ShardSearcher {
 
   /// The metric of the field's index; error 1100 when the client claims another one.
   private static MetricType metric(SearchPlan plan, Map<String, String> index) {
-    MetricType metric = MetricType.ofName(index.getOrDefault("metric_type", ""));
+    MetricType metric = IndexParamKeys.metricType(index);
     String claimed = plan.options().metric();
     boolean isOfLists = plan.field().type() == DataType.ARRAY_OF_VECTOR && !plan.isOfElements();
     boolean isOther = !claimed.isEmpty() && !claimed.equalsIgnoreCase(metric.name());
@@ -150,7 +151,7 @@ final class ShardSearcher {
 
   /// The contract has no groups over this index: its codes give no order to go on in.
   private static void checkGroups(Map<String, String> index) {
-    if ("IVF_PQ".equals(index.get("index_type"))) {
+    if ("IVF_PQ".equals(index.get(IndexParamKeys.INDEX_TYPE))) {
       throw DbException.verbatim(
               ErrorCode.SEGCORE, "Failed to group_by, current index:IVF_PQ doesn't support")
           .asInput();

@@ -6,6 +6,7 @@ import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.RequestParams;
@@ -34,7 +35,7 @@ record TimeView(ZoneId zone, List<ChronoField> parts) {
         parts.add(part(name));
       }
     }
-    String zone = RequestParams.text(params, "timezone");
+    String zone = RequestParams.text(params, PropertyKeys.TIMEZONE);
     return new TimeView(zone.isEmpty() ? collection.meta().zone() : zone(zone), parts);
   }
 

@@ -4,6 +4,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.loop.WorkPool;
 import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
@@ -81,7 +82,7 @@ final class GrowingIndexer implements AutoCloseable {
 
   private static void build(
       InterimIndexSlot part, IndexType type, Map<String, String> params, Workspace workspace) {
-    @Nullable String metric = params.get("metric_type");
+    @Nullable String metric = params.get(IndexParamKeys.METRIC_TYPE);
     if (metric == null) {
       return;
     }

@@ -5,6 +5,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.role.query.search.Outputs;
@@ -106,9 +107,9 @@ record ShardSchema(
     if (index == null) {
       return null;
     }
-    String type = index.buildParams().get("index_type");
+    String type = index.buildParams().get(IndexParamKeys.INDEX_TYPE);
     if (type == null) {
-      type = index.userParams().get("index_type");
+      type = index.userParams().get(IndexParamKeys.INDEX_TYPE);
     }
     return type == null ? null : IndexType.ofName(type);
   }

@@ -661,7 +661,8 @@ public final class Flusher {
   private static CompletableFuture<?> orAgain(CompletableFuture<?> report, Step again) {
     return report
         .<CompletableFuture<?>>handle((_, failure) ->
-            Futures.unwrap(failure) instanceof DbException e
+            failure != null
+                    && Futures.unwrap(failure) instanceof DbException e
                     && e.code() == ErrorCode.IO_KEY_NOT_FOUND
                 ? again.run()
                 : report)

@@ -1,0 +1,106 @@
+package io.elanus.base.schema;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// The keys of collection and database properties, with the parsers that several modules share.
+/// Unknown keys are stored and returned unchanged. A key that only one class interprets, such as a
+/// quota, is declared in that class.
+///
+/// Thread-safe: stateless.
+public final class PropertyKeys {
+  /// The IANA time zone of timestamps without an offset. Also a search and query parameter.
+  public static final String TIMEZONE = "timezone";
+
+  /// The time to live of all rows, in seconds; 0 and -1 disable expiry.
+  public static final String TTL_SECONDS = "collection.ttl.seconds";
+
+  /// The name of the field that holds each row's expiry time.
+  public static final String TTL_FIELD = "ttl_field";
+
+  /// Whether loaded data is memory-mapped. Also valid on fields and indexes.
+  public static final String MMAP = "mmap.enabled";
+
+  /// The spelling of [#MMAP] that some clients use on fields.
+  public static final String MMAP_ALIAS = "mmap_enabled";
+
+  /// Milvus's lazy loading switch. Cannot be changed while the collection is loaded.
+  public static final String LAZY_LOAD = "lazyload.enabled";
+
+  /// The warmup policy of one field or index: `sync`, `async` or `disable`.
+  public static final String WARMUP = "warmup";
+
+  /// The default warmup policy of a collection's scalar fields.
+  public static final String WARMUP_SCALAR_FIELD = "warmup.scalarField";
+
+  /// The default warmup policy of a collection's scalar indexes.
+  public static final String WARMUP_SCALAR_INDEX = "warmup.scalarIndex";
+
+  /// The default warmup policy of a collection's vector fields.
+  public static final String WARMUP_VECTOR_FIELD = "warmup.vectorField";
+
+  /// The default warmup policy of a collection's vector indexes.
+  public static final String WARMUP_VECTOR_INDEX = "warmup.vectorIndex";
+
+  /// Whether every search must filter on a single partition key value.
+  public static final String PARTITION_KEY_ISOLATION = "partitionkey.isolation";
+
+  /// Selects the result size limits. The only valid value is [#QUERY_MODE_LARGE_TOPK].
+  public static final String QUERY_MODE = "query_mode";
+
+  /// The value of [#QUERY_MODE] that raises the top-k limit.
+  public static final String QUERY_MODE_LARGE_TOPK = "large_topk";
+
+  /// Whether clients may supply the primary keys of an auto-id collection.
+  public static final String ALLOW_INSERT_AUTO_ID = "allow_insert_auto_id";
+
+  private PropertyKeys() {}
+
+  /// Returns the [#TIMEZONE] of validated properties, or UTC if it is not set.
+  public static ZoneId timezone(Map<String, String> properties) {
+    String zone = properties.get(TIMEZONE);
+    return zone == null ? ZoneOffset.UTC : ZoneId.of(zone);
+  }
+
+  /// Validates [#TIMEZONE], if it is set.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if it is not an IANA time zone id
+  public static void checkTimezone(Map<String, String> properties) {
+    String zone = properties.get(TIMEZONE);
+    if (zone != null && !ZoneId.getAvailableZoneIds().contains(zone)) {
+      throw DbException.invalid("unknown or invalid IANA Time Zone ID: " + zone);
+    }
+  }
+
+  /// Returns [#TTL_SECONDS] in milliseconds, or 0 if rows do not expire by age.
+  public static long ttlMs(Map<String, String> properties) {
+    String seconds = properties.get(TTL_SECONDS);
+    try {
+      return seconds == null
+          ? 0
+          : Math.max(0, Math.multiplyExact(Long.parseLong(seconds.strip()), 1000L));
+    } catch (ArithmeticException | NumberFormatException e) {
+      return 0; // Only a version with weaker validation can have stored such a value.
+    }
+  }
+
+  /// Returns [#MMAP], falling back to [#MMAP_ALIAS], or null if neither is set.
+  public static @Nullable Boolean mmap(Map<String, String> properties) {
+    String value = properties.getOrDefault(MMAP, properties.get(MMAP_ALIAS));
+    return value == null ? null : Boolean.valueOf(value);
+  }
+
+  /// Returns whether [#PARTITION_KEY_ISOLATION] is enabled.
+  public static boolean hasPartitionKeyIsolation(Map<String, String> properties) {
+    return Booleans.isTrue(properties.get(PARTITION_KEY_ISOLATION));
+  }
+
+  /// Returns whether [#ALLOW_INSERT_AUTO_ID] is enabled.
+  public static boolean allowsInsertAutoId(Map<String, String> properties) {
+    return Booleans.isTrue(properties.get(ALLOW_INSERT_AUTO_ID));
+  }
+}
