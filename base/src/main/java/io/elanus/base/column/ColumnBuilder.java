@@ -11,7 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current [WorkScope].
+/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current
+/// [io.elanus.base.work.WorkScope].
 ///
 /// Confined to the caller.
 public final class ColumnBuilder {

@@ -18,8 +18,8 @@ import io.elanus.role.proxy.quota.QuotaConfig;
 import io.elanus.role.proxy.task.ProxyConfig;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
-import io.elanus.role.query.load.DataMemory;
 import io.elanus.role.query.load.LoadDefaults;
+import io.elanus.role.query.load.LoadedDataMemory;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.streaming.StreamingConfig;
 import io.elanus.server.rpc.InternalAuthConfig;
@@ -61,7 +61,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     /// Creates the segment loader of this process's QueryNodes.
     public SegmentLoader segmentLoader(
         ObjectStore store, MemoryBudget memory, QueryMetrics metrics) {
-      return new SegmentLoader(store, loads, new DataMemory(memory, metrics));
+      return new SegmentLoader(store, loads, new LoadedDataMemory(memory, metrics));
     }
   }
 

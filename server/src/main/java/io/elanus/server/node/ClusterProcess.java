@@ -9,7 +9,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
-import io.elanus.engine.text.file.TextFiles;
+import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
@@ -135,7 +135,7 @@ public final class ClusterProcess implements AutoCloseable {
             : null;
     this.coordinator = election == null ? null : createCoordinator(election);
     if (!roles.equals(List.of(Role.PROXY))) {
-      register(TextFiles.from(engines.objects()::get));
+      register(FileResourceCache.register(engines.objects()::get));
     }
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
       createQueryAndStreamingNodes();

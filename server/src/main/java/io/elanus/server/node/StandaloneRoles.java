@@ -8,7 +8,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
 import io.elanus.engine.storage.object.ObjectStore;
-import io.elanus.engine.text.file.TextFiles;
+import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
@@ -64,7 +64,7 @@ public final class StandaloneRoles implements AutoCloseable {
   private final Models models;
   private final DataNode dataNode;
   private final ProxyNode proxy;
-  private final TextFiles.Reading fileReading;
+  private final FileResourceCache.Registration fileReading;
 
   public StandaloneRoles(Host host, Engines engines, NodeSettings settings) {
     Threads threads = host.threads();
@@ -74,7 +74,7 @@ public final class StandaloneRoles implements AutoCloseable {
     LocalLinks<DataNodeService> dataLinks = new LocalLinks<>();
     LocalLinks<ProxyCacheService> proxyLinks = new LocalLinks<>();
     LateBoundStreamingService wal = new LateBoundStreamingService();
-    fileReading = TextFiles.from(engines.objects()::get);
+    fileReading = FileResourceCache.register(engines.objects()::get);
 
     coordinator =
         new Coordinator(

@@ -16,10 +16,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// [Threads] without threads: tasks wait until the test pumps them, on the test's own thread, and
-/// time stands still until the test moves it. Without a seed tasks run in the order of arrival;
-/// with one, the next loop, pool or blocking task is drawn from it (each loop keeps its own order),
-/// so that one seed is one interleaving.
+/// [io.elanus.base.loop.Threads] without threads: tasks wait until the test pumps them, on the
+/// test's own thread, and time stands still until the test moves it. Without a seed tasks run in
+/// the order of arrival; with one, the next loop, pool or blocking task is drawn from it (each loop
+/// keeps its own order), so that one seed is one interleaving.
 ///
 /// A task that throws fails the pump.
 ///

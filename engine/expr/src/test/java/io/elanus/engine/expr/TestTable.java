@@ -9,10 +9,10 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
-import io.elanus.engine.expr.eval.ColumnSource;
-import io.elanus.engine.expr.eval.Compiler;
-import io.elanus.engine.expr.eval.Predicate;
-import io.elanus.engine.expr.parse.Filters;
+import io.elanus.engine.expr.eval.CompiledFilter;
+import io.elanus.engine.expr.eval.FilterCompiler;
+import io.elanus.engine.expr.parse.FilterExpressions;
+import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.Geometries;
 import io.elanus.engine.expr.tree.Value;
@@ -54,7 +54,7 @@ public final class TestTable {
     return this;
   }
 
-  public TestTable matched(String name) {
+  public TestTable textMatchField(String name) {
     fields.add(
         FieldSchema.of(nextId().value(), name, DataType.VARCHAR)
             .withTypeParams(Map.of("enable_match", "true", "max_length", "100")));
@@ -71,7 +71,8 @@ public final class TestTable {
   }
 
   /// Adds a field that the rows don't have.
-  public TestTable later(String name, DataType type, FieldSchema.@Nullable DefaultValue value) {
+  public TestTable addedField(
+      String name, DataType type, FieldSchema.@Nullable DefaultValue value) {
     fields.add(
         new FieldSchema(
             nextId(),
@@ -149,17 +150,17 @@ public final class TestTable {
       case ARRAY ->
           builder.addBytes(
               value instanceof List<?> list ? array(field.arrayElement(), list) : (byte[]) value);
-      case GEOMETRY -> builder.addBytes(new WKBWriter().write(Geometries.read((String) value)));
+      case GEOMETRY -> builder.addBytes(new WKBWriter().write(Geometries.readWkt((String) value)));
       default -> builder.addText((String) value);
     }
   }
 
   public Expr parse(String filter) {
-    return Filters.parseForQuery(filter, schema(), Map.of());
+    return FilterExpressions.parseForQuery(filter, schema(), Map.of());
   }
 
   public Expr parse(String filter, Map<String, Value> templates) {
-    return Filters.parseForQuery(filter, schema(), templates);
+    return FilterExpressions.parseForQuery(filter, schema(), templates);
   }
 
   /// The rows that pass, by their first value.
@@ -172,15 +173,15 @@ public final class TestTable {
   }
 
   public List<Object> select(Expr expr) {
-    Predicate predicate = Compiler.compile(expr);
+    CompiledFilter predicate = FilterCompiler.compile(expr);
     long[] bits = predicate.evaluate(ColumnSource.of(batch()));
     predicate.sample(bits);
-    List<Object> found = new ArrayList<>();
+    List<Object> ids = new ArrayList<>();
     for (int i = 0; i < rows.size(); i++) {
       if ((bits[i >> 6] >>> (i & 63) & 1) != 0) {
-        found.add(rows.get(i)[0]);
+        ids.add(rows.get(i)[0]);
       }
     }
-    return found;
+    return ids;
   }
 }

@@ -36,9 +36,9 @@ public interface WalLog extends AutoCloseable {
     return append(buffers);
   }
 
-  /// A reader that starts with the first record at or behind `from` ([MessageId#NONE]: the oldest
-  /// one). IO_KEY_NOT_FOUND when `from` has been truncated away. Opening and reading block on the
-  /// disk.
+  /// A reader that starts with the first record at or behind `from`
+  /// ([io.elanus.base.id.MessageId#NONE]: the oldest one). IO_KEY_NOT_FOUND when `from` has been
+  /// truncated away. Opening and reading block on the disk.
   WalReader read(MessageId from);
 
   /// Allows the log to forget records below `before`; it may keep them longer. Completes when the
@@ -49,11 +49,11 @@ public interface WalLog extends AutoCloseable {
   /// it is detected. To be called with checkpoints. Answers that position.
   CompletableFuture<MessageId> persistHighWater();
 
-  /// Oldest record; [MessageId#NONE] when the log holds none.
+  /// Oldest record; [io.elanus.base.id.MessageId#NONE] when the log holds none.
   MessageId firstId();
 
-  /// Newest durable record, also when it has been truncated since; [MessageId#NONE] on a log that
-  /// never had one.
+  /// Newest durable record, also when it has been truncated since;
+  /// [io.elanus.base.id.MessageId#NONE] on a log that never had one.
   MessageId lastId();
 
   /// Refuses further appends; those in flight are still answered. Idempotent, doesn't wait.

@@ -1,7 +1,7 @@
 package io.elanus.engine.segment;
 
-import io.elanus.engine.expr.eval.ColumnSource;
 import io.elanus.engine.expr.eval.ElementFilter;
+import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.index.vector.ListOffsets;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
@@ -113,7 +113,7 @@ final class ElementSearcher implements HitIdMapping {
             ? RowSet.all(count).words()
             : Arrays.copyOfRange(rows.words(), first, first + ((count + 63) >> 6));
     long[] elements = RowSet.all(offsets.count()).words();
-    filter.narrow(chunk.source, acceptedRows, elements);
+    filter.retainMatching(chunk.source, acceptedRows, elements);
     return RowSet.of(elements, offsets.count());
   }
 }

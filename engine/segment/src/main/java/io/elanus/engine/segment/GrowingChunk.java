@@ -4,7 +4,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.eval.ColumnSource;
+import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.index.vector.VectorIndex;
 import io.elanus.engine.text.terms.TermIndex;
 import java.lang.foreign.MemorySegment;

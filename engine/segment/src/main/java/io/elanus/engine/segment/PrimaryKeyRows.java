@@ -2,7 +2,7 @@ package io.elanus.engine.segment;
 
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.eval.Predicate;
+import io.elanus.engine.expr.eval.CompiledFilter;
 import java.util.Arrays;
 import java.util.function.UnaryOperator;
 
@@ -92,7 +92,7 @@ final class PrimaryKeyRows {
       }
     }
     rows = Arrays.copyOf(rows, n);
-    Predicate remainder = filter.residual();
+    CompiledFilter remainder = filter.residual();
     if (remainder == null || n == 0) {
       return Selection.ofList(bound, rows);
     }

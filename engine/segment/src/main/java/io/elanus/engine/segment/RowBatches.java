@@ -3,8 +3,8 @@ package io.elanus.engine.segment;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.eval.ColumnSource;
-import io.elanus.engine.expr.eval.Predicate;
+import io.elanus.engine.expr.eval.CompiledFilter;
+import io.elanus.engine.expr.source.ColumnSource;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ObjIntConsumer;
@@ -41,8 +41,9 @@ final class RowBatches {
   }
 
   /// Returns a bit for each of `rows` that is set if the row passes `predicate`.
-  static long[] test(Segment segment, int[] rows, List<FieldSchema> fields, Predicate predicate) {
-    long[] passed = new long[Predicate.words(rows.length)];
+  static long[] test(
+      Segment segment, int[] rows, List<FieldSchema> fields, CompiledFilter predicate) {
+    long[] passed = new long[CompiledFilter.words(rows.length)];
     forEach(
         segment,
         rows,

@@ -12,9 +12,9 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.expr.eval.ColumnSource;
-import io.elanus.engine.expr.eval.IndexPlan;
 import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.plan.IndexPlan;
+import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.engine.index.vector.ListOffsets;
 import io.elanus.engine.index.vector.MaxSimSearcher;
@@ -507,7 +507,7 @@ public final class SealedSegment implements Segment {
     }
     RowSet found = RowSet.of(words, rows());
     if (found.cardinality() > rows() / FEW_ROWS) {
-      filter.predicate().narrow(source, words);
+      filter.predicate().retainMatching(source, words);
       return words;
     }
     int[] candidates = Selection.of(found).toRows();

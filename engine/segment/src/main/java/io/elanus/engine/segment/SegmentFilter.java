@@ -3,12 +3,12 @@ package io.elanus.engine.segment;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.eval.Compiler;
+import io.elanus.engine.expr.eval.CompiledFilter;
 import io.elanus.engine.expr.eval.ElementFilter;
-import io.elanus.engine.expr.eval.Predicate;
-import io.elanus.engine.expr.parse.Filters;
-import io.elanus.engine.expr.tree.Analysis;
+import io.elanus.engine.expr.eval.FilterCompiler;
+import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,29 +20,29 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class SegmentFilter {
-  private final Predicate predicate;
+  private final CompiledFilter predicate;
   private final List<FieldSchema> fields;
   private final @Nullable PrimaryKeyLookup lookup;
-  private final @Nullable Predicate residual;
+  private final @Nullable CompiledFilter residual;
   private final List<FieldSchema> residualFields;
   private final List<ZonePredicate> zonePredicates;
   private final @Nullable ElementFilter elementFilter;
 
   private SegmentFilter(Expr expr, CollectionSchema schema) {
-    this.predicate = Compiler.compile(expr);
+    this.predicate = FilterCompiler.compile(expr);
     this.fields = fieldsOf(expr, schema);
-    this.lookup = Analysis.primaryKeyLookup(expr);
+    this.lookup = ExprAnalysis.primaryKeyLookup(expr);
     Expr rest = lookup == null ? null : lookup.remainder();
-    this.residual = rest == null ? null : Compiler.compile(rest);
+    this.residual = rest == null ? null : FilterCompiler.compile(rest);
     this.residualFields = rest == null ? List.of() : fieldsOf(rest, schema);
     this.zonePredicates = ZonePredicate.of(expr);
-    Expr.Match filter = Analysis.elementFilter(expr);
-    this.elementFilter = filter == null ? null : Compiler.compileElements(filter);
+    Expr.Match filter = ExprAnalysis.elementFilter(expr);
+    this.elementFilter = filter == null ? null : FilterCompiler.compileElements(filter);
   }
 
   private static List<FieldSchema> fieldsOf(Expr expr, CollectionSchema schema) {
     List<FieldSchema> fields = new ArrayList<>();
-    for (FieldId id : Analysis.referencedFields(expr)) {
+    for (FieldId id : ExprAnalysis.referencedFields(expr)) {
       FieldSchema field = schema.field(id);
       if (field != null) {
         fields.add(field);
@@ -51,15 +51,14 @@ public final class SegmentFilter {
     return List.copyOf(fields);
   }
 
-  /// Parses and compiles; null when every row passes. Errors as in
-  /// [io.elanus.engine.expr.parse.Filters].
+  /// Parses and compiles; null when every row passes. Errors as in [FilterExpressions].
   public static @Nullable SegmentFilter compile(String text, CollectionSchema schema) {
-    return of(Filters.parseForQuery(text, schema, Map.of()), schema);
+    return of(FilterExpressions.parseForQuery(text, schema, Map.of()), schema);
   }
 
   /// Compiles a checked filter; null when every row passes.
   public static @Nullable SegmentFilter of(Expr expr, CollectionSchema schema) {
-    return Analysis.isAlwaysTrue(expr) ? null : new SegmentFilter(expr, schema);
+    return ExprAnalysis.isAlwaysTrue(expr) ? null : new SegmentFilter(expr, schema);
   }
 
   /// Which of `rows` pass, a bit each.
@@ -67,7 +66,7 @@ public final class SegmentFilter {
     return RowBatches.test(segment, rows, fields, predicate);
   }
 
-  Predicate predicate() {
+  CompiledFilter predicate() {
     return predicate;
   }
 
@@ -76,7 +75,7 @@ public final class SegmentFilter {
   }
 
   /// What is asked besides the keys of the lookup; null when nothing.
-  @Nullable Predicate residual() {
+  @Nullable CompiledFilter residual() {
     return residual;
   }
 

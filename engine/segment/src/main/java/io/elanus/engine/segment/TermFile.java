@@ -14,8 +14,7 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /// The stored terms of a VARCHAR field that filters look for terms in: blocks of 4096 rows, in the
-/// sections of a file `f<field id>.terms` whose dimension is
-/// [io.elanus.engine.text.terms.PackedTerms#VERSION].
+/// sections of a file `f<field id>.terms` whose dimension is [PackedTerms#VERSION].
 ///
 /// | section | content |
 /// | --- | --- |
@@ -38,13 +37,13 @@ final class TermFile {
   static boolean isWrittenFor(FieldSchema field) {
     return field.type() == DataType.VARCHAR
         && FieldAnalyzer.isEnabled(field)
-        && FieldAnalyzer.isMatched(field);
+        && FieldAnalyzer.isMatchEnabled(field);
   }
 
   static void write(FieldSchema field, List<Column> columns, SectionSink out, Workspace scratch)
       throws IOException {
     TermIndexWriter writer =
-        new TermIndexWriter(FieldAnalyzer.of(field).byDefault(), scratch.arena());
+        new TermIndexWriter(FieldAnalyzer.of(field).defaultAnalyzer(), scratch.arena());
     for (Column column : columns) {
       for (int row = 0; row < column.rows(); row++) {
         scratch.check();
@@ -54,7 +53,7 @@ final class TermFile {
     List<PackedTerms> blocks = writer.finish();
     out.begin(SegmentManifest.DATA);
     for (PackedTerms block : blocks) {
-      out.sink().bytes(block.places(), 0, block.places().byteSize());
+      out.sink().bytes(block.postings(), 0, block.postings().byteSize());
     }
     out.end(SegmentManifest.DATA);
     out.begin(STARTS);
@@ -70,7 +69,7 @@ final class TermFile {
     out.begin(BLOCKS);
     for (PackedTerms block : blocks) {
       out.sink().i32(block.count());
-      out.sink().i32((int) block.places().byteSize());
+      out.sink().i32((int) block.postings().byteSize());
     }
     out.end(BLOCKS);
   }

@@ -85,7 +85,7 @@ class FunctionBackfillTest {
   private static void assertHasOutputs(Segment segment) {
     Selection all = segment.select(TICK, null);
     Column query =
-        requireNonNull(new TextFunctions(NEW).of(TERMS)).queries(List.of("rare 4993"), "");
+        requireNonNull(new TextFunctions(NEW).of(TERMS)).encodeQueries(List.of("rare 4993"), "");
     TopK best = new TopK();
     segment.search(
         new SearchSpec(TERMS.id(), MetricType.IP, query, 3, Map.of()),

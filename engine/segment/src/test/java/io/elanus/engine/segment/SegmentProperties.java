@@ -11,7 +11,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.expr.eval.IndexKeys;
+import io.elanus.engine.expr.eval.ScalarIndexBuilder;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.storage.object.MemoryObjectStore;
@@ -163,7 +163,7 @@ class SegmentProperties {
       for (FieldSchema field : schema.fields()) {
         Column column = sealed.column(field.id());
         if (column != null && INDEXED.contains(field.id()) && rng.nextInt(2) == 0) {
-          ScalarIndex index = IndexKeys.build(field, column, Map.of());
+          ScalarIndex index = ScalarIndexBuilder.build(field, column, Map.of());
           sealed.attachScalarIndex("of " + field.name(), field.id(), LazyIndex.of(index));
         }
       }

@@ -18,8 +18,8 @@ public final class QueryMetrics {
   private static final String PREFIX = "milvus_querynode_";
 
   private final MeterRegistry registry;
-  private final PerKind search;
-  private final PerKind query;
+  private final ReadMeters search;
+  private final ReadMeters query;
   private final Timer waitTime;
   private final Timer loadTime;
   private final Counter consumed;
@@ -30,12 +30,12 @@ public final class QueryMetrics {
   private final AtomicLong waiting = new AtomicLong();
 
   /// Meters of one kind of read.
-  private record PerKind(Counter total, Counter success, Counter failed, Timer latency) {}
+  private record ReadMeters(Counter total, Counter success, Counter failed, Timer latency) {}
 
   public QueryMetrics(MeterRegistry registry) {
     this.registry = registry;
-    this.search = kind("search");
-    this.query = kind("query");
+    this.search = readMeters("search");
+    this.query = readMeters("query");
     this.waitTime =
         timer("sq_wait_tsafe_latency", "Wait of a read for its guarantee timestamp", "all");
     this.loadTime = timer("load_segment_latency", "Time to load a sealed segment", "all");
@@ -50,8 +50,8 @@ public final class QueryMetrics {
     registry.gauge(PREFIX + "read_task_unsolved_len", waiting);
   }
 
-  private PerKind kind(String type) {
-    return new PerKind(
+  private ReadMeters readMeters(String type) {
+    return new ReadMeters(
         counter(type, "total"),
         counter(type, "success"),
         counter(type, "fail"),
@@ -66,9 +66,9 @@ public final class QueryMetrics {
         .register(registry);
   }
 
-  private Timer timer(String name, String what, String type) {
+  private Timer timer(String name, String description, String type) {
     return Timer.builder(PREFIX + name)
-        .description(what)
+        .description(description)
         .tag("query_type", type)
         .register(registry);
   }
@@ -80,7 +80,7 @@ public final class QueryMetrics {
 
   /// How far the slowest shard of a PChannel is behind the wall clock; one gauge a PChannel,
   /// however many collections there are. To be removed with [#remove].
-  public Meter lag(PChannel pchannel, Supplier<Number> ms) {
+  public Meter registerLag(PChannel pchannel, Supplier<Number> ms) {
     return Gauge.builder(PREFIX + "consume_tt_lag_ms", ms)
         .description("Milliseconds from the ServiceTime of the slowest shard to now")
         .tag("channel_name", pchannel.name())
@@ -91,35 +91,35 @@ public final class QueryMetrics {
     registry.remove(meter);
   }
 
-  public void readEnded(boolean isSearch, boolean succeeded, long totalNanos, long waitNanos) {
-    PerKind kind = isSearch ? search : query;
-    kind.total.increment();
-    (succeeded ? kind.success : kind.failed).increment();
-    kind.latency.record(Duration.ofNanos(totalNanos));
+  public void recordRead(boolean isSearch, boolean succeeded, long totalNanos, long waitNanos) {
+    ReadMeters meters = isSearch ? search : query;
+    meters.total.increment();
+    (succeeded ? meters.success : meters.failed).increment();
+    meters.latency.record(Duration.ofNanos(totalNanos));
     if (waitNanos > 0) {
       waitTime.record(Duration.ofNanos(waitNanos));
     }
   }
 
-  public void loaded(long nanos) {
+  public void recordLoad(long nanos) {
     loadTime.record(Duration.ofNanos(nanos));
   }
 
-  public void segments(int change, long rows, long bytes) {
-    segments.addAndGet(change);
+  public void addSegments(int delta, long rows, long bytes) {
+    segments.addAndGet(delta);
     entities.addAndGet(rows);
     entityBytes.addAndGet(bytes);
   }
 
-  public void shards(int change) {
-    shards.addAndGet(change);
+  public void addShards(int delta) {
+    shards.addAndGet(delta);
   }
 
-  public void waiting(int change) {
-    waiting.addAndGet(change);
+  public void addWaitingReads(int delta) {
+    waiting.addAndGet(delta);
   }
 
-  public void consumed(int messages) {
+  public void recordConsumed(int messages) {
     consumed.increment(messages);
   }
 }

@@ -9,7 +9,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.expr.eval.IndexKeys;
+import io.elanus.engine.expr.eval.ScalarIndexBuilder;
 import io.elanus.engine.segment.LazyIndex;
 import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.segment.SegmentFilter;
@@ -155,7 +155,8 @@ public final class FilterBench {
       FieldSchema field = one.field;
       long before = System.nanoTime();
       var index =
-          IndexKeys.build(field, Objects.requireNonNull(segment.column(field.id())), one.params);
+          ScalarIndexBuilder.build(
+              field, Objects.requireNonNull(segment.column(field.id())), one.params);
       long built = System.nanoTime() - before;
       for (int permille : PERMILLE) {
         String filter = one.filter.apply(permille);

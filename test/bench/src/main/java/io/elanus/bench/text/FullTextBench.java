@@ -69,7 +69,7 @@ public final class FullTextBench {
     index =
         VectorIndexBuilder.build(
             BuildParams.sparse(), MetricType.BM25, counted, BuildContext.singleThreaded(1));
-    queries = function.queries(glosses.queries(), "");
+    queries = function.encodeQueries(glosses.queries(), "");
     products = new SparseProducts(counted, queries, K);
     texts = glosses.texts().stream().map(this::terms).toList();
     queryTerms = glosses.queries().stream().map(this::terms).toList();

@@ -2,6 +2,8 @@ package io.elanus.engine.expr.eval;
 
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.source.ChunkCursor;
+import io.elanus.engine.expr.source.ColumnSource;
 import java.util.List;
 
 /// A test of the elements of a struct. Elements are numbered as they lie in a source: those of the
@@ -9,15 +11,15 @@ import java.util.List;
 ///
 /// Thread-safe: immutable, scratch memory belongs to the call.
 public final class ElementFilter {
-  private final Predicate test;
+  private final CompiledFilter predicate;
   private final int[] slots;
-  private final List<FieldSchema> lists;
+  private final List<FieldSchema> arrayFields;
 
-  /// Field `i` of `test` has its values for all elements in `lists[slots[i]]`.
-  ElementFilter(Predicate test, int[] slots, List<FieldSchema> lists) {
-    this.test = test;
+  /// Field `i` of `predicate` has its values for all elements in `lists[slots[i]]`.
+  ElementFilter(CompiledFilter predicate, int[] slots, List<FieldSchema> arrayFields) {
+    this.predicate = predicate;
     this.slots = slots;
-    this.lists = List.copyOf(lists);
+    this.arrayFields = List.copyOf(arrayFields);
   }
 
   int slot() {
@@ -25,38 +27,38 @@ public final class ElementFilter {
   }
 
   int cost() {
-    return test.cost();
+    return predicate.cost();
   }
 
   /// The elements of a frame's rows; their bits in `passing` are set where a wanted row's element
   /// passes.
-  record Found(ElementRows elements, long[] passing) {}
+  record ChunkMatches(ElementRows elements, long[] passing) {}
 
-  Found find(Frame frame, long[] wanted) {
+  ChunkMatches evaluate(ChunkCursor chunk, long[] rowMask) {
     try (var _ = WorkScope.temporary()) {
-      ElementRows elements = new ElementRows(frame, slots, test.fields());
-      long[] passing = new long[Predicate.words(elements.rows())];
-      for (int row = 0; row < frame.rows(); row++) {
-        if ((wanted[row >> 6] >>> row & 1) != 0) {
-          RowBits.set(passing, elements.start(row), elements.start(row + 1));
+      ElementRows elements = new ElementRows(chunk, slots, predicate.fields());
+      long[] passing = new long[CompiledFilter.words(elements.rows())];
+      for (int row = 0; row < chunk.rows(); row++) {
+        if ((rowMask[row >> 6] >>> row & 1) != 0) {
+          BitRanges.set(passing, elements.start(row), elements.start(row + 1));
         }
       }
-      test.narrow(elements, passing);
-      return new Found(elements, passing);
+      predicate.retainMatching(elements, passing);
+      return new ChunkMatches(elements, passing);
     }
   }
 
   /// Clears the bits of the elements that don't pass, or belong to rows that aren't in `rows`.
-  public void narrow(ColumnSource source, long[] rows, long[] elements) {
-    Frame frame = new Frame(source, lists);
-    long[] wanted = frame.borrow();
-    int at = 0;
-    for (int from = 0; from < source.rows(); from += Frame.CHUNK_ROWS) {
-      frame.moveTo(from, Math.min(Frame.CHUNK_ROWS, source.rows() - from));
-      System.arraycopy(rows, from >> 6, wanted, 0, frame.words());
-      Found found = find(frame, wanted);
-      RowBits.and(elements, at, found.passing, found.elements.rows());
-      at += found.elements.rows();
+  public void retainMatching(ColumnSource source, long[] rows, long[] elements) {
+    ChunkCursor chunk = new ChunkCursor(source, arrayFields);
+    long[] rowMask = chunk.borrow();
+    int offset = 0;
+    for (int from = 0; from < source.rows(); from += ChunkCursor.CHUNK_ROWS) {
+      chunk.moveTo(from, Math.min(ChunkCursor.CHUNK_ROWS, source.rows() - from));
+      System.arraycopy(rows, from >> 6, rowMask, 0, chunk.words());
+      ChunkMatches matches = evaluate(chunk, rowMask);
+      BitRanges.and(elements, offset, matches.passing, matches.elements.rows());
+      offset += matches.elements.rows();
     }
   }
 }

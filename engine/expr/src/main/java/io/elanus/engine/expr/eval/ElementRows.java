@@ -6,6 +6,9 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.source.ChunkCursor;
+import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.source.VariableWidthReader;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -23,61 +26,64 @@ final class ElementRows implements ColumnSource {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  private final Frame frame;
+  private final ChunkCursor chunk;
   private final Map<FieldId, Column> columns = new TreeMap<>();
 
   /// Where the elements of each row of the frame start, and behind the last where they end.
   private final int[] starts;
 
   /// `slots` are the frame's of `members`, the fields of one element.
-  ElementRows(Frame frame, int[] slots, List<FieldSchema> members) {
-    this.frame = frame;
+  ElementRows(ChunkCursor chunk, int[] slots, List<FieldSchema> members) {
+    this.chunk = chunk;
     this.starts = countElements(slots[0], members.getFirst().type());
     for (int i = 0; i < slots.length; i++) {
       FieldSchema member = members.get(i);
       columns.put(
           member.id(),
-          member.type() == DataType.VARCHAR ? texts(slots[i]) : numbers(slots[i], member.type()));
+          member.type() == DataType.VARCHAR
+              ? stringColumn(slots[i])
+              : fixedWidthColumn(slots[i], member.type()));
     }
   }
 
   private int[] countElements(int slot, DataType type) {
-    TextReader arrays = frame.texts(slot);
-    int[] counted = new int[frame.rows() + 1];
-    for (int row = 0; row < frame.rows(); row++) {
+    VariableWidthReader arrays = chunk.reader(slot);
+    int[] rowStarts = new int[chunk.rows() + 1];
+    for (int row = 0; row < chunk.rows(); row++) {
       int bytes = arrays.length(row);
-      int at = type == DataType.VARCHAR && bytes > 0 ? arrays.locate(row) : 0;
-      counted[row + 1] = counted[row] + ArrayRows.length(type, arrays.window(), at, at + bytes);
+      int offset = type == DataType.VARCHAR && bytes > 0 ? arrays.locate(row) : 0;
+      rowStarts[row + 1] =
+          rowStarts[row] + ArrayRows.length(type, arrays.window(), offset, offset + bytes);
     }
-    return counted;
+    return rowStarts;
   }
 
-  private Column numbers(int slot, DataType type) {
+  private Column fixedWidthColumn(int slot, DataType type) {
     int bytes = rows() * type.widthBytes(0);
-    return Column.fixed(type, 0, rows(), frame.dataOf(slot, bytes), null);
+    return Column.fixed(type, 0, rows(), chunk.dataOf(slot, bytes), null);
   }
 
-  private Column texts(int slot) {
-    TextReader arrays = frame.texts(slot);
+  private Column stringColumn(int slot) {
+    VariableWidthReader arrays = chunk.reader(slot);
     WorkScope.reserve(4L * rows());
     MemorySegment ends = MemorySegment.ofArray(new int[rows() + 1]);
     byte[] text = new byte[1024];
     int size = 0;
-    for (int row = 0; row < frame.rows(); row++) {
+    for (int row = 0; row < chunk.rows(); row++) {
       int count = starts[row + 1] - starts[row];
       if (count == 0) {
         continue;
       }
-      int at = arrays.locate(row);
-      int first = ArrayRows.textStart(arrays.window(), at, 0);
-      int length = ArrayRows.textStart(arrays.window(), at, count) - first;
+      int offset = arrays.locate(row);
+      int first = ArrayRows.textStart(arrays.window(), offset, 0);
+      int length = ArrayRows.textStart(arrays.window(), offset, count) - first;
       if (size + length > text.length) {
         WorkScope.reserve(Math.max(size + length, 2L * text.length));
         text = Arrays.copyOf(text, Math.max(size + length, 2 * text.length));
       }
       System.arraycopy(arrays.window(), first, text, size, length);
       for (int i = 1; i <= count; i++) {
-        int end = size + ArrayRows.textStart(arrays.window(), at, i) - first;
+        int end = size + ArrayRows.textStart(arrays.window(), offset, i) - first;
         ends.set(INT, 4L * (starts[row] + i), end);
       }
       size += length;

@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.json.JsonScalarExtractor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -95,14 +96,14 @@ public record GroupKey(
       return column;
     }
     ColumnBuilder values = new ColumnBuilder(type(), 0, column.rows());
-    JsonScalar scalar = new JsonScalar(jsonType, values);
+    JsonScalarExtractor scalar = new JsonScalarExtractor(jsonType, values);
     for (int row = 0; row < column.rows(); row++) {
       if (column.isNull(row)) {
         values.addNull();
         continue;
       }
       byte[] document = column.bytesAt(row);
-      if (!scalar.take(document, path)) {
+      if (!scalar.extract(document, path)) {
         if (strict) {
           throw DbException.verbatim(
                   ErrorCode.SEGCORE,

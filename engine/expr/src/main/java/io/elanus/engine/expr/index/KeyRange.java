@@ -19,11 +19,11 @@ public record KeyRange(
   }
 
   public static KeyRange startingWith(byte[] prefix) {
-    return new KeyRange(prefix, true, after(prefix), false);
+    return new KeyRange(prefix, true, prefixEnd(prefix), false);
   }
 
   /// The smallest key above all that start with `prefix`; null when there is none.
-  private static byte @Nullable [] after(byte[] prefix) {
+  private static byte @Nullable [] prefixEnd(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
       if (prefix[i] != -1) {
         byte[] next = Arrays.copyOf(prefix, i + 1);
@@ -35,15 +35,15 @@ public record KeyRange(
   }
 
   /// The same range of keys that all stand behind `prefix`.
-  public KeyRange behind(byte[] prefix) {
+  public KeyRange withPrefix(byte[] prefix) {
     return new KeyRange(
-        low == null ? prefix : joined(prefix, low),
+        low == null ? prefix : concat(prefix, low),
         low == null || lowIncluded,
-        high == null ? after(prefix) : joined(prefix, high),
+        high == null ? prefixEnd(prefix) : concat(prefix, high),
         high != null && highIncluded);
   }
 
-  private static byte[] joined(byte[] a, byte[] b) {
+  private static byte[] concat(byte[] a, byte[] b) {
     byte[] all = Arrays.copyOf(a, a.length + b.length);
     System.arraycopy(b, 0, all, a.length, b.length);
     return all;

@@ -10,14 +10,14 @@ import java.util.List;
 /// @param extent of shapes, the smallest and largest x and y that are divided into cells; else
 ///   empty
 public record ScalarIndex(
-    Form form, List<String> path, int detail, List<Double> extent, ValueIndex values) {
+    Kind kind, List<String> path, int detail, List<Double> extent, ValueIndex values) {
   public ScalarIndex {
     path = List.copyOf(path);
     extent = List.copyOf(extent);
   }
 
   /// What a key is.
-  public enum Form {
+  public enum Kind {
     /// A value of the column, or an element of its arrays.
     VALUES(1),
     /// Some characters in a row of a text.
@@ -27,21 +27,21 @@ public record ScalarIndex(
     /// A cell of the plane that a shape touches.
     CELLS(4);
 
-    final int number;
+    final int code;
 
-    Form(int number) {
-      this.number = number;
+    Kind(int code) {
+      this.code = code;
     }
   }
 
   /// An index of a column's own values.
   public static ScalarIndex ofValues(ValueIndex values) {
-    return new ScalarIndex(Form.VALUES, List.of(), 0, List.of(), values);
+    return new ScalarIndex(Kind.VALUES, List.of(), 0, List.of(), values);
   }
 
   /// Whether a row has one key at most.
-  public boolean hasSingleKeys() {
-    return form == Form.VALUES && detail == 0;
+  public boolean isSingleValued() {
+    return kind == Kind.VALUES && detail == 0;
   }
 
   /// Memory held, most of it mapped.

@@ -5,7 +5,7 @@ import io.elanus.base.bytes.ByteWriter;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FormatErrors;
-import io.elanus.engine.expr.index.ScalarIndex.Form;
+import io.elanus.engine.expr.index.ScalarIndex.Kind;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -39,49 +39,53 @@ public final class ScalarIndexFormat {
   private ScalarIndexFormat() {}
 
   /// Writes the whole block from the channel's position on; doesn't close it. Answers its size.
-  public static long write(ScalarIndex index, WritableByteChannel to) throws IOException {
-    List<MemorySegment> sections = sectionsOf(index.values().parts());
-    ByteWriter head = new ByteWriter(256);
+  public static long write(ScalarIndex index, WritableByteChannel channel) throws IOException {
+    List<MemorySegment> sections = sectionsOf(index.values().sections());
+    ByteWriter header = new ByteWriter(256);
     ValueIndex values = index.values();
-    head.i32(VERSION).u8(index.form().number).varint(values.rows).varint(values.widthBytes);
-    head.u8(values.cut ? 1 : 0).varint(index.detail()).varint(index.path().size());
-    index.path().forEach(head::text);
-    head.varint(index.extent().size());
-    index.extent().forEach(number -> head.i64(Double.doubleToRawLongBits(number)));
+    header.i32(VERSION).u8(index.kind().code).varint(values.rows).varint(values.widthBytes);
+    header.u8(values.truncated ? 1 : 0).varint(index.detail()).varint(index.path().size());
+    index.path().forEach(header::text);
+    header.varint(index.extent().size());
+    index.extent().forEach(number -> header.i64(Double.doubleToRawLongBits(number)));
     for (MemorySegment section : sections) {
-      head.varint(section.byteSize()).i32(checksum(section));
+      header.varint(section.byteSize()).i32(checksum(section));
     }
-    MemorySegment headBytes = MemorySegment.ofArray(head.toArray());
+    MemorySegment headerBytes = MemorySegment.ofArray(header.toArray());
     ByteWriter prefix = new ByteWriter(PREFIX_BYTES);
-    prefix.i32(MAGIC).i32(head.size()).i32(checksum(headBytes));
-    long at = put(to, MemorySegment.ofArray(prefix.toArray())) + put(to, headBytes);
+    prefix.i32(MAGIC).i32(header.size()).i32(checksum(headerBytes));
+    long offset =
+        writeFully(channel, MemorySegment.ofArray(prefix.toArray()))
+            + writeFully(channel, headerBytes);
     for (MemorySegment section : sections) {
-      at += put(to, MemorySegment.ofArray(new byte[(int) (aligned(at) - at)]));
-      at += put(to, section);
+      offset +=
+          writeFully(channel, MemorySegment.ofArray(new byte[(int) (aligned(offset) - offset)]));
+      offset += writeFully(channel, section);
     }
-    return at;
+    return offset;
   }
 
-  private static List<MemorySegment> sectionsOf(ValueIndex.Parts parts) {
+  private static List<MemorySegment> sectionsOf(ValueIndex.Sections sections) {
     return List.of(
-        parts.keys(),
-        parts.ends(),
-        parts.starts(),
-        parts.lists(),
-        parts.denseKeys(),
-        parts.bitmaps());
+        sections.keys(),
+        sections.ends(),
+        sections.starts(),
+        sections.postings(),
+        sections.denseKeys(),
+        sections.bitmaps());
   }
 
   private static long aligned(long offset) {
     return (offset + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   }
 
-  private static long put(WritableByteChannel to, MemorySegment bytes) throws IOException {
-    for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
+  private static long writeFully(WritableByteChannel channel, MemorySegment bytes)
+      throws IOException {
+    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
       ByteBuffer chunk =
-          bytes.asSlice(at, Math.min(CHUNK_BYTES, bytes.byteSize() - at)).asByteBuffer();
+          bytes.asSlice(offset, Math.min(CHUNK_BYTES, bytes.byteSize() - offset)).asByteBuffer();
       while (chunk.hasRemaining()) {
-        to.write(chunk);
+        channel.write(chunk);
       }
     }
     return bytes.byteSize();
@@ -89,8 +93,9 @@ public final class ScalarIndexFormat {
 
   private static int checksum(MemorySegment bytes) {
     CRC32C crc = new CRC32C();
-    for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
-      crc.update(bytes.asSlice(at, Math.min(CHUNK_BYTES, bytes.byteSize() - at)).asByteBuffer());
+    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
+      crc.update(
+          bytes.asSlice(offset, Math.min(CHUNK_BYTES, bytes.byteSize() - offset)).asByteBuffer());
     }
     return (int) crc.getValue();
   }
@@ -98,75 +103,77 @@ public final class ScalarIndexFormat {
   /// Opens an index of a column with `rows` rows, in place. `key` is the object's name, for errors.
   public static ScalarIndex open(String key, MemorySegment file, int rows) {
     if (file.byteSize() < PREFIX_BYTES || intAt(file, 0) != MAGIC) {
-      throw damaged(key, "no scalar index");
+      throw corrupt(key, "no scalar index");
     }
-    long headBytes = intAt(file, 4);
-    if (headBytes < 0 || PREFIX_BYTES + headBytes > file.byteSize()) {
-      throw damaged(key, "its head ends behind the file");
+    long headerBytes = intAt(file, 4);
+    if (headerBytes < 0 || PREFIX_BYTES + headerBytes > file.byteSize()) {
+      throw corrupt(key, "its head ends behind the file");
     }
-    MemorySegment head = file.asSlice(PREFIX_BYTES, headBytes);
-    if (headBytes < 4 || checksum(head) != intAt(file, 8)) {
-      throw damaged(key, "checksum of its head does not match");
+    MemorySegment header = file.asSlice(PREFIX_BYTES, headerBytes);
+    if (headerBytes < 4 || checksum(header) != intAt(file, 8)) {
+      throw corrupt(key, "checksum of its head does not match");
     }
-    ByteReader in = new ByteReader(head.toArray(ValueLayout.JAVA_BYTE));
+    ByteReader in = new ByteReader(header.toArray(ValueLayout.JAVA_BYTE));
     int version = in.i32();
     if (version > VERSION) {
       throw FormatErrors.newer("object " + key, version, VERSION);
     }
-    Form form = formOf(key, in.u8());
-    int found = (int) in.varint();
-    if (found != rows) {
-      throw damaged(key, found + " rows instead of " + rows);
+    Kind kind = kindOf(key, in.u8());
+    int storedRows = (int) in.varint();
+    if (storedRows != rows) {
+      throw corrupt(key, storedRows + " rows instead of " + rows);
     }
     int width = (int) in.varint();
-    boolean cut = in.u8() != 0;
+    boolean truncated = in.u8() != 0;
     int detail = (int) in.varint();
     List<String> path = new ArrayList<>();
-    for (long left = in.varint(); left > 0; left--) {
+    for (long remaining = in.varint(); remaining > 0; remaining--) {
       path.add(in.text());
     }
     List<Double> extent = new ArrayList<>();
-    for (long left = in.varint(); left > 0; left--) {
+    for (long remaining = in.varint(); remaining > 0; remaining--) {
       extent.add(Double.longBitsToDouble(in.i64()));
     }
-    ValueIndex values = new ValueIndex(rows, width, cut, partsOf(key, file, headBytes, in));
-    return new ScalarIndex(form, path, detail, extent, values);
+    ValueIndex values =
+        new ValueIndex(rows, width, truncated, readSections(key, file, headerBytes, in));
+    return new ScalarIndex(kind, path, detail, extent, values);
   }
 
-  private static ValueIndex.Parts partsOf(
-      String key, MemorySegment file, long headBytes, ByteReader in) {
-    MemorySegment[] parts = new MemorySegment[SECTIONS];
-    long at = PREFIX_BYTES + headBytes;
+  private static ValueIndex.Sections readSections(
+      String key, MemorySegment file, long headerBytes, ByteReader in) {
+    MemorySegment[] sections = new MemorySegment[SECTIONS];
+    long offset = PREFIX_BYTES + headerBytes;
     for (int i = 0; i < SECTIONS; i++) {
       long length = in.varint();
-      int sum = in.i32();
-      at = aligned(at);
-      if (length < 0 || at + length > file.byteSize()) {
-        throw damaged(key, "section " + i + " ends behind the file");
+      int expectedCrc = in.i32();
+      offset = aligned(offset);
+      if (length < 0 || offset + length > file.byteSize()) {
+        throw corrupt(key, "section " + i + " ends behind the file");
       }
-      parts[i] = file.asSlice(at, length);
-      if (checksum(parts[i]) != sum) {
-        throw damaged(key, "checksum of section " + i + " does not match");
+      sections[i] = file.asSlice(offset, length);
+      if (checksum(sections[i]) != expectedCrc) {
+        throw corrupt(key, "checksum of section " + i + " does not match");
       }
-      at += length;
+      offset += length;
     }
-    return new ValueIndex.Parts(parts[0], parts[1], parts[2], parts[3], parts[4], parts[5]);
+    return new ValueIndex.Sections(
+        sections[0], sections[1], sections[2], sections[3], sections[4], sections[5]);
   }
 
-  private static int intAt(MemorySegment file, long at) {
-    return file.get(ValueIndex.INT, at);
+  private static int intAt(MemorySegment file, long offset) {
+    return file.get(ValueIndex.INT, offset);
   }
 
-  private static Form formOf(String key, int number) {
-    for (Form form : Form.values()) {
-      if (form.number == number) {
-        return form;
+  private static Kind kindOf(String key, int number) {
+    for (Kind kind : Kind.values()) {
+      if (kind.code == number) {
+        return kind;
       }
     }
-    throw damaged(key, "form " + number + " never was");
+    throw corrupt(key, "form " + number + " never was");
   }
 
-  private static DbException damaged(String key, String what) {
-    return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + what);
+  private static DbException corrupt(String key, String reason) {
+    return DbException.described(ErrorCode.DATA_INTEGRITY, "object " + key + ": " + reason);
   }
 }

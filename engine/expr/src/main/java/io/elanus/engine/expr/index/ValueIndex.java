@@ -17,18 +17,18 @@ public final class ValueIndex {
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   /// From this share of the rows on (one of so many), a bitmap is smaller than a list.
-  static final int DENSE = 32;
+  static final int DENSE_RATIO = 32;
 
   private static final int BUFFER_ROWS = 1024;
 
   final int rows;
   final int count;
   final int widthBytes;
-  final boolean cut;
+  final boolean truncated;
   final MemorySegment keys;
   final MemorySegment ends;
   final MemorySegment starts;
-  final MemorySegment lists;
+  final MemorySegment postings;
   final MemorySegment denseKeys;
   final MemorySegment bitmaps;
 
@@ -36,34 +36,34 @@ public final class ValueIndex {
   ///
   /// @param keys the keys' bytes one after another
   /// @param ends where each key ends, int32; empty when all have `widthBytes`
-  /// @param starts a key's first row in `lists`, int32, and one more at the end
-  /// @param lists rows, int32, rising within a key
+  /// @param starts a key's first row in `postings`, int32, and one more at the end
+  /// @param postings rows, int32, rising within a key
   /// @param denseKeys keys with a bitmap, int32, rising
   /// @param bitmaps their rows, int64 words
-  record Parts(
+  record Sections(
       MemorySegment keys,
       MemorySegment ends,
       MemorySegment starts,
-      MemorySegment lists,
+      MemorySegment postings,
       MemorySegment denseKeys,
       MemorySegment bitmaps) {}
 
-  /// `widthBytes` is 0 when keys differ in length; `cut` says that some were longer.
-  ValueIndex(int rows, int widthBytes, boolean cut, Parts parts) {
+  /// `widthBytes` is 0 when keys differ in length; `truncated` says that some were longer.
+  ValueIndex(int rows, int widthBytes, boolean truncated, Sections sections) {
     this.rows = rows;
     this.widthBytes = widthBytes;
-    this.cut = cut;
-    this.keys = parts.keys;
-    this.ends = parts.ends;
-    this.starts = parts.starts;
-    this.lists = parts.lists;
-    this.denseKeys = parts.denseKeys;
-    this.bitmaps = parts.bitmaps;
+    this.truncated = truncated;
+    this.keys = sections.keys;
+    this.ends = sections.ends;
+    this.starts = sections.starts;
+    this.postings = sections.postings;
+    this.denseKeys = sections.denseKeys;
+    this.bitmaps = sections.bitmaps;
     this.count = (int) (starts.byteSize() / 4) - 1;
   }
 
-  Parts parts() {
-    return new Parts(keys, ends, starts, lists, denseKeys, bitmaps);
+  Sections sections() {
+    return new Sections(keys, ends, starts, postings, denseKeys, bitmaps);
   }
 
   public int rows() {
@@ -76,8 +76,8 @@ public final class ValueIndex {
   }
 
   /// Whether what is found for a text are candidates, since long keys were cut.
-  public boolean isCut() {
-    return cut;
+  public boolean hasTruncatedKeys() {
+    return truncated;
   }
 
   private long startOf(int key) {
@@ -88,25 +88,27 @@ public final class ValueIndex {
     return widthBytes > 0 ? (key + 1L) * widthBytes : intAt(ends, key);
   }
 
-  private static int intAt(MemorySegment part, long index) {
-    return part.get(INT, 4 * index);
+  private static int intAt(MemorySegment section, long index) {
+    return section.get(INT, 4 * index);
   }
 
   /// The first key of a range; those of the range end before [#endOf].
   public int startOf(KeyRange range) {
-    return range.low() == null ? 0 : firstWhere(range.low(), range.lowIncluded() || cut ? 0 : 1);
+    return range.low() == null
+        ? 0
+        : lowerBound(range.low(), range.lowIncluded() || truncated ? 0 : 1);
   }
 
   /// The first key behind a range.
   public int endOf(KeyRange range) {
     return range.high() == null
         ? count
-        : firstWhere(range.high(), range.highIncluded() || cut ? 1 : 0);
+        : lowerBound(range.high(), range.highIncluded() || truncated ? 1 : 0);
   }
 
-  /// The first key above `wanted`, or with order 0 at it.
-  private int firstWhere(byte[] wanted, int order) {
-    MemorySegment key = MemorySegment.ofArray(cut ? Keys.cut(wanted) : wanted);
+  /// The first key above `target`, or with order 0 at it.
+  private int lowerBound(byte[] target, int order) {
+    MemorySegment key = MemorySegment.ofArray(truncated ? SortableKeys.truncate(target) : target);
     int low = 0;
     int high = count;
     while (low < high) {
@@ -120,22 +122,22 @@ public final class ValueIndex {
     return low;
   }
 
-  private int compare(int key, MemorySegment wanted) {
+  private int compare(int key, MemorySegment target) {
     long from = startOf(key);
     long length = endOf(key) - from;
-    long differs = MemorySegment.mismatch(keys, from, from + length, wanted, 0, wanted.byteSize());
-    if (differs < 0) {
+    long mismatch = MemorySegment.mismatch(keys, from, from + length, target, 0, target.byteSize());
+    if (mismatch < 0) {
       return 0;
     }
-    if (differs >= length || differs >= wanted.byteSize()) {
-      return Long.compare(length, wanted.byteSize());
+    if (mismatch >= length || mismatch >= target.byteSize()) {
+      return Long.compare(length, target.byteSize());
     }
     return Byte.compareUnsigned(
-        keys.get(ValueLayout.JAVA_BYTE, from + differs),
-        wanted.get(ValueLayout.JAVA_BYTE, differs));
+        keys.get(ValueLayout.JAVA_BYTE, from + mismatch),
+        target.get(ValueLayout.JAVA_BYTE, mismatch));
   }
 
-  /// Copies a key to the start of `to`, which holds [Keys#MAX_BYTES]; answers its length.
+  /// Copies a key to the start of `to`, which holds [SortableKeys#MAX_BYTES]; answers its length.
   public int copyKey(int key, byte[] to) {
     long from = startOf(key);
     int length = (int) (endOf(key) - from);
@@ -153,33 +155,33 @@ public final class ValueIndex {
     int dense = (int) (denseKeys.byteSize() / 4);
     int key = from;
     for (int d = 0; d < dense && key < to; d++) {
-      int bitmapOf = intAt(denseKeys, d);
-      if (bitmapOf >= key && bitmapOf < to) {
-        addLists(key, bitmapOf, bits);
+      int denseOrdinal = intAt(denseKeys, d);
+      if (denseOrdinal >= key && denseOrdinal < to) {
+        addPostings(key, denseOrdinal, bits);
         addBitmap(d, bits);
-        key = bitmapOf + 1;
+        key = denseOrdinal + 1;
       }
     }
-    addLists(key, to, bits);
+    addPostings(key, to, bits);
   }
 
   private void addBitmap(int dense, long[] bits) {
     int words = (rows + 63) >> 6;
-    long at = 8L * words * dense;
+    long offset = 8L * words * dense;
     for (int w = 0; w < words; w++) {
-      bits[w] |= bitmaps.get(LONG, at + 8L * w);
+      bits[w] |= bitmaps.get(LONG, offset + 8L * w);
     }
   }
 
-  private void addLists(int from, int to, long[] bits) {
+  private void addPostings(int from, int to, long[] bits) {
     if (from >= to) {
       return;
     }
     int end = intAt(starts, to);
     int[] buffer = new int[Math.min(BUFFER_ROWS, end - intAt(starts, from))];
-    for (int at = intAt(starts, from); at < end; at += buffer.length) {
-      int n = Math.min(buffer.length, end - at);
-      MemorySegment.copy(lists, INT, 4L * at, buffer, 0, n);
+    for (int offset = intAt(starts, from); offset < end; offset += buffer.length) {
+      int n = Math.min(buffer.length, end - offset);
+      MemorySegment.copy(postings, INT, 4L * offset, buffer, 0, n);
       for (int i = 0; i < n; i++) {
         bits[buffer[i] >> 6] |= 1L << buffer[i];
       }
@@ -190,7 +192,7 @@ public final class ValueIndex {
     return keys.byteSize()
         + ends.byteSize()
         + starts.byteSize()
-        + lists.byteSize()
+        + postings.byteSize()
         + denseKeys.byteSize()
         + bitmaps.byteSize();
   }

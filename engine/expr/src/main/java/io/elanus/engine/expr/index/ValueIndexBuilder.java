@@ -27,17 +27,17 @@ public final class ValueIndexBuilder {
   private final int rows;
   private final Workspace workspace;
   private final Workspace temporary;
-  private final byte[] keyCopy = new byte[Keys.MAX_BYTES];
-  private final byte[] otherKeyCopy = new byte[Keys.MAX_BYTES];
+  private final byte[] keyCopy = new byte[SortableKeys.MAX_BYTES];
+  private final byte[] otherKeyCopy = new byte[SortableKeys.MAX_BYTES];
   private MemorySegment bytes;
   private IntArray ends;
-  private LongArray heads;
+  private LongArray prefixes;
   private IntArray counts;
   private IntArray lastRows;
   private IntArray table;
-  private int keys;
+  private int keyCount;
   private long entries;
-  private boolean cut;
+  private boolean truncated;
 
   private ValueIndexBuilder(int rows, Workspace workspace, Workspace temporary) {
     this.rows = rows;
@@ -45,7 +45,7 @@ public final class ValueIndexBuilder {
     this.temporary = temporary;
     bytes = temporary.allocate(1 << 12);
     ends = IntArray.allocate(temporary, 256);
-    heads = LongArray.allocate(temporary, 256);
+    prefixes = LongArray.allocate(temporary, 256);
     counts = IntArray.allocate(temporary, 256);
     lastRows = IntArray.allocate(temporary, 256);
     table = IntArray.allocate(temporary, 1024);
@@ -72,41 +72,41 @@ public final class ValueIndexBuilder {
 
   private ValueIndex build(KeySource source) {
     source.read(this::count);
-    IntArray order = IntArray.sortedIndexes(temporary, keys, this::compare);
-    MemorySegment starts = workspace.allocate(4L * (keys + 1));
-    IntArray next = IntArray.allocate(temporary, keys);
+    IntArray order = IntArray.sortedIndexes(temporary, keyCount, this::compare);
+    MemorySegment starts = workspace.allocate(4L * (keyCount + 1));
+    IntArray next = IntArray.allocate(temporary, keyCount);
     int start = 0;
-    for (int place = 0; place < keys; place++) {
+    for (int ordinal = 0; ordinal < keyCount; ordinal++) {
       workspace.check();
-      starts.set(INT, 4L * place, start);
-      next.set(order.get(place), start);
-      start += counts.get(order.get(place));
+      starts.set(INT, 4L * ordinal, start);
+      next.set(order.get(ordinal), start);
+      start += counts.get(order.get(ordinal));
     }
-    starts.set(INT, 4L * keys, start);
-    MemorySegment lists = workspace.allocate(4L * entries);
+    starts.set(INT, 4L * keyCount, start);
+    MemorySegment postings = workspace.allocate(4L * entries);
     lastRows.memory().fill((byte) -1);
     source.read((row, key, from, to) -> {
-      int id = idOf(key, from, Math.min(to, from + Keys.MAX_BYTES));
+      int id = idOf(key, from, Math.min(to, from + SortableKeys.MAX_BYTES));
       if (lastRows.get(id) != row) {
         lastRows.set(id, row);
-        lists.set(INT, 4L * next.getAndIncrement(id), row);
+        postings.set(INT, 4L * next.getAndIncrement(id), row);
       }
     });
     int width = commonWidth();
-    MemorySegment sortedEnds = workspace.allocate(width > 0 ? 0 : 4L * keys);
-    MemorySegment sortedKeys = workspace.allocate(keys == 0 ? 0 : ends.get(keys - 1));
-    long at = 0;
-    for (int place = 0; place < keys; place++) {
+    MemorySegment sortedEnds = workspace.allocate(width > 0 ? 0 : 4L * keyCount);
+    MemorySegment sortedKeys = workspace.allocate(keyCount == 0 ? 0 : ends.get(keyCount - 1));
+    long offset = 0;
+    for (int ordinal = 0; ordinal < keyCount; ordinal++) {
       workspace.check();
-      int from = startOf(order.get(place));
-      int length = ends.get(order.get(place)) - from;
-      MemorySegment.copy(bytes, from, sortedKeys, at, length);
-      at += length;
+      int from = startOf(order.get(ordinal));
+      int length = ends.get(order.get(ordinal)) - from;
+      MemorySegment.copy(bytes, from, sortedKeys, offset, length);
+      offset += length;
       if (width == 0) {
-        sortedEnds.set(INT, 4L * place, (int) at);
+        sortedEnds.set(INT, 4L * ordinal, (int) offset);
       }
     }
-    return withBitmaps(order, width, sortedKeys, sortedEnds, starts, lists);
+    return withBitmaps(order, width, sortedKeys, sortedEnds, starts, postings);
   }
 
   private ValueIndex withBitmaps(
@@ -115,24 +115,24 @@ public final class ValueIndexBuilder {
       MemorySegment sortedKeys,
       MemorySegment sortedEnds,
       MemorySegment starts,
-      MemorySegment lists) {
-    IntArray dense = IntArray.allocate(temporary, keys);
-    int found = 0;
-    for (int place = 0; place < keys; place++) {
+      MemorySegment postings) {
+    IntArray dense = IntArray.allocate(temporary, keyCount);
+    int denseCount = 0;
+    for (int ordinal = 0; ordinal < keyCount; ordinal++) {
       workspace.check();
-      if (counts.get(order.get(place)) > rows / ValueIndex.DENSE) {
-        dense.set(found++, place);
+      if (counts.get(order.get(ordinal)) > rows / ValueIndex.DENSE_RATIO) {
+        dense.set(denseCount++, ordinal);
       }
     }
     int words = (rows + 63) >> 6;
-    MemorySegment denseKeys = workspace.allocate(4L * found);
-    MemorySegment bitmaps = workspace.allocate(8L * words * found);
-    for (int d = 0; d < found; d++) {
+    MemorySegment denseKeys = workspace.allocate(4L * denseCount);
+    MemorySegment bitmaps = workspace.allocate(8L * words * denseCount);
+    for (int d = 0; d < denseCount; d++) {
       denseKeys.set(INT, 4L * d, dense.get(d));
       long base = 8L * words * d;
       int end = starts.get(INT, 4L * (dense.get(d) + 1));
       for (int i = starts.get(INT, 4L * dense.get(d)); i < end; i++) {
-        int row = lists.get(INT, 4L * i);
+        int row = postings.get(INT, 4L * i);
         long word = base + 8L * (row >> 6);
         bitmaps.set(LONG, word, bitmaps.get(LONG, word) | 1L << row);
       }
@@ -140,8 +140,8 @@ public final class ValueIndexBuilder {
     return new ValueIndex(
         rows,
         width,
-        cut,
-        new ValueIndex.Parts(sortedKeys, sortedEnds, starts, lists, denseKeys, bitmaps));
+        truncated,
+        new ValueIndex.Sections(sortedKeys, sortedEnds, starts, postings, denseKeys, bitmaps));
   }
 
   private int startOf(int id) {
@@ -150,8 +150,8 @@ public final class ValueIndexBuilder {
 
   /// The length that all keys have, 0 when they differ or are empty.
   private int commonWidth() {
-    int width = keys == 0 ? 0 : ends.get(0);
-    for (int id = 1; id < keys; id++) {
+    int width = keyCount == 0 ? 0 : ends.get(0);
+    for (int id = 1; id < keyCount; id++) {
       if (ends.get(id) - ends.get(id - 1) != width) {
         return 0;
       }
@@ -160,8 +160,8 @@ public final class ValueIndexBuilder {
   }
 
   private void count(int row, byte[] key, int from, int to) {
-    int end = Math.min(to, from + Keys.MAX_BYTES);
-    cut |= end < to;
+    int end = Math.min(to, from + SortableKeys.MAX_BYTES);
+    truncated |= end < to;
     int id = idOf(key, from, end);
     if (lastRows.get(id) != row) {
       lastRows.set(id, row);
@@ -180,27 +180,28 @@ public final class ValueIndexBuilder {
   /// The number of a key, a new one when it wasn't seen before.
   private int idOf(byte[] key, int from, int to) {
     workspace.check();
-    long head = head(key, from, to);
-    int at = hash(key, from, to) & (table.length() - 1);
-    while (table.get(at) != 0) {
-      int id = table.get(at) - 1;
-      if (heads.get(id) == head && Arrays.equals(keyCopy, 0, copyKey(id, keyCopy), key, from, to)) {
+    long prefix = prefix(key, from, to);
+    int offset = hash(key, from, to) & (table.length() - 1);
+    while (table.get(offset) != 0) {
+      int id = table.get(offset) - 1;
+      if (prefixes.get(id) == prefix
+          && Arrays.equals(keyCopy, 0, copyKey(id, keyCopy), key, from, to)) {
         return id;
       }
-      at = (at + 1) & (table.length() - 1);
+      offset = (offset + 1) & (table.length() - 1);
     }
-    table.set(at, keys + 1);
+    table.set(offset, keyCount + 1);
     append(key, from, to);
-    if (2 * keys > table.length()) {
+    if (2 * keyCount > table.length()) {
       rehash();
     }
-    return keys - 1;
+    return keyCount - 1;
   }
 
   private static int hash(byte[] key, int from, int to) {
     long h = (long) to - from;
     for (int i = from; i < to; i += Long.BYTES) {
-      h = (h ^ head(key, i, to)) * 0x9E3779B97F4A7C15L;
+      h = (h ^ prefix(key, i, to)) * 0x9E3779B97F4A7C15L;
       h ^= h >>> 32;
     }
     h *= 0xBF58476D1CE4E5B9L; // Keys that differ in the upper half only must not end up together.
@@ -208,54 +209,54 @@ public final class ValueIndexBuilder {
   }
 
   private void append(byte[] key, int from, int to) {
-    int start = keys == 0 ? 0 : ends.get(keys - 1);
+    int start = keyCount == 0 ? 0 : ends.get(keyCount - 1);
     long end = (long) start + to - from;
-    if (end > MAX_ARRAY || keys == MAX_ARRAY / 4) {
+    if (end > MAX_ARRAY || keyCount == MAX_ARRAY / 4) {
       throw tooLarge();
     }
     if (end > bytes.byteSize()) {
       bytes = temporary.allocate(Math.max(end, 2 * bytes.byteSize())).copyFrom(bytes);
     }
-    if (keys == ends.length()) {
+    if (keyCount == ends.length()) {
       ends = ends.doubled(temporary);
-      heads = heads.doubled(temporary);
+      prefixes = prefixes.doubled(temporary);
       counts = counts.doubled(temporary);
       lastRows = lastRows.doubled(temporary);
     }
     MemorySegment.copy(key, from, bytes, ValueLayout.JAVA_BYTE, start, to - from);
-    ends.set(keys, (int) end);
-    heads.set(keys, head(key, from, to));
-    lastRows.set(keys, -1);
-    keys++;
+    ends.set(keyCount, (int) end);
+    prefixes.set(keyCount, prefix(key, from, to));
+    lastRows.set(keyCount, -1);
+    keyCount++;
   }
 
   /// The first eight bytes as a number of the same order.
-  private static long head(byte[] key, int from, int to) {
+  private static long prefix(byte[] key, int from, int to) {
     if (to - from >= Long.BYTES) {
       return (long) BIG_ENDIAN.get(key, from) ^ Long.MIN_VALUE;
     }
-    long head = 0;
+    long prefix = 0;
     for (int i = 0; i < Long.BYTES; i++) {
-      head = head << 8 | (from + i < to ? key[from + i] & 0xff : 0);
+      prefix = prefix << 8 | (from + i < to ? key[from + i] & 0xff : 0);
     }
-    return head ^ Long.MIN_VALUE;
+    return prefix ^ Long.MIN_VALUE;
   }
 
   private void rehash() {
     table = IntArray.allocate(temporary, 2 * table.length());
-    for (int id = 0; id < keys; id++) {
+    for (int id = 0; id < keyCount; id++) {
       workspace.check();
-      int at = hash(keyCopy, 0, copyKey(id, keyCopy)) & (table.length() - 1);
-      while (table.get(at) != 0) {
-        at = (at + 1) & (table.length() - 1);
+      int offset = hash(keyCopy, 0, copyKey(id, keyCopy)) & (table.length() - 1);
+      while (table.get(offset) != 0) {
+        offset = (offset + 1) & (table.length() - 1);
       }
-      table.set(at, id + 1);
+      table.set(offset, id + 1);
     }
   }
 
   private int compare(int a, int b) {
-    if (heads.get(a) != heads.get(b)) {
-      return Long.compare(heads.get(a), heads.get(b));
+    if (prefixes.get(a) != prefixes.get(b)) {
+      return Long.compare(prefixes.get(a), prefixes.get(b));
     }
     return Arrays.compareUnsigned(
         keyCopy, 0, copyKey(a, keyCopy), otherKeyCopy, 0, copyKey(b, otherKeyCopy));

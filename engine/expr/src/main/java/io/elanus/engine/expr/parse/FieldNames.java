@@ -24,9 +24,9 @@ public final class FieldNames {
       return new FieldRef(field);
     }
     try {
-      Tokens tokens = Lexer.tokenize(text);
+      TokenBuffer tokens = Lexer.tokenize(text);
       Parser parser = new Parser(tokens, schema, Map.of(), ZoneOffset.UTC);
-      FieldRef found = parser.takeName();
+      FieldRef found = parser.parseName();
       if (parser.peek() != TokenKind.END) {
         throw ParseFailure.plan("invalid expression: " + text);
       }

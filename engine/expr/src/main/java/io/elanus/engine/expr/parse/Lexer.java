@@ -15,15 +15,15 @@ final class Lexer {
   private static final Map<String, TokenKind> KEYWORDS = keywords();
 
   private final String source;
-  private final Tokens tokens;
-  private int at;
+  private final TokenBuffer tokens;
+  private int position;
 
   private Lexer(String source) {
     this.source = source;
-    this.tokens = new Tokens(source);
+    this.tokens = new TokenBuffer(source);
   }
 
-  static Tokens tokenize(String source) {
+  static TokenBuffer tokenize(String source) {
     Lexer lexer = new Lexer(source);
     while (lexer.next()) {}
     return lexer.tokens;
@@ -31,68 +31,68 @@ final class Lexer {
 
   private static Map<String, TokenKind> keywords() {
     Map<String, TokenKind> words = new TreeMap<>();
-    both(words, "and", TokenKind.AND);
-    both(words, "or", TokenKind.OR);
-    both(words, "not", TokenKind.NOT);
-    both(words, "in", TokenKind.IN);
-    both(words, "like", TokenKind.LIKE);
-    both(words, "exists", TokenKind.EXISTS);
-    both(words, "iso", TokenKind.ISO);
-    both(words, "interval", TokenKind.INTERVAL);
-    both(words, "minimum_should_match", TokenKind.MINIMUM_SHOULD_MATCH);
-    both(words, "text_match", TokenKind.TEXT_MATCH);
-    both(words, "text_match_fuzzy", TokenKind.FUZZY_MATCH);
-    both(words, "phrase_match", TokenKind.PHRASE_MATCH);
-    both(words, "random_sample", TokenKind.RANDOM_SAMPLE);
-    both(words, "array_length", TokenKind.ARRAY_LENGTH);
+    addKeyword(words, "and", TokenKind.AND);
+    addKeyword(words, "or", TokenKind.OR);
+    addKeyword(words, "not", TokenKind.NOT);
+    addKeyword(words, "in", TokenKind.IN);
+    addKeyword(words, "like", TokenKind.LIKE);
+    addKeyword(words, "exists", TokenKind.EXISTS);
+    addKeyword(words, "iso", TokenKind.ISO);
+    addKeyword(words, "interval", TokenKind.INTERVAL);
+    addKeyword(words, "minimum_should_match", TokenKind.MINIMUM_SHOULD_MATCH);
+    addKeyword(words, "text_match", TokenKind.TEXT_MATCH);
+    addKeyword(words, "text_match_fuzzy", TokenKind.FUZZY_MATCH);
+    addKeyword(words, "phrase_match", TokenKind.PHRASE_MATCH);
+    addKeyword(words, "random_sample", TokenKind.RANDOM_SAMPLE);
+    addKeyword(words, "array_length", TokenKind.ARRAY_LENGTH);
     for (String prefix : new String[] {"json", "array"}) {
-      both(words, prefix + "_contains", TokenKind.CONTAINS);
-      both(words, prefix + "_contains_all", TokenKind.CONTAINS_ALL);
-      both(words, prefix + "_contains_any", TokenKind.CONTAINS_ANY);
+      addKeyword(words, prefix + "_contains", TokenKind.CONTAINS);
+      addKeyword(words, prefix + "_contains_all", TokenKind.CONTAINS_ALL);
+      addKeyword(words, prefix + "_contains_any", TokenKind.CONTAINS_ANY);
     }
     for (String spatial :
         new String[] {
           "equals", "touches", "overlaps", "crosses", "contains", "intersects", "within", "dwithin"
         }) {
-      both(words, "st_" + spatial, TokenKind.SPATIAL);
+      addKeyword(words, "st_" + spatial, TokenKind.SPATIAL);
     }
-    both(words, "st_isvalid", TokenKind.SPATIAL);
+    addKeyword(words, "st_isvalid", TokenKind.SPATIAL);
     for (String truth : new String[] {"true", "True", "TRUE", "false", "False", "FALSE"}) {
       words.put(truth, TokenKind.BOOLEAN);
     }
     return words;
   }
 
-  private static void both(Map<String, TokenKind> words, String lower, TokenKind kind) {
+  private static void addKeyword(Map<String, TokenKind> words, String lower, TokenKind kind) {
     words.put(lower, kind);
     words.put(lower.toUpperCase(java.util.Locale.ROOT), kind);
   }
 
   private char peek(int ahead) {
-    int i = at + ahead;
+    int i = position + ahead;
     return i < source.length() ? source.charAt(i) : '\0';
   }
 
   private boolean next() {
-    while (at < source.length() && " \t\r\n".indexOf(source.charAt(at)) >= 0) {
-      at++;
+    while (position < source.length() && " \t\r\n".indexOf(source.charAt(position)) >= 0) {
+      position++;
     }
-    if (at >= source.length()) {
+    if (position >= source.length()) {
       tokens.add(TokenKind.END, source.length(), source.length());
       return false;
     }
-    char c = source.charAt(at);
+    char c = source.charAt(position);
     if (isDigit(c) || (c == '.' && isDigit(peek(1)))) {
       number();
-    } else if (stringStart(at) >= 0) {
-      int end = stringEnd(at);
+    } else if (stringStart(position) >= 0) {
+      int end = stringEnd(position);
       emit(TokenKind.STRING, end);
-    } else if (isNameStart(at)) {
+    } else if (isNameStart(position)) {
       word();
-    } else if (source.startsWith("$meta", at)) {
-      nameOrPath(at + 5, TokenKind.META);
-    } else if (c == '$' && memberEnd(at + 1) > 0) {
-      emit(TokenKind.ELEMENT, memberEnd(at + 1));
+    } else if (source.startsWith("$meta", position)) {
+      nameOrPath(position + 5, TokenKind.META);
+    } else if (c == '$' && memberEnd(position + 1) > 0) {
+      emit(TokenKind.ELEMENT, memberEnd(position + 1));
     } else {
       symbol(c);
     }
@@ -100,8 +100,8 @@ final class Lexer {
   }
 
   private void emit(TokenKind kind, int end) {
-    tokens.add(kind, at, end);
-    at = end;
+    tokens.add(kind, position, end);
+    position = end;
   }
 
   private static boolean isDigit(char c) {
@@ -135,14 +135,14 @@ final class Lexer {
   }
 
   private void word() {
-    int end = nameEnd(at);
-    String word = source.substring(at, end);
-    if (word.equals("is") && source.startsWith("is not null", at)) {
-      emit(TokenKind.IS_NOT_NULL, at + 11);
-    } else if (word.equals("IS") && source.startsWith("IS NOT NULL", at)) {
-      emit(TokenKind.IS_NOT_NULL, at + 11);
-    } else if (source.startsWith("is null", at) || source.startsWith("IS NULL", at)) {
-      emit(TokenKind.IS_NULL, at + 7);
+    int end = nameEnd(position);
+    String word = source.substring(position, end);
+    if (word.equals("is") && source.startsWith("is not null", position)) {
+      emit(TokenKind.IS_NOT_NULL, position + 11);
+    } else if (word.equals("IS") && source.startsWith("IS NOT NULL", position)) {
+      emit(TokenKind.IS_NOT_NULL, position + 11);
+    } else if (source.startsWith("is null", position) || source.startsWith("IS NULL", position)) {
+      emit(TokenKind.IS_NULL, position + 7);
     } else {
       TokenKind keyword = KEYWORDS.get(word);
       if (keyword != null) {
@@ -225,7 +225,7 @@ final class Lexer {
   private int stringEnd(int from) {
     int end = tryStringEnd(from);
     if (end < 0) {
-      throw Tokens.failureAt(
+      throw TokenBuffer.failureAt(
           source, from, "token recognition error at: '" + source.substring(from) + "'");
     }
     return end;
@@ -259,32 +259,32 @@ final class Lexer {
       return;
     }
     char second = peek(1);
-    if (source.charAt(at) == '0' && (second == 'x' || second == 'X') && isHex(peek(2))) {
-      emit(TokenKind.INTEGER, run(at + 2, true));
+    if (source.charAt(position) == '0' && (second == 'x' || second == 'X') && isHex(peek(2))) {
+      emit(TokenKind.INTEGER, skipDigits(position + 2, true));
       return;
     }
-    if (source.charAt(at) == '0' && (second == 'b' || second == 'B') && isBinary(peek(2))) {
-      int i = at + 2;
+    if (source.charAt(position) == '0' && (second == 'b' || second == 'B') && isBinary(peek(2))) {
+      int i = position + 2;
       while (i < source.length() && isBinary(source.charAt(i))) {
         i++;
       }
       emit(TokenKind.INTEGER, i);
       return;
     }
-    int digits = run(at, false);
+    int digits = skipDigits(position, false);
     int i = digits;
     boolean floating = false;
     if (i < source.length() && source.charAt(i) == '.') {
       floating = true;
-      i = run(i + 1, false);
+      i = skipDigits(i + 1, false);
     }
     int exponent = exponentEnd(i, 'e');
     if (exponent > 0) {
       floating = true;
       i = exponent;
     }
-    if (!floating && source.charAt(at) == '0') {
-      i = at + 1;
+    if (!floating && source.charAt(position) == '0') {
+      i = position + 1;
       while (i < digits && source.charAt(i) < '8') {
         i++;
       }
@@ -294,13 +294,13 @@ final class Lexer {
 
   private int hexFloatEnd() {
     char second = peek(1);
-    if (source.charAt(at) != '0' || (second != 'x' && second != 'X')) {
+    if (source.charAt(position) != '0' || (second != 'x' && second != 'X')) {
       return -1;
     }
-    int i = run(at + 2, true);
-    int digits = i - at - 2;
+    int i = skipDigits(position + 2, true);
+    int digits = i - position - 2;
     if (i < source.length() && source.charAt(i) == '.') {
-      int fraction = run(i + 1, true);
+      int fraction = skipDigits(i + 1, true);
       digits += fraction - i - 1;
       i = fraction;
     }
@@ -315,11 +315,11 @@ final class Lexer {
     if (j < source.length() && (source.charAt(j) == '+' || source.charAt(j) == '-')) {
       j++;
     }
-    int end = run(j, false);
+    int end = skipDigits(j, false);
     return end == j ? -1 : end;
   }
 
-  private int run(int from, boolean hex) {
+  private int skipDigits(int from, boolean hex) {
     int i = from;
     while (i < source.length() && (hex ? isHex(source.charAt(i)) : isDigit(source.charAt(i)))) {
       i++;
@@ -337,12 +337,12 @@ final class Lexer {
 
   private void symbol(char c) {
     char second = peek(1);
-    TokenKind two = twoCharacters(c, second);
-    if (two != null) {
-      emit(two, at + 2);
+    TokenKind pair = twoCharacters(c, second);
+    if (pair != null) {
+      emit(pair, position + 2);
       return;
     }
-    TokenKind one =
+    TokenKind single =
         switch (c) {
           case '(' -> TokenKind.LPAREN;
           case ')' -> TokenKind.RPAREN;
@@ -365,14 +365,14 @@ final class Lexer {
           case '~' -> TokenKind.BIT_NOT;
           case '!' -> TokenKind.NOT;
           default ->
-              throw Tokens.failureAt(
+              throw TokenBuffer.failureAt(
                   source,
-                  at,
+                  position,
                   "token recognition error at: '"
-                      + Character.toString(source.codePointAt(at))
+                      + Character.toString(source.codePointAt(position))
                       + "'");
         };
-    emit(one, at + 1);
+    emit(single, position + 1);
   }
 
   private static @Nullable TokenKind twoCharacters(char first, char second) {

@@ -36,8 +36,8 @@ final class Literals {
     return value;
   }
 
-  private static ParseFailure rangeFailure(String what, String text) {
-    return ParseFailure.plan(what + ": parsing \"" + text + "\": value out of range");
+  private static ParseFailure rangeFailure(String function, String text) {
+    return ParseFailure.plan(function + ": parsing \"" + text + "\": value out of range");
   }
 
   /// The text a string literal stands for, prefix and quotes taken off, escapes resolved.

@@ -71,7 +71,7 @@ sealed interface Operand {
   }
 
   /// A predicate.
-  record Test(Expr expr) implements Operand {
+  record Condition(Expr expr) implements Operand {
     @Override
     public String typeName() {
       return DataType.BOOL.wireName();

@@ -2,7 +2,7 @@ package io.elanus.engine.expr.parse;
 
 import io.elanus.base.error.ErrorCode;
 
-/// A refused filter on its way to [Filters], which turns it into the contract's error.
+/// A refused filter on its way to [FilterExpressions], which turns it into the contract's error.
 ///
 /// Immutable.
 final class ParseFailure extends RuntimeException {
@@ -26,7 +26,7 @@ final class ParseFailure extends RuntimeException {
   }
 
   /// `message: query plan failed` about the filter as a whole or its template values.
-  static ParseFailure whole(String message) {
+  static ParseFailure wholeFilter(String message) {
     return new ParseFailure(message + ": " + ErrorCode.QUERY_PLAN.text(), false);
   }
 

@@ -4,10 +4,10 @@ import com.google.re2j.PatternSyntaxException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.expr.tree.LikePattern;
 import io.elanus.engine.expr.tree.RegexPattern;
@@ -45,22 +45,22 @@ final class Parser {
   private static final int LIKE = 15;
   private static final int PRIMARY = 16;
 
-  private final Tokens tokens;
-  private final Names names;
+  private final TokenBuffer tokens;
+  private final NameResolver names;
   private final Map<String, Value> templates;
-  private final Functions functions;
-  private int at;
+  private final FunctionParser functions;
+  private int position;
   private int depth;
 
-  Parser(Tokens tokens, CollectionSchema schema, Map<String, Value> templates, ZoneId zone) {
+  Parser(TokenBuffer tokens, CollectionSchema schema, Map<String, Value> templates, ZoneId zone) {
     this.tokens = tokens;
-    this.names = new Names(schema);
+    this.names = new NameResolver(schema);
     this.templates = templates;
-    this.functions = new Functions(this, zone);
+    this.functions = new FunctionParser(this, zone);
   }
 
   /// Parses everything; `text` is for the error about a rest.
-  Operand parseWhole(String text) {
+  Operand parseToEnd(String text) {
     Operand operand = parse(OR);
     if (peek() != TokenKind.END) {
       throw ParseFailure.plan("invalid expression: " + text);
@@ -73,32 +73,33 @@ final class Parser {
   }
 
   TokenKind peek() {
-    return tokens.kind(at);
+    return tokens.kind(position);
   }
 
   int position() {
-    return at;
+    return position;
   }
 
   /// The text of the tokens from `from` up to here, without blanks.
   String textSince(int from) {
-    return tokens.text(from, at);
+    return tokens.text(from, position);
   }
 
-  String take(TokenKind kind, String shown) {
+  String expect(TokenKind kind, String displayName) {
     if (peek() != kind) {
-      String verb = peek() == TokenKind.END ? "missing " + shown + " at '" : "mismatched input '";
-      String tail = peek() == TokenKind.END ? "'" : "' expecting " + shown;
-      throw tokens.failure(at, verb + tokens.text(at) + tail);
+      String verb =
+          peek() == TokenKind.END ? "missing " + displayName + " at '" : "mismatched input '";
+      String tail = peek() == TokenKind.END ? "'" : "' expecting " + displayName;
+      throw tokens.failure(position, verb + tokens.text(position) + tail);
     }
-    return tokens.text(at++);
+    return tokens.text(position++);
   }
 
-  boolean takeIf(TokenKind kind) {
+  boolean accept(TokenKind kind) {
     if (peek() != kind) {
       return false;
     }
-    at++;
+    position++;
     return true;
   }
 
@@ -106,7 +107,7 @@ final class Parser {
     if (++depth > MAX_DEPTH) {
       throw ParseFailure.plan("expression is nested deeper than " + MAX_DEPTH + " levels");
     }
-    int from = at;
+    int from = position;
     Operand left = prefix();
     while (true) {
       int power = infixPower();
@@ -129,7 +130,7 @@ final class Parser {
       case EQ, NE -> EQUALITY;
       case LT, LE, GT, GE -> isRange() ? RANGE : RELATION;
       case IN -> TERM;
-      case NOT -> tokens.kind(at + 1) == TokenKind.IN ? TERM : 0;
+      case NOT -> tokens.kind(position + 1) == TokenKind.IN ? TERM : 0;
       case SHIFT_LEFT, SHIFT_RIGHT -> SHIFT;
       case PLUS, MINUS -> SUM;
       case STAR, SLASH, PERCENT -> PRODUCT;
@@ -175,14 +176,14 @@ final class Parser {
 
   /// `op name op` with both operators in the same direction.
   private boolean isRange() {
-    TokenKind name = tokens.kind(at + 1);
+    TokenKind name = tokens.kind(position + 1);
     if (name != TokenKind.IDENTIFIER
         && name != TokenKind.PATH
         && name != TokenKind.MEMBER
         && name != TokenKind.ELEMENT) {
       return false;
     }
-    TokenKind second = tokens.kind(at + 2);
+    TokenKind second = tokens.kind(position + 2);
     return isLess(peek()) ? isLess(second) : second == TokenKind.GT || second == TokenKind.GE;
   }
 
@@ -192,10 +193,10 @@ final class Parser {
 
   private Operand infix(Operand left, int power, int from) {
     return switch (power) {
-      case OR, AND -> junction(left, power);
+      case OR, AND -> logicalChain(left, power);
       case EQUALITY, RELATION -> comparison(left, power, from);
       case RANGE -> range(left, from);
-      case TERM -> term(left, from);
+      case TERM -> inList(left, from);
       case SUM, PRODUCT, BIT_AND, BIT_OR, BIT_XOR -> arithmetic(left, power);
       case POWER -> power(left, from);
       case LIKE -> peek() == TokenKind.LIKE ? like(left) : regex(left);
@@ -204,28 +205,28 @@ final class Parser {
   }
 
   private ParseFailure shift(int from) {
-    at++;
+    position++;
     parse(SHIFT + 1);
     return ParseFailure.parameter("shift is not supported: " + textSince(from));
   }
 
-  private Operand junction(Operand first, int power) {
+  private Operand logicalChain(Operand first, int power) {
     TokenKind kind = power == AND ? TokenKind.AND : TokenKind.OR;
-    Junctions junction = new Junctions(power == AND);
-    junction.add(first);
-    while (takeIf(kind)) {
-      junction.add(parse(power + 1));
+    LogicalChain logicalChain = new LogicalChain(power == AND);
+    logicalChain.add(first);
+    while (accept(kind)) {
+      logicalChain.add(parse(power + 1));
     }
-    return junction.finish();
+    return logicalChain.build();
   }
 
   private Operand comparison(Operand left, int power, int from) {
-    CompareOp op = compareOp(tokens.kind(at));
-    String opText = tokens.text(at++);
+    CompareOp op = compareOp(tokens.kind(position));
+    String opText = tokens.text(position++);
     Operand right = parse(power + 1);
     if (left instanceof Operand.Constant a && right instanceof Operand.Constant b) {
-      refusePlaceholders(a, b, opText);
-      Boolean result = Folding.compare(op, a.value(), b.value());
+      rejectPlaceholders(a, b, opText);
+      Boolean result = ConstantFolder.compare(op, a.value(), b.value());
       if (result == null) {
         throw ParseFailure.parameter(
             "comparison operations cannot be applied to two incompatible operands: "
@@ -234,10 +235,10 @@ final class Parser {
       return new Operand.Constant(Value.of(result));
     }
     if (power == RELATION) {
-      TypeChecker.refuseWholeArray(left);
-      TypeChecker.refuseWholeArray(right);
+      TypeChecker.rejectWholeArray(left);
+      TypeChecker.rejectWholeArray(right);
     }
-    return new Operand.Test(TypeChecker.compare(op, left, right));
+    return new Operand.Condition(TypeChecker.compare(op, left, right));
   }
 
   static CompareOp compareOp(TokenKind kind) {
@@ -251,7 +252,7 @@ final class Parser {
     };
   }
 
-  private static void refusePlaceholders(Operand.Constant a, Operand.Constant b, String op) {
+  private static void rejectPlaceholders(Operand.Constant a, Operand.Constant b, String op) {
     if (a.template() || b.template()) {
       throw ParseFailure.parameter(
           "placeholder was not supported between two constants with operator: " + op);
@@ -260,21 +261,21 @@ final class Parser {
 
   private Operand range(Operand left, int from) {
     String leftText = textSince(from);
-    TokenKind first = tokens.kind(at++);
-    FieldRef field = takeName();
-    TokenKind second = tokens.kind(at++);
-    int rightFrom = at;
+    TokenKind first = tokens.kind(position++);
+    FieldRef field = parseName();
+    TokenKind second = tokens.kind(position++);
+    int rightFrom = position;
     Operand right = parse(RANGE + 1);
     boolean ascending = isLess(first);
     Operand lower = ascending ? left : right;
     Operand upper = ascending ? right : left;
     String rightText = textSince(rightFrom);
-    TypeChecker.refuseWholeArray(new Operand.Column(field));
+    TypeChecker.rejectWholeArray(new Operand.Column(field));
     Value low = bound(lower, "lowerbound", ascending ? leftText : rightText);
     Value high = bound(upper, "upperbound", ascending ? rightText : leftText);
     TokenKind lowOp = ascending ? first : second;
     TokenKind highOp = ascending ? second : first;
-    return new Operand.Test(
+    return new Operand.Condition(
         TypeChecker.range(field, low, isInclusive(lowOp), high, isInclusive(highOp)));
   }
 
@@ -282,18 +283,18 @@ final class Parser {
     return kind == TokenKind.LE || kind == TokenKind.GE;
   }
 
-  private static Value bound(Operand operand, String which, String text) {
+  private static Value bound(Operand operand, String label, String text) {
     if (operand instanceof Operand.Constant(Value value, boolean _)) {
       return value;
     }
-    throw ParseFailure.parameter(which + " cannot be a non-const expression: " + text);
+    throw ParseFailure.parameter(label + " cannot be a non-const expression: " + text);
   }
 
-  private Operand term(Operand left, int from) {
+  private Operand inList(Operand left, int from) {
     String leftText = textSince(from);
-    boolean negated = takeIf(TokenKind.NOT);
-    at++;
-    int rightFrom = at;
+    boolean negated = accept(TokenKind.NOT);
+    position++;
+    int rightFrom = position;
     Operand right = parse(TERM + 1);
     if (left instanceof Operand.Constant) {
       throw ParseFailure.parameter(
@@ -308,7 +309,7 @@ final class Parser {
     }
     if (!(value instanceof Value.ListOf(List<Value> elements))) {
       throw template
-          ? ParseFailure.whole(
+          ? ParseFailure.wholeFilter(
               "the value of term expression template variable "
                   + textSince(rightFrom)
                   + " is not array")
@@ -316,12 +317,12 @@ final class Parser {
               "the right-hand side of 'in' must be a list, but got: " + textSince(rightFrom));
     }
     Expr in = TypeChecker.in(field, elements);
-    return new Operand.Test(negated ? new Expr.Not(in) : in);
+    return new Operand.Condition(negated ? new Expr.Not(in) : in);
   }
 
   private Operand arithmetic(Operand left, int power) {
     ArithOp op =
-        switch (tokens.kind(at)) {
+        switch (tokens.kind(position)) {
           case PLUS -> ArithOp.ADD;
           case MINUS -> ArithOp.SUB;
           case STAR -> ArithOp.MUL;
@@ -331,22 +332,22 @@ final class Parser {
           case BIT_XOR -> ArithOp.BIT_XOR;
           default -> ArithOp.MOD;
         };
-    at++;
+    position++;
     Operand right = parse(power + 1);
     if (left instanceof Operand.Constant a && right instanceof Operand.Constant b) {
-      refusePlaceholders(a, b, op.text());
-      return new Operand.Constant(Folding.arithmetic(op, a.value(), b.value()));
+      rejectPlaceholders(a, b, op.symbol());
+      return new Operand.Constant(ConstantFolder.arithmetic(op, a.value(), b.value()));
     }
     return TypeChecker.arithmetic(op, left, right);
   }
 
   private Operand power(Operand left, int from) {
-    at++;
+    position++;
     Operand right = parse(POWER + 1);
     if (!(left instanceof Operand.Constant a) || !(right instanceof Operand.Constant b)) {
       throw ParseFailure.parameter("power can only apply on constants: " + textSince(from));
     }
-    Value result = Folding.power(a.value(), b.value());
+    Value result = ConstantFolder.power(a.value(), b.value());
     if (result == null) {
       throw ParseFailure.plan("power can only apply on numbers: " + textSince(from));
     }
@@ -354,91 +355,95 @@ final class Parser {
   }
 
   private Operand like(Operand left) {
-    at++;
-    int rightFrom = at;
+    position++;
+    int rightFrom = position;
     Operand right = parse(LIKE + 1);
     FieldRef field =
-        textField(
+        requireStringField(
             left,
             "like operation on complicated expr is unsupported",
             "like operation on non-string or no-json field is unsupported");
-    String pattern = text(right, "like pattern", "like expression", rightFrom);
-    return new Operand.Test(TypeChecker.leaf(field, new Expr.Like(field, LikePattern.of(pattern))));
+    String pattern = requireString(right, "like pattern", "like expression", rightFrom);
+    return new Operand.Condition(
+        TypeChecker.leaf(field, new Expr.Like(field, LikePattern.of(pattern))));
   }
 
-  private static FieldRef textField(Operand operand, String whenComplicated, String whenNoText) {
+  private static FieldRef requireStringField(
+      Operand operand, String notFieldMessage, String notStringMessage) {
     if (!(operand instanceof Operand.Column(FieldRef field))) {
-      throw ParseFailure.plan(whenComplicated);
+      throw ParseFailure.plan(notFieldMessage);
     }
-    TypeChecker.refuseWholeArray(operand);
+    TypeChecker.rejectWholeArray(operand);
     DataType type = field.scalarType();
     if (type != DataType.VARCHAR && type != DataType.STRING && type != DataType.JSON) {
-      throw ParseFailure.plan(whenNoText);
+      throw ParseFailure.plan(notStringMessage);
     }
     return field;
   }
 
   /// Backslashes of a literal belong to the expression: `"\\d"` and `"\d"` are both a digit.
   private Operand regex(Operand left) {
-    boolean negated = tokens.kind(at++) == TokenKind.NOT_REGEX;
-    int rightFrom = at;
-    String literal = peek() == TokenKind.STRING ? Literals.regex(tokens.text(at)) : null;
+    boolean negated = tokens.kind(position++) == TokenKind.NOT_REGEX;
+    int rightFrom = position;
+    String literal = peek() == TokenKind.STRING ? Literals.regex(tokens.text(position)) : null;
     Operand right = parse(LIKE + 1);
     FieldRef field =
-        textField(
+        requireStringField(
             left,
             "regex match on complicated expr is unsupported",
             "regex match on non-string or non-json field is unsupported");
-    String text = text(right, "regex pattern", "regex expression", rightFrom);
+    String text = requireString(right, "regex pattern", "regex expression", rightFrom);
     try {
       RegexPattern pattern = RegexPattern.of(literal == null ? text : literal);
-      Expr found = TypeChecker.leaf(field, new Expr.Regex(field, pattern));
-      return new Operand.Test(negated ? new Expr.Not(found) : found);
+      Expr match = TypeChecker.leaf(field, new Expr.Regex(field, pattern));
+      return new Operand.Condition(negated ? new Expr.Not(match) : match);
     } catch (PatternSyntaxException e) {
       throw ParseFailure.plan("invalid regex pattern: " + e.getMessage());
     }
   }
 
-  /// The text of a string literal or template at `from`; `what` and `templateWhat` name it in
+  /// The text of a string literal or template at `from`; `label` and `templateLabel` name it in
   /// errors.
-  String text(Operand operand, String what, String templateWhat, int from) {
+  String requireString(Operand operand, String label, String templateLabel, int from) {
     if (operand instanceof Operand.Constant(Value value, boolean template)) {
       if (value instanceof Value.Text(String text)) {
         return text;
       }
       if (template) {
-        throw ParseFailure.whole(
+        throw ParseFailure.wholeFilter(
             "the value of "
-                + templateWhat
+                + templateLabel
                 + " template variable "
                 + textSince(from)
                 + " is not string");
       }
     }
     throw ParseFailure.parameter(
-        what + " should be a string literal or template variable, got: " + textSince(from));
+        label + " should be a string literal or template variable, got: " + textSince(from));
   }
 
   private Operand prefix() {
-    int from = at;
+    int from = position;
     return switch (peek()) {
-      case INTEGER -> new Operand.Constant(Value.of(Literals.integer(tokens.text(at++), false)));
-      case FLOATING -> new Operand.Constant(Value.of(Literals.floating(tokens.text(at++))));
-      case STRING -> new Operand.Constant(Value.of(Literals.string(tokens.text(at++))));
+      case INTEGER ->
+          new Operand.Constant(Value.of(Literals.integer(tokens.text(position++), false)));
+      case FLOATING -> new Operand.Constant(Value.of(Literals.floating(tokens.text(position++))));
+      case STRING -> new Operand.Constant(Value.of(Literals.string(tokens.text(position++))));
       case BOOLEAN ->
-          new Operand.Constant(Value.of(Character.toLowerCase(tokens.text(at++).charAt(0)) == 't'));
+          new Operand.Constant(
+              Value.of(Character.toLowerCase(tokens.text(position++).charAt(0)) == 't'));
       case IDENTIFIER, META, PATH, MEMBER, ELEMENT -> nameOrCall();
       case LBRACE -> template();
       case LPAREN -> {
-        at++;
+        position++;
         Operand inner = parse(OR);
-        take(TokenKind.RPAREN, "')'");
+        expect(TokenKind.RPAREN, "')'");
         yield inner;
       }
       case LBRACKET -> new Operand.Constant(Value.of(array()));
       case EXISTS -> {
-        at++;
-        int operandFrom = at;
+        position++;
+        int operandFrom = position;
         yield functions.exists(parse(PRIMARY), operandFrom);
       }
       case PLUS, MINUS, BIT_NOT, NOT -> unary();
@@ -453,7 +458,7 @@ final class Parser {
           SPATIAL ->
           functions.call();
       case ISO -> functions.timestampReverse();
-      case END -> throw tokens.failure(at, "mismatched input '<EOF>' expecting an operand");
+      case END -> throw tokens.failure(position, "mismatched input '<EOF>' expecting an operand");
       case RPAREN,
           RBRACKET,
           RBRACE,
@@ -489,95 +494,95 @@ final class Parser {
   }
 
   /// A field name, a path or `$meta` at hand.
-  FieldRef takeName() {
+  FieldRef parseName() {
     return switch (peek()) {
-      case PATH -> names.path(tokens.text(at++));
-      case MEMBER -> names.member(tokens.text(at++));
-      case ELEMENT -> names.element(tokens.text(at++));
-      case IDENTIFIER, META -> names.name(tokens.text(at++));
+      case PATH -> names.path(tokens.text(position++));
+      case MEMBER -> names.member(tokens.text(position++));
+      case ELEMENT -> names.element(tokens.text(position++));
+      case IDENTIFIER, META -> names.name(tokens.text(position++));
       default ->
           throw tokens.failure(
-              at, "mismatched input '" + tokens.text(at) + "' expecting Identifier");
+              position, "mismatched input '" + tokens.text(position) + "' expecting Identifier");
     };
   }
 
   /// The same where a struct may be meant as a whole: then it is one of its fields.
-  FieldRef takeNameOrStruct() {
-    FieldRef field = peek() == TokenKind.IDENTIFIER ? names.ofStruct(tokens.text(at)) : null;
+  FieldRef parseNameOrStruct() {
+    FieldRef field = peek() == TokenKind.IDENTIFIER ? names.ofStruct(tokens.text(position)) : null;
     if (field == null) {
-      return takeName();
+      return parseName();
     }
-    at++;
+    position++;
     return field;
   }
 
   /// A test of one element of the struct `name`.
-  Operand parseElementTest(String name) {
-    names.enter(name);
-    Operand test = parse(OR);
-    names.leave();
-    return test;
+  Operand parseElementPredicate(String name) {
+    names.enterStruct(name);
+    Operand predicate = parse(OR);
+    names.leaveStruct();
+    return predicate;
   }
 
   private Operand nameOrCall() {
-    TokenKind next = tokens.kind(at + 1);
+    TokenKind next = tokens.kind(position + 1);
     boolean identifier = peek() == TokenKind.IDENTIFIER;
     if (identifier && next == TokenKind.LPAREN) {
-      return functions.userCall(tokens.text(at++));
+      return functions.namedCall(tokens.text(position++));
     }
-    if (identifier && functions.isTimestampCompare(tokens, at)) {
+    if (identifier && functions.isTimestampCompare(tokens, position)) {
       return functions.timestampForward();
     }
-    int from = at;
-    boolean tellsNull = next == TokenKind.IS_NULL || next == TokenKind.IS_NOT_NULL;
-    FieldRef field = tellsNull ? takeNameOrStruct() : takeName();
-    if (takeIf(TokenKind.IS_NULL)) {
+    int from = position;
+    boolean isNullCheck = next == TokenKind.IS_NULL || next == TokenKind.IS_NOT_NULL;
+    FieldRef field = isNullCheck ? parseNameOrStruct() : parseName();
+    if (accept(TokenKind.IS_NULL)) {
       return functions.isNull(field, false, from);
     }
-    if (takeIf(TokenKind.IS_NOT_NULL)) {
+    if (accept(TokenKind.IS_NOT_NULL)) {
       return functions.isNull(field, true, from);
     }
     return new Operand.Column(field);
   }
 
   private Operand template() {
-    at++;
-    String name = take(TokenKind.IDENTIFIER, "Identifier");
-    take(TokenKind.RBRACE, "'}'");
+    position++;
+    String name = expect(TokenKind.IDENTIFIER, "Identifier");
+    expect(TokenKind.RBRACE, "'}'");
     Value value = templates.get(name);
     if (value == null) {
-      throw ParseFailure.whole(
+      throw ParseFailure.wholeFilter(
           "the value of expression template variable name {" + name + "} is not found");
     }
-    WorkScope.reserve(FilterWeight.of(value));
+    WorkScope.reserve(FilterSizeEstimator.of(value));
     return new Operand.Constant(value, true);
   }
 
   private List<Value> array() {
-    at++;
+    position++;
     List<Value> elements = new ArrayList<>();
     while (peek() != TokenKind.RBRACKET) {
       elements.add(element());
-      if (!takeIf(TokenKind.COMMA)) {
+      if (!accept(TokenKind.COMMA)) {
         break;
       }
     }
-    take(TokenKind.RBRACKET, "']'");
+    expect(TokenKind.RBRACKET, "']'");
     return elements;
   }
 
   /// An array element; plain literals take a short way, because lists may hold very many.
   private Value element() {
-    TokenKind next = tokens.kind(at + 1);
+    TokenKind next = tokens.kind(position + 1);
     if (next == TokenKind.COMMA || next == TokenKind.RBRACKET) {
       if (peek() == TokenKind.INTEGER) {
-        return Value.of(Literals.integer(tokens.text(at++), false));
+        return Value.of(Literals.integer(tokens.text(position++), false));
       }
       if (peek() == TokenKind.STRING) {
-        return Value.of(Literals.string(tokens.text(at++)));
+        return Value.of(Literals.string(tokens.text(position++)));
       }
     }
-    int from = at;
+    int from = position;
     Operand operand = parse(OR);
     if (operand instanceof Operand.Constant(Value value, boolean template) && !template) {
       return value;
@@ -588,38 +593,40 @@ final class Parser {
 
   private Operand unary() {
     TokenKind op = peek();
-    String opText = tokens.text(at++);
+    String opText = tokens.text(position++);
     if (op == TokenKind.MINUS && peek() == TokenKind.INTEGER && infixPowerAfterNext() < UNARY) {
-      return new Operand.Constant(Value.of(Literals.integer(tokens.text(at++), true)));
+      return new Operand.Constant(Value.of(Literals.integer(tokens.text(position++), true)));
     }
     Operand operand = parse(UNARY);
     if (operand instanceof Operand.Constant(Value value, boolean template) && !template) {
       return new Operand.Constant(foldUnary(op, opText, value));
     }
-    if (operand instanceof Operand.Test(Expr test) && test instanceof Expr.RandomSample) {
+    if (operand instanceof Operand.Condition(Expr predicate)
+        && predicate instanceof Expr.RandomSample) {
       throw ParseFailure.plan("random sample expression cannot be used in unary expression");
     }
-    if (operand instanceof Operand.Test(Expr test) && Analysis.elementFilter(test) != null) {
+    if (operand instanceof Operand.Condition(Expr predicate)
+        && ExprAnalysis.elementFilter(predicate) != null) {
       throw ParseFailure.plan("element filter expression cannot be used in unary expression");
     }
-    TypeChecker.refuseWholeArray(operand);
+    TypeChecker.rejectWholeArray(operand);
     if (op == TokenKind.PLUS) {
       return operand;
     }
     if (op != TokenKind.NOT) {
       throw ParseFailure.parameter("unexpected op: " + opText);
     }
-    Expr test = Junctions.asTest(operand);
-    if (test == null) {
+    Expr predicate = LogicalChain.asPredicate(operand);
+    if (predicate == null) {
       throw ParseFailure.parameter("not op can only be applied on boolean expression");
     }
-    return new Operand.Test(new Expr.Not(test));
+    return new Operand.Condition(new Expr.Not(predicate));
   }
 
   private int infixPowerAfterNext() {
-    at++;
+    position++;
     int power = infixPower();
-    at--;
+    position--;
     return power;
   }
 

@@ -18,10 +18,10 @@ final class TypeChecker {
   private TypeChecker() {}
 
   /// A leaf over `field`; tests of array columns are marked as such.
-  static Expr leaf(FieldRef field, Expr test) {
+  static Expr leaf(FieldRef field, Expr predicate) {
     return field.isArray() || field.type() == DataType.ARRAY_OF_VECTOR
-        ? new Expr.ArrayTest(test)
-        : test;
+        ? new Expr.ArrayPredicate(predicate)
+        : predicate;
   }
 
   private static boolean isText(@Nullable DataType type) {
@@ -34,12 +34,12 @@ final class TypeChecker {
 
   /// `value` as a constant for something of type `type`.
   static Value cast(DataType type, Value value) {
-    Value fitting = castOrNull(type, value);
-    if (fitting == null) {
+    Value converted = castOrNull(type, value);
+    if (converted == null) {
       throw ParseFailure.plan(
           "cannot cast value to " + type.wireName() + ", value: " + value.display());
     }
-    return fitting;
+    return converted;
   }
 
   static @Nullable Value castOrNull(DataType type, Value value) {
@@ -54,8 +54,8 @@ final class TypeChecker {
     if (fits || type == DataType.JSON) {
       return value;
     }
-    return value instanceof Value.Int(long whole) && type.isFloating()
-        ? Value.of((double) whole)
+    return value instanceof Value.Int(long integer) && type.isFloating()
+        ? Value.of((double) integer)
         : null;
   }
 
@@ -84,7 +84,7 @@ final class TypeChecker {
       case Operand.Column(FieldRef field) -> field.scalarType();
       case Operand.Arithmetic arithmetic -> arithmetic.type();
       case Operand.Length _ -> DataType.INT64;
-      case Operand.Test _ -> DataType.BOOL;
+      case Operand.Condition _ -> DataType.BOOL;
     };
   }
 
@@ -94,7 +94,7 @@ final class TypeChecker {
       case Operand.Column(FieldRef field) -> field.type();
       case Operand.Arithmetic arithmetic -> arithmetic.type();
       case Operand.Length _ -> DataType.INT64;
-      case Operand.Test _ -> DataType.BOOL;
+      case Operand.Condition _ -> DataType.BOOL;
     };
   }
 
@@ -134,8 +134,8 @@ final class TypeChecker {
     if (a.isJson() || b.isJson()) {
       throw ParseFailure.plan("two column comparison with JSON type is not supported");
     }
-    Expr test = new Expr.CompareFields(a, op, b);
-    return a.isArray() || b.isArray() ? new Expr.ArrayTest(test) : test;
+    Expr predicate = new Expr.CompareFields(a, op, b);
+    return a.isArray() || b.isArray() ? new Expr.ArrayPredicate(predicate) : predicate;
   }
 
   private static Expr compareToConstant(CompareOp op, Operand left, Value value) {
@@ -145,13 +145,14 @@ final class TypeChecker {
       case Operand.Length(FieldRef field) ->
           leaf(field, new Expr.ArrayLength(field, op, cast(DataType.INT64, value)));
       case Operand.Arithmetic arithmetic -> compareArithmetic(op, arithmetic, value);
-      case Operand.Test _ -> throw ParseFailure.plan("not supported to combine multiple fields");
+      case Operand.Condition _ ->
+          throw ParseFailure.plan("not supported to combine multiple fields");
       case Operand.Constant _ -> throw ParseFailure.plan("unexpected comparison of constants");
     };
   }
 
   private static Expr compareArithmetic(CompareOp op, Operand.Arithmetic left, Value value) {
-    Value wanted = cast(left.type(), value);
+    Value expected = cast(left.type(), value);
     FieldRef field = left.field();
     Value constant = left.constant();
     if (field != null && constant != null && left.shape() == Operand.Shape.SIMPLE) {
@@ -160,7 +161,7 @@ final class TypeChecker {
       if (divides && operand.asDouble() == 0) {
         throw ParseFailure.plan("division or modulus by zero");
       }
-      return leaf(field, new Expr.Arithmetic(field, left.op(), operand, op, wanted));
+      return leaf(field, new Expr.Arithmetic(field, left.op(), operand, op, expected));
     }
     throw ParseFailure.plan(
         switch (left.shape()) {
@@ -172,26 +173,26 @@ final class TypeChecker {
 
   /// `left op right` where at least one side is no constant.
   static Operand arithmetic(ArithOp op, Operand left, Operand right) {
-    refuseWholeArray(left);
-    refuseWholeArray(right);
+    rejectWholeArray(left);
+    rejectWholeArray(right);
     boolean reverse = left instanceof Operand.Constant;
     DataType a = arithmeticType(reverse ? right : left);
     DataType b = arithmeticType(reverse ? left : right);
     if (!canDoArithmetic(a, b)) {
       throw ParseFailure.parameter(
           "'"
-              + op.word()
+              + op.displayName()
               + "' cannot perform arithmetic between "
               + a.wireName()
               + " field and "
               + b.wireName()
               + ": query plan failed");
     }
-    if (op == ArithOp.MOD && !(isWhole(a) && isWhole(b))) {
+    if (op == ArithOp.MOD && !(mayBeInteger(a) && mayBeInteger(b))) {
       throw ParseFailure.plan("modulo can only apply on integer types");
     }
-    if (op.isBitwise() && !(isWhole(a) && isWhole(b))) {
-      throw ParseFailure.plan(op.word() + " can only apply on integer types");
+    if (op.isBitwise() && !(mayBeInteger(a) && mayBeInteger(b))) {
+      throw ParseFailure.plan(op.displayName() + " can only apply on integer types");
     }
     DataType type = a.isFloating() || b.isFloating() ? DataType.DOUBLE : DataType.INT64;
     if (left instanceof Operand.Column(FieldRef field)
@@ -209,7 +210,7 @@ final class TypeChecker {
         op, columns ? Operand.Shape.TWO_FIELDS : Operand.Shape.COMPLICATED, type, null, null);
   }
 
-  static void refuseWholeArray(Operand operand) {
+  static void rejectWholeArray(Operand operand) {
     if (operand instanceof Operand.Column(FieldRef field)
         && field.isArray()
         && field.path().isEmpty()) {
@@ -222,7 +223,7 @@ final class TypeChecker {
     return type == null ? DataType.ARRAY : type;
   }
 
-  private static boolean isWhole(DataType type) {
+  private static boolean mayBeInteger(DataType type) {
     return type.isInteger() || type == DataType.JSON;
   }
 
@@ -242,12 +243,13 @@ final class TypeChecker {
     DataType type = field.scalarType();
     Value low = castBound(type, lower);
     Value high = castBound(type, upper);
-    Boolean wrong =
-        Folding.compare(lowerIncluded && upperIncluded ? CompareOp.GT : CompareOp.GE, low, high);
-    if (wrong == null) {
+    Boolean isEmpty =
+        ConstantFolder.compare(
+            lowerIncluded && upperIncluded ? CompareOp.GT : CompareOp.GE, low, high);
+    if (isEmpty == null) {
       throw ParseFailure.plan("invalid range operations");
     }
-    if (wrong) {
+    if (isEmpty) {
       throw ParseFailure.plan("invalid range: lowerbound is greater than upperbound");
     }
     return leaf(field, new Expr.Range(field, low, lowerIncluded, high, upperIncluded));
@@ -274,8 +276,8 @@ final class TypeChecker {
     DataType type = field.comparedType();
     List<Value> values = new ArrayList<>(elements.size());
     for (Value element : elements) {
-      Value fitting = castOrNull(type, element);
-      if (fitting == null) {
+      Value converted = castOrNull(type, element);
+      if (converted == null) {
         throw ParseFailure.parameter(
             "value '"
                 + element.display()
@@ -283,23 +285,23 @@ final class TypeChecker {
                 + type.wireName()
                 + (type.isVector() ? ": term expression is not supported for vectors" : ""));
       }
-      values.add(fitting);
+      values.add(converted);
     }
     return leaf(field, new Expr.In(field, values));
   }
 
   /// `json_contains` and its forms.
   static Expr contains(FieldRef field, ContainsMode mode, Value value) {
-    List<Value> wanted;
+    List<Value> expected;
     if (mode == ContainsMode.ONE) {
-      wanted = List.of(field.isArray() ? cast(field.scalarType(), value) : value);
+      expected = List.of(field.isArray() ? cast(field.scalarType(), value) : value);
     } else if (value instanceof Value.ListOf(List<Value> elements)) {
-      wanted = elements;
+      expected = elements;
     } else {
       throw ParseFailure.plan(mode.wireName() + " operation element must be an array");
     }
     if (field.isArray()) {
-      for (Value element : wanted) {
+      for (Value element : expected) {
         if (!comparable(field.scalarType(), Operand.typeOf(element))) {
           throw ParseFailure.plan(
               mode.wireName()
@@ -310,6 +312,6 @@ final class TypeChecker {
         }
       }
     }
-    return leaf(field, new Expr.Contains(field, mode, wanted));
+    return leaf(field, new Expr.Contains(field, mode, expected));
   }
 }

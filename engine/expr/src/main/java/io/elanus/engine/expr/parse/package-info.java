@@ -1,5 +1,5 @@
-/// Filter text to typed tree: start at [Filters]. Lexer, Pratt parser, name resolution and type
-/// rules of the expression contract.
+/// Filter text to typed tree: start at [FilterExpressions]. Lexer, Pratt parser, name resolution
+/// and type rules of the expression contract.
 @NullMarked
 package io.elanus.engine.expr.parse;
 

@@ -14,16 +14,16 @@ public enum ArithOp {
   BIT_OR("|", "bitor"),
   BIT_XOR("^", "bitxor");
 
-  private final String text;
-  private final String word;
+  private final String symbol;
+  private final String displayName;
 
-  ArithOp(String text, String word) {
-    this.text = text;
-    this.word = word;
+  ArithOp(String symbol, String displayName) {
+    this.symbol = symbol;
+    this.displayName = displayName;
   }
 
-  public String text() {
-    return text;
+  public String symbol() {
+    return symbol;
   }
 
   /// Whether it takes bits of integers apart.
@@ -32,7 +32,7 @@ public enum ArithOp {
   }
 
   /// The name in error texts.
-  public String word() {
-    return word;
+  public String displayName() {
+    return displayName;
   }
 }

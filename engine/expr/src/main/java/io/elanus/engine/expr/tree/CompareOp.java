@@ -11,14 +11,14 @@ public enum CompareOp {
   EQ("=="),
   NE("!=");
 
-  private final String text;
+  private final String symbol;
 
-  CompareOp(String text) {
-    this.text = text;
+  CompareOp(String symbol) {
+    this.symbol = symbol;
   }
 
-  public String text() {
-    return text;
+  public String symbol() {
+    return symbol;
   }
 
   /// The operator that says the same with both sides swapped.

@@ -73,12 +73,12 @@ public sealed interface Expr {
     }
   }
 
-  /// Any test of an ARRAY column: `what` is the test as it would be on JSON.
-  record ArrayTest(Expr what) implements Expr {}
+  /// Any test of an ARRAY column: `predicate` is the test as it would be on JSON.
+  record ArrayPredicate(Expr predicate) implements Expr {}
 
-  /// `match_any(struct, test)` and its kin: as many elements as `mode` says pass `test`, whose
+  /// `match_any(struct, test)` and its kin: as many elements as `mode` says pass `predicate`, whose
   /// fields are [FieldRef#ofElement]. The threshold is 0 for modes without one.
-  record Match(String struct, MatchMode mode, long threshold, Expr test) implements Expr {}
+  record Match(String struct, MatchMode mode, long threshold, Expr predicate) implements Expr {}
 
   /// `text_match(field, query, minimum_should_match=N)`.
   record TextMatch(FieldRef field, String query, int minimumShouldMatch) implements Expr {}

@@ -19,7 +19,7 @@ public final class Geometries {
 
   /// Throws [IllegalArgumentException] when the text is none, is nested too deep, or can't be: a
   /// line of one point, a ring that is open.
-  public static Geometry read(String wkt) {
+  public static Geometry readWkt(String wkt) {
     WellKnownText.checkDepth(wkt);
     try {
       return new WKTReader().read(wkt);

@@ -107,12 +107,12 @@ public final class LikePattern implements TextPattern {
   public List<byte[]> literals() {
     List<byte[]> literals = new ArrayList<>();
     for (int[] piece : pieces) {
-      for (int at = 0; at < piece.length; ) {
-        byte[] literal = literal(piece, at);
+      for (int offset = 0; offset < piece.length; ) {
+        byte[] literal = literal(piece, offset);
         if (literal.length > 0) {
           literals.add(literal);
         }
-        at += literal.length + 1;
+        offset += literal.length + 1;
       }
     }
     return literals;
@@ -141,44 +141,44 @@ public final class LikePattern implements TextPattern {
     if (to - from < minBytes) {
       return false;
     }
-    int at = from;
+    int offset = from;
     int next = 0;
     int last = pieces.length;
     if (!openStart) {
       if (pieces.length == 0) {
         return from == to;
       }
-      at = matchAt(pieces[0], value, from, to);
-      if (at < 0) {
+      offset = matchAt(pieces[0], value, from, to);
+      if (offset < 0) {
         return false;
       }
       next = 1;
       if (pieces.length == 1) {
-        return openEnd || at == to;
+        return openEnd || offset == to;
       }
     }
     if (!openEnd) {
       last--;
     }
     for (; next < last; next++) {
-      at = find(pieces[next], value, at, to);
-      if (at < 0) {
+      offset = find(pieces[next], value, offset, to);
+      if (offset < 0) {
         return false;
       }
     }
-    return openEnd || matchesEnd(pieces[last], value, at, to);
+    return openEnd || matchesEnd(pieces[last], value, offset, to);
   }
 
-  /// End of `piece` when it stands at `at`, else -1.
-  private static int matchAt(int[] piece, byte[] value, int at, int to) {
-    int i = at;
-    for (int wanted : piece) {
+  /// End of `piece` when it stands at `offset`, else -1.
+  private static int matchAt(int[] piece, byte[] value, int offset, int to) {
+    int i = offset;
+    for (int expected : piece) {
       if (i >= to) {
         return -1;
       }
-      if (wanted == ANY_CODE_POINT) {
+      if (expected == ANY_CODE_POINT) {
         i = Math.min(to, i + codePointBytes(value[i]));
-      } else if ((value[i] & 0xff) == wanted) {
+      } else if ((value[i] & 0xff) == expected) {
         i++;
       } else {
         return -1;

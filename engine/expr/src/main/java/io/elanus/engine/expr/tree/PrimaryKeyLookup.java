@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Immutable.
 public record PrimaryKeyLookup(PrimaryKeys keys, @Nullable Expr remainder) {
   /// Whether the filter is nothing but these keys.
-  public boolean isWhole() {
+  public boolean isExact() {
     return remainder == null;
   }
 }

@@ -1,5 +1,5 @@
 /// The typed tree of a filter and what can be asked of it without data: start at [Expr], then
-/// [Analysis].
+/// [ExprAnalysis].
 @NullMarked
 package io.elanus.engine.expr.tree;
 

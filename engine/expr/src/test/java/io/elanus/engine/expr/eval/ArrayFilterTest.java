@@ -29,12 +29,12 @@ final class ArrayFilterTest {
   }
 
   private static void row(
-      TestTable table, int id, @Nullable String ints, String floats, String texts, String flags) {
+      TestTable table, int id, @Nullable String ints, String floats, String strings, String flags) {
     table.row(
         id,
         array(DataType.INT16, ints),
         array(DataType.FLOAT, floats),
-        array(DataType.VARCHAR, texts),
+        array(DataType.VARCHAR, strings),
         array(DataType.BOOL, flags));
   }
 
@@ -101,11 +101,11 @@ final class ArrayFilterTest {
         "n is not null and id > 1; 2 3",
         "n[0] == 1 or array_contains(s, \"z\"); 1 4",
       })
-  void testsArraysAndTheirElements(String filter, String want) {
+  void evaluatesArrayAndElementPredicates(String filter, String expected) {
     List<Object> ids =
-        want.isBlank()
+        expected.isBlank()
             ? List.of()
-            : List.of(Arrays.stream(want.trim().split(" ")).map(Integer::valueOf).toArray());
+            : List.of(Arrays.stream(expected.trim().split(" ")).map(Integer::valueOf).toArray());
     assertThat(table().select(filter)).isEqualTo(ids);
   }
 }

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
-import io.elanus.engine.expr.tree.Analysis;
+import io.elanus.engine.expr.plan.IndexPlan;
+import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.FilterText;
+import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.expr.tree.FilterFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -37,50 +39,50 @@ final class FilterProperties {
     for (int f = 0; f < 12; f++) {
       String text = filters.filter(3);
       Expr expr = table.parse(text);
-      long[] bits = Compiler.compile(expr).evaluate(source);
+      long[] bits = FilterCompiler.compile(expr).evaluate(source);
       compareIndexed(expr, indexed, bits, replay + ", filter " + text);
       NaiveEvaluator naive = new NaiveEvaluator(table.schema());
-      List<Integer> got = new ArrayList<>();
-      List<Integer> want = new ArrayList<>();
+      List<Integer> actual = new ArrayList<>();
+      List<Integer> expected = new ArrayList<>();
       for (int r = 0; r < rows; r++) {
         if ((bits[r >> 6] >>> (r & 63) & 1) != 0) {
-          got.add(r);
+          actual.add(r);
         }
         if (Boolean.TRUE.equals(naive.eval(expr, table.rows().get(r)))) {
-          want.add(r);
+          expected.add(r);
         }
       }
-      assertThat(got).as("%s, filter %s", replay, text).isEqualTo(want);
+      assertThat(actual).as("%s, filter %s", replay, text).isEqualTo(expected);
       if ((rows & 63) != 0) {
         assertThat(bits[bits.length - 1] >>> (rows & 63))
             .as("%s bits past the end", replay)
             .isZero();
       }
-      assertThat(Analysis.canonicalText(table.parse("(" + text + ")")))
+      assertThat(ExprAnalysis.canonicalText(table.parse("(" + text + ")")))
           .as(replay)
-          .isEqualTo(Analysis.canonicalText(expr));
-      assertThat(table.parse(FilterText.of(expr)))
-          .as("%s, filter %s written as %s", replay, text, FilterText.of(expr))
+          .isEqualTo(ExprAnalysis.canonicalText(expr));
+      assertThat(table.parse(FilterFormatter.of(expr)))
+          .as("%s, filter %s written as %s", replay, text, FilterFormatter.of(expr))
           .isEqualTo(expr);
     }
   }
 
   private static void compareIndexed(
-      Expr expr, ColumnSource indexed, long[] want, String description) {
-    Predicate predicate = Compiler.compile(expr);
-    IndexPlan plan = predicate.anyPlan(indexed);
+      Expr expr, ColumnSource indexed, long[] expected, String description) {
+    CompiledFilter predicate = FilterCompiler.compile(expr);
+    IndexPlan plan = predicate.planIgnoringCost(indexed);
     if (plan == null) {
       return;
     }
     long[] found = plan.rows();
     if (!plan.isExact()) {
-      predicate.narrow(indexed, found);
+      predicate.retainMatching(indexed, found);
     }
-    assertThat(found).as("%s, by %s", description, plan).isEqualTo(want);
+    assertThat(found).as("%s, by %s", description, plan).isEqualTo(expected);
   }
 
   @Test
-  void theGeneratorReachesEveryType() {
+  void generatorCoversAllTypesAndOperators() {
     RandomFilters filters = new RandomFilters(new Rng(1));
     StringBuilder all = new StringBuilder();
     for (int i = 0; i < 500; i++) {

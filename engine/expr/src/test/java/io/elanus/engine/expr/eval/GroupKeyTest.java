@@ -46,7 +46,7 @@ final class GroupKeyTest {
   }
 
   @Test
-  void takesJsonValuesOfTheTypeThatIsAskedFor() {
+  void extractsJsonValuesOfRequestedType() {
     Object none = GroupKey.NONE;
     assertThat(groups(DataType.INT64))
         .containsExactly(1L, none, none, none, none, 300L, none, none, none);
@@ -67,15 +67,15 @@ final class GroupKeyTest {
   }
 
   @Test
-  void rowsOfSeveralFieldsAreEqualInAllOfThem() {
+  void groupsByAllFieldsOfCompositeKey() {
     FieldSchema first = FieldSchema.of(101, "a", DataType.VARCHAR);
     FieldSchema second = FieldSchema.of(102, "b", DataType.VARCHAR);
     FieldSchema third = FieldSchema.of(103, "c", DataType.INT64);
-    String[][] texts = {{"x", "1:y"}, {"x1:", "y"}, {"", null}, {null, ""}, {"x", "1:y"}};
-    ColumnBuilder a = new ColumnBuilder(DataType.VARCHAR, 0, texts.length);
-    ColumnBuilder b = new ColumnBuilder(DataType.VARCHAR, 0, texts.length);
-    ColumnBuilder c = new ColumnBuilder(DataType.INT64, 0, texts.length);
-    for (String[] row : texts) {
+    String[][] strings = {{"x", "1:y"}, {"x1:", "y"}, {"", null}, {null, ""}, {"x", "1:y"}};
+    ColumnBuilder a = new ColumnBuilder(DataType.VARCHAR, 0, strings.length);
+    ColumnBuilder b = new ColumnBuilder(DataType.VARCHAR, 0, strings.length);
+    ColumnBuilder c = new ColumnBuilder(DataType.INT64, 0, strings.length);
+    for (String[] row : strings) {
       add(a, row[0]);
       add(b, row[1]);
       c.addInteger(7);
@@ -88,11 +88,11 @@ final class GroupKeyTest {
 
     assertThat(key.fields()).containsExactly(first, second, third);
     assertThat(GroupKey.valueAt(values, 4)).isEqualTo(GroupKey.valueAt(values, 0));
-    Set<Object> different = new HashSet<>();
+    Set<Object> distinct = new HashSet<>();
     for (int row = 0; row < 4; row++) {
-      different.add(GroupKey.valueAt(values, row));
+      distinct.add(GroupKey.valueAt(values, row));
     }
-    assertThat(different).hasSize(4);
+    assertThat(distinct).hasSize(4);
   }
 
   private static void add(ColumnBuilder out, @Nullable String text) {
@@ -104,7 +104,7 @@ final class GroupKeyTest {
   }
 
   @Test
-  void refusesOtherTypesWhenCastsAreStrict() {
+  void strictCastRejectsOtherTypes() {
     GroupKey key = new GroupKey(JSON, List.of("a", "b"), DataType.INT64, true);
 
     assertThatThrownBy(() -> key.valuesOf(field -> documents()))

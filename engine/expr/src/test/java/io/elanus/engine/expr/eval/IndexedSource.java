@@ -8,6 +8,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.source.ColumnSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +16,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// A batch with indexes over some of its columns.
-record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> all)
+record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> indexesByField)
     implements ColumnSource {
 
   private static final String[] CASTS = {
@@ -24,7 +25,7 @@ record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> all)
 
   /// Three of four columns get an index, JSON columns several.
   static IndexedSource of(CollectionSchema schema, ColumnBatch batch, Rng rng) {
-    Map<FieldId, List<ScalarIndex>> all = new TreeMap<>();
+    Map<FieldId, List<ScalarIndex>> indexesByField = new TreeMap<>();
     for (FieldSchema field : schema.fields()) {
       Column column = batch.column(field.id());
       if (column == null || rng.nextInt(4) == 0) {
@@ -32,11 +33,11 @@ record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> all)
       }
       List<ScalarIndex> indexes = new ArrayList<>();
       for (int n = field.type() == DataType.JSON ? 3 : 1; n > 0; n--) {
-        indexes.add(IndexKeys.build(field, column, params(field.type(), rng)));
+        indexes.add(ScalarIndexBuilder.build(field, column, params(field.type(), rng)));
       }
-      all.put(field.id(), indexes);
+      indexesByField.put(field.id(), indexes);
     }
-    return new IndexedSource(batch, all);
+    return new IndexedSource(batch, indexesByField);
   }
 
   private static Map<String, String> params(DataType type, Rng rng) {
@@ -65,6 +66,6 @@ record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> all)
 
   @Override
   public List<ScalarIndex> indexes(FieldId id) {
-    return all.getOrDefault(id, List.of());
+    return indexesByField.getOrDefault(id, List.of());
   }
 }

@@ -105,12 +105,12 @@ final class JsonFilterTest {
         "k == 5 or j[\"a\"] == true; 1 4",
         "id > 1 and (k == 5 or exists j[\"l\"][\"a\"]); 4",
       })
-  void jsonIsTwoValuedInsideADocument(String filter, String want) {
-    assertThat(table().select(filter)).isEqualTo(ids(want));
+  void jsonIsTwoValuedInsideADocument(String filter, String expected) {
+    assertThat(table().select(filter)).isEqualTo(ids(expected));
   }
 
   @Test
-  void brokenDocumentsAreReported() {
+  void reportsCorruptDocument() {
     TestTable table =
         new TestTable().key("id", DataType.INT64).field("j", DataType.JSON).row(1, "{\"a\": ");
 
@@ -120,7 +120,7 @@ final class JsonFilterTest {
   }
 
   @Test
-  void largeDocumentsAreRead() {
+  void readsLargeAndDeepDocuments() {
     String deep = "[".repeat(2000) + "1" + "]".repeat(2000);
     TestTable table =
         new TestTable()

@@ -2,11 +2,11 @@ package io.elanus.engine.expr.eval;
 
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
-import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.ArithOp;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.ContainsMode;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.expr.tree.Value;
 import java.math.BigDecimal;
@@ -35,8 +35,8 @@ public final class NaiveEvaluator {
 
   private @Nullable Object value(FieldRef field, @Nullable Object[] row) {
     if (field.field().name().startsWith("$[")) {
-      int at = schema.fields().indexOf(schema.field(field.id()));
-      return ((List<?>) Objects.requireNonNull(row[at])).get(element);
+      int offset = schema.fields().indexOf(schema.field(field.id()));
+      return ((List<?>) Objects.requireNonNull(row[offset])).get(element);
     }
     return row[schema.fields().indexOf(field.field())];
   }
@@ -76,7 +76,7 @@ public final class NaiveEvaluator {
       case Expr.IsNull(FieldRef field, boolean negated) -> (value(field, row) == null) != negated;
       case Expr.Exists(FieldRef field) -> {
         Object doc = value(field, row);
-        yield doc != null && !isEmpty(place(field, doc));
+        yield doc != null && !isEmpty(valueAtPath(field, doc));
       }
       case Expr.CompareFields(FieldRef left, CompareOp op, FieldRef right) -> {
         Object a = value(left, row);
@@ -125,21 +125,22 @@ public final class NaiveEvaluator {
                       e.op(),
                       object(e.value())));
       case Expr.Arithmetic e -> leaf(e.field(), row, v -> arithmetic(e, v));
-      case Expr.ArrayTest(Expr what) -> eval(what, row);
+      case Expr.ArrayPredicate(Expr inner) -> eval(inner, row);
       case Expr.Match e -> match(e, row);
       default -> throw new IllegalArgumentException(expr.toString());
     };
   }
 
   private @Nullable Boolean match(Expr.Match e, @Nullable Object[] row) {
-    int any = schema.fields().indexOf(schema.field(Analysis.referencedFields(e.test()).first()));
-    if (row[any] == null) {
+    int memberIndex =
+        schema.fields().indexOf(schema.field(ExprAnalysis.referencedFields(e.predicate()).first()));
+    if (row[memberIndex] == null) {
       return null;
     }
-    int count = ((List<?>) row[any]).size();
+    int count = ((List<?>) row[memberIndex]).size();
     int hits = 0;
     for (element = 0; element < count; element++) {
-      hits += Boolean.TRUE.equals(eval(e.test(), row)) ? 1 : 0;
+      hits += Boolean.TRUE.equals(eval(e.predicate(), row)) ? 1 : 0;
     }
     return switch (e.mode()) {
       case ALL -> hits == count;
@@ -150,11 +151,11 @@ public final class NaiveEvaluator {
     };
   }
 
-  private interface ValueTest {
+  private interface ValuePredicate {
     boolean test(Object value);
   }
 
-  private @Nullable Boolean leaf(FieldRef field, @Nullable Object[] row, ValueTest test) {
+  private @Nullable Boolean leaf(FieldRef field, @Nullable Object[] row, ValuePredicate test) {
     Object value = value(field, row);
     if (value == null) {
       return null;
@@ -164,23 +165,23 @@ public final class NaiveEvaluator {
       int index = Integer.parseInt(field.path().get(0));
       return index < list.size() && test.test(Objects.requireNonNull(list.get(index)));
     }
-    return test.test(field.isJson() ? place(field, value) : value);
+    return test.test(field.isJson() ? valueAtPath(field, value) : value);
   }
 
-  private static Object place(FieldRef field, Object text) {
-    Object at = new NaiveJson((String) text).read();
+  private static Object valueAtPath(FieldRef field, Object text) {
+    Object current = new NaiveJson((String) text).read();
     for (String key : field.path()) {
-      if (at instanceof Map<?, ?> map && map.containsKey(key)) {
-        at = Objects.requireNonNull(map.get(key));
-      } else if (at instanceof List<?> list
+      if (current instanceof Map<?, ?> map && map.containsKey(key)) {
+        current = Objects.requireNonNull(map.get(key));
+      } else if (current instanceof List<?> list
           && key.matches("\\d+")
           && Integer.parseInt(key) < list.size()) {
-        at = Objects.requireNonNull(list.get(Integer.parseInt(key)));
+        current = Objects.requireNonNull(list.get(Integer.parseInt(key)));
       } else {
         return MISSING;
       }
     }
-    return at;
+    return current;
   }
 
   private static boolean isEmpty(Object value) {
@@ -262,14 +263,14 @@ public final class NaiveEvaluator {
     if (!(value instanceof List<?> list)) {
       return false;
     }
-    java.util.function.Predicate<Value> held =
+    java.util.function.Predicate<Value> isContained =
         w ->
             list.stream()
                 .anyMatch(
                     v -> compare(Objects.requireNonNull(v), CompareOp.EQ, constant(e.field(), w)));
     return e.mode() == ContainsMode.ALL
-        ? e.values().stream().allMatch(held)
-        : e.values().stream().anyMatch(held);
+        ? e.values().stream().allMatch(isContained)
+        : e.values().stream().anyMatch(isContained);
   }
 
   private static boolean arithmetic(Expr.Arithmetic e, Object value) {
@@ -311,7 +312,7 @@ public final class NaiveEvaluator {
       case MUL -> x * k;
       case DIV -> x / k;
       case MOD -> x % k;
-      case BIT_AND, BIT_OR, BIT_XOR -> throw new IllegalArgumentException(op.text());
+      case BIT_AND, BIT_OR, BIT_XOR -> throw new IllegalArgumentException(op.symbol());
     };
   }
 }

@@ -11,46 +11,46 @@ final class NaiveJson {
   static final Object NULL = new Object();
 
   private final String text;
-  private int at;
+  private int position;
 
   NaiveJson(String text) {
     this.text = text;
   }
 
   Object read() {
-    skipBlanks();
-    char c = text.charAt(at);
+    skipSpaces();
+    char c = text.charAt(position);
     if (c == '{') {
       Map<String, Object> map = new LinkedHashMap<>();
-      at++;
-      while (!takes('}')) {
+      position++;
+      while (!accept('}')) {
         String key = (String) read();
-        takes(':');
+        accept(':');
         map.put(key, read());
-        takes(',');
+        accept(',');
       }
       return map;
     }
     if (c == '[') {
       List<Object> list = new ArrayList<>();
-      at++;
-      while (!takes(']')) {
+      position++;
+      while (!accept(']')) {
         list.add(read());
-        takes(',');
+        accept(',');
       }
       return list;
     }
     if (c == '"') {
-      int end = text.indexOf('"', at + 1);
-      String value = text.substring(at + 1, end);
-      at = end + 1;
+      int end = text.indexOf('"', position + 1);
+      String value = text.substring(position + 1, end);
+      position = end + 1;
       return value;
     }
-    int from = at;
-    while (at < text.length() && ",]} ".indexOf(text.charAt(at)) < 0) {
-      at++;
+    int from = position;
+    while (position < text.length() && ",]} ".indexOf(text.charAt(position)) < 0) {
+      position++;
     }
-    String word = text.substring(from, at);
+    String word = text.substring(from, position);
     return switch (word) {
       case "null" -> NULL;
       case "true" -> true;
@@ -59,18 +59,18 @@ final class NaiveJson {
     };
   }
 
-  private void skipBlanks() {
-    while (at < text.length() && text.charAt(at) == ' ') {
-      at++;
+  private void skipSpaces() {
+    while (position < text.length() && text.charAt(position) == ' ') {
+      position++;
     }
   }
 
-  private boolean takes(char c) {
-    skipBlanks();
-    if (text.charAt(at) != c) {
+  private boolean accept(char c) {
+    skipSpaces();
+    if (text.charAt(position) != c) {
       return false;
     }
-    at++;
+    position++;
     return true;
   }
 }

@@ -184,22 +184,22 @@ public final class RandomFilters {
 
   private String leaf() {
     if (!inElement && rng.nextInt(5) == 0) {
-      return ofStruct();
+      return structPredicate();
     }
     List<DataType> types = inElement ? MEMBERS : TYPES;
     DataType type = types.get(rng.nextInt(types.size()));
     String field = field(type);
     boolean json = type == DataType.JSON;
-    String place = json ? field + KEYS[rng.nextInt(KEYS.length)] : field;
+    String operand = json ? field + KEYS[rng.nextInt(KEYS.length)] : field;
     switch (rng.nextInt(9)) {
       case 0 -> {
         return field + (rng.nextInt(2) == 0 ? " is null" : " is not null");
       }
       case 1 -> {
-        return place + (rng.nextInt(2) == 0 ? " in [" : " not in [") + constants(type) + "]";
+        return operand + (rng.nextInt(2) == 0 ? " in [" : " not in [") + constants(type) + "]";
       }
       case 2 -> {
-        String range = range(type, place);
+        String range = range(type, operand);
         if (range != null) {
           return range;
         }
@@ -207,26 +207,26 @@ public final class RandomFilters {
       case 3 -> {
         if (type == DataType.VARCHAR || json) {
           return rng.nextInt(3) == 0
-              ? place + (rng.nextInt(2) == 0 ? " =~ \"" : " !~ \"") + regex() + "\""
-              : place + " like \"" + pattern() + "\"";
+              ? operand + (rng.nextInt(2) == 0 ? " =~ \"" : " !~ \"") + regex() + "\""
+              : operand + " like \"" + pattern() + "\"";
         }
         return twoFields(type);
       }
       case 4 -> {
         if (type.isInteger() || type.isFloating() || json) {
-          return arithmetic(type, place);
+          return arithmetic(type, operand);
         }
       }
       case 5, 6 -> {
         if (json) {
-          return jsonForm(field, place);
+          return jsonPredicate(field, operand);
         }
       }
       default -> {}
     }
     return rng.nextInt(4) == 0
-        ? constant(type) + " " + op() + " " + place
-        : place + " " + op() + " " + constant(type);
+        ? constant(type) + " " + op() + " " + operand
+        : operand + " " + op() + " " + constant(type);
   }
 
   private String op() {
@@ -245,13 +245,13 @@ public final class RandomFilters {
     return field(type) + " " + op() + " " + field(other);
   }
 
-  private String ofStruct() {
+  private String structPredicate() {
     DataType type = MEMBERS.get(rng.nextInt(MEMBERS.size()));
     String list = STRUCT + member(type);
-    String one = STRUCT + "[" + rng.nextInt(3) + "]" + member(type);
+    String element = STRUCT + "[" + rng.nextInt(3) + "]" + member(type);
     return switch (rng.nextInt(8)) {
-      case 0 -> one + " " + op() + " " + constant(type);
-      case 1 -> one + " in [" + constants(type) + "]";
+      case 0 -> element + " " + op() + " " + constant(type);
+      case 1 -> element + " in [" + constants(type) + "]";
       case 2 -> "array_contains(" + list + ", " + constant(type) + ")";
       case 3 -> "array_contains_all(" + list + ", [" + constants(type) + "])";
       case 4 ->
@@ -274,15 +274,15 @@ public final class RandomFilters {
     return MATCHES[mode] + "(" + STRUCT + ", " + test + threshold + ")";
   }
 
-  private String jsonForm(String field, String place) {
+  private String jsonPredicate(String field, String operand) {
     String list = "[" + constants(DataType.JSON) + "]";
     return switch (rng.nextInt(6)) {
       case 0 -> " exists " + field + "[\"a\"]";
-      case 1 -> "json_contains(" + place + ", " + constant(DataType.JSON) + ")";
-      case 2 -> "json_contains_all(" + place + ", " + list + ")";
-      case 3 -> "json_contains_any(" + place + ", " + list + ")";
-      case 4 -> "array_length(" + place + ") " + op() + " " + rng.nextInt(4);
-      default -> place + " " + (rng.nextInt(2) == 0 ? "==" : "!=") + " " + list;
+      case 1 -> "json_contains(" + operand + ", " + constant(DataType.JSON) + ")";
+      case 2 -> "json_contains_all(" + operand + ", " + list + ")";
+      case 3 -> "json_contains_any(" + operand + ", " + list + ")";
+      case 4 -> "array_length(" + operand + ") " + op() + " " + rng.nextInt(4);
+      default -> operand + " " + (rng.nextInt(2) == 0 ? "==" : "!=") + " " + list;
     };
   }
 
@@ -301,17 +301,17 @@ public final class RandomFilters {
     return "(" + place + " " + arith + " " + operand + ") " + op() + " " + constant(valueType);
   }
 
-  private @Nullable String range(DataType type, String place) {
+  private @Nullable String range(DataType type, String operand) {
     if (type == DataType.BOOL) {
       return null;
     }
     if (type == DataType.VARCHAR) {
-      return "\"a\" <= " + place + " < \"b" + word() + "\"";
+      return "\"a\" <= " + operand + " < \"b" + word() + "\"";
     }
     int low = rng.nextInt(8) - 4;
     return low
         + (rng.nextInt(2) == 0 ? " < " : " <= ")
-        + place
+        + operand
         + (rng.nextInt(2) == 0 ? " < " : " <= ")
         + (low + 1 + rng.nextInt(4));
   }

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.FilterText;
+import io.elanus.engine.expr.tree.FilterFormatter;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -45,17 +45,17 @@ final class SpatialFilterTest {
         "ST_DWITHIN(g, 'POINT (1 1)', 110000) and id > 1; 2 7",
         "st_isvalid(g); 1 2 3 5 6 7",
       })
-  void shapesAreComparedAsTheContractSays(String filter, String want) {
+  void evaluatesSpatialPredicates(String filter, String expected) {
     List<Object> ids =
-        List.of(Arrays.stream(want.trim().split(" ")).map(Integer::valueOf).toArray());
+        List.of(Arrays.stream(expected.trim().split(" ")).map(Integer::valueOf).toArray());
     Expr expr = table().parse(filter);
 
     assertThat(table().select(expr)).isEqualTo(ids);
-    assertThat(table().parse(FilterText.of(expr))).isEqualTo(expr);
+    assertThat(table().parse(FilterFormatter.of(expr))).isEqualTo(expr);
   }
 
   @Test
-  void areasThatCrossThemselvesAreNotValid() {
+  void selfIntersectingPolygonIsInvalid() {
     TestTable table = table().row(8, "POLYGON ((0 0, 9 9, 9 0, 0 9, 0 0))");
 
     assertThat(table.select("not st_isvalid(g)")).containsExactly(8);
@@ -68,7 +68,7 @@ final class SpatialFilterTest {
         "GEOMETRYCOLLECTION (POINT (1 1), LINESTRING (0 0, 1 1))",
         "MULTIPOLYGON (((0 3, 1 0, 2 2, 1 0, 3 1, 0 3)), ((1 0, 1 3, 0 2, 1 0)))"
       })
-  void shapesThatHaveNoRelationToOthersAreNoMatch(String shape) {
+  void undefinedRelationDoesNotMatch(String shape) {
     String area = "'MULTIPOLYGON (((3 0, 3 1, 2 2, 2 1, 1 1, 3 0)), ((0 3, 0 1, 1 1, 0 3)))'";
     String filter = "st_crosses(g, " + area + ")";
 

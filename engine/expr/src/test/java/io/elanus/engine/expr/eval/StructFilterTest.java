@@ -60,23 +60,23 @@ final class StructFilterTest {
         "s is null; 4",
         "s[n] is not null; 1 2 3 5",
       })
-  void testsElementsOfStructs(String filter, String want) {
+  void evaluatesStructElementPredicates(String filter, String expected) {
     List<Object> ids =
-        want.isBlank()
+        expected.isBlank()
             ? List.of()
-            : List.of(Arrays.stream(want.trim().split(" ")).map(Integer::valueOf).toArray());
+            : List.of(Arrays.stream(expected.trim().split(" ")).map(Integer::valueOf).toArray());
     assertThat(table().select(filter)).isEqualTo(ids);
   }
 
   @Test
-  void takesTemplatesInTestsOfElements() {
+  void acceptsTemplatesInElementPredicates() {
     Map<String, Value> templates = Map.of("least", Value.of(15L));
     assertThat(table().select("match_any(s, $[n] > {least})", templates))
         .isEqualTo(table().select("match_any(s, $[n] > 15)"));
   }
 
   @Test
-  void testsTheElementsOfManyRows() {
+  void evaluatesElementsAcrossChunks() {
     TestTable table = table();
     for (int row = 6; row < 10_000; row++) {
       List<Integer> numbers = IntStream.range(0, row % 7).boxed().toList();

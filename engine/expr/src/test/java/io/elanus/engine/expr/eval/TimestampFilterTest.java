@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
-import io.elanus.engine.expr.parse.Filters;
+import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.FilterText;
+import io.elanus.engine.expr.tree.FilterFormatter;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
@@ -55,24 +55,24 @@ final class TimestampFilterTest {
         "ts + INTERVAL 'P99999999999Y' > ISO '2000-01-01T00:00:00Z'; 1 2 3 5 6 7",
         "ts is null; 4",
       })
-  void timestampsCompareByInstant(String filter, String want) {
+  void timestampsCompareByInstant(String filter, String expected) {
     List<Object> ids =
-        List.of(Arrays.stream(want.trim().split(" ")).map(Integer::valueOf).toArray());
+        List.of(Arrays.stream(expected.trim().split(" ")).map(Integer::valueOf).toArray());
     Expr expr = table().parse(filter);
 
     assertThat(table().select(expr)).isEqualTo(ids);
-    assertThat(table().parse(FilterText.of(expr))).isEqualTo(expr);
+    assertThat(table().parse(FilterFormatter.of(expr))).isEqualTo(expr);
   }
 
   @Test
-  void textsWithoutOffsetAreLocalTime() {
+  void literalWithoutOffsetUsesRequestTimeZone() {
     Expr expr =
-        Filters.parse(
+        FilterExpressions.parse(
             "ts == ISO '2025-01-31T20:00:00'",
             table().schema(),
             Map.of(),
             ZoneId.of("Asia/Shanghai"),
-            Filters.QUERY_PREFIX);
+            FilterExpressions.QUERY_PREFIX);
 
     assertThat(table().select(expr)).containsExactly(1);
   }

@@ -21,15 +21,15 @@ import org.junit.jupiter.api.Test;
 
 class ScalarIndexFormatTest {
   private static final String KEY = "indexes/7/3/1-9";
-  private static final List<String> TEXTS = List.of("b", "a", "", "b", "ab");
+  private static final List<String> VALUES = List.of("b", "a", "", "b", "ab");
 
-  private static ScalarIndex index(List<String> texts) {
+  private static ScalarIndex index(List<String> strings) {
     return ScalarIndex.ofValues(
         ValueIndexBuilder.build(
-            texts.size(),
+            strings.size(),
             sink -> {
-              for (int row = 0; row < texts.size(); row++) {
-                byte[] text = texts.get(row).getBytes(StandardCharsets.UTF_8);
+              for (int row = 0; row < strings.size(); row++) {
+                byte[] text = strings.get(row).getBytes(StandardCharsets.UTF_8);
                 sink.add(row, text, 0, text.length);
               }
             },
@@ -59,7 +59,7 @@ class ScalarIndexFormatTest {
     return bits[0];
   }
 
-  private static void findsTheRowsOfTexts(ScalarIndex index) {
+  private static void assertRangeLookups(ScalarIndex index) {
     assertThat(rowsFrom(index, "", "a")).isEqualTo(0b00100);
     assertThat(rowsFrom(index, "a", "b")).isEqualTo(0b10010);
     assertThat(rowsFrom(index, "b", "c")).isEqualTo(0b01001);
@@ -68,33 +68,33 @@ class ScalarIndexFormatTest {
   }
 
   @Test
-  void anOpenedIndexFindsWhatTheBuiltOneDoes() throws IOException {
-    ScalarIndex built = index(TEXTS);
-    findsTheRowsOfTexts(built);
+  void roundTripsIndex() throws IOException {
+    ScalarIndex built = index(VALUES);
+    assertRangeLookups(built);
 
-    ScalarIndex opened = open(bytesOf(built), TEXTS.size());
-    findsTheRowsOfTexts(opened);
+    ScalarIndex opened = open(bytesOf(built), VALUES.size());
+    assertRangeLookups(opened);
     assertThat(opened.sizeBytes()).isEqualTo(built.sizeBytes());
   }
 
   @Test
-  void longTextsAreCutAndFoundAsCandidates() {
-    String common = "x".repeat(Keys.MAX_BYTES);
+  void truncatedKeysYieldCandidates() {
+    String common = "x".repeat(SortableKeys.MAX_BYTES);
     ScalarIndex index = index(List.of(common + "a", common + "b", "x"));
-    assertThat(index.values().isCut()).isTrue();
+    assertThat(index.values().hasTruncatedKeys()).isTrue();
     assertThat(rowsFrom(index, common + "a", common + "b")).isEqualTo(0b011);
   }
 
   @Test
-  void everyFlippedBitIsNoticedOrBetweenSections() throws IOException {
-    byte[] good = bytesOf(index(TEXTS));
+  void detectsBitFlipsOutsidePadding() throws IOException {
+    byte[] good = bytesOf(index(VALUES));
     int padding = 0;
-    for (int at = 0; at < good.length; at++) {
+    for (int offset = 0; offset < good.length; offset++) {
       byte[] bad = good.clone();
-      bad[at] ^= (byte) (1 << (at & 7));
+      bad[offset] ^= (byte) (1 << (offset & 7));
       try {
-        findsTheRowsOfTexts(open(bad, TEXTS.size()));
-        assertThat(good[at]).isZero();
+        assertRangeLookups(open(bad, VALUES.size()));
+        assertThat(good[offset]).isZero();
         padding++;
       } catch (DbException e) {
         assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY);
@@ -105,11 +105,11 @@ class ScalarIndexFormatTest {
   }
 
   @Test
-  void aFileCutShortOrOverOtherRowsIsNoticed() throws IOException {
-    byte[] good = bytesOf(index(TEXTS));
+  void rejectsTruncatedFileAndWrongRowCount() throws IOException {
+    byte[] good = bytesOf(index(VALUES));
     for (int length : new int[] {0, 7, 20, good.length / 2, good.length - 1}) {
       assertThatExceptionOfType(DbException.class)
-          .isThrownBy(() -> open(Arrays.copyOf(good, length), TEXTS.size()))
+          .isThrownBy(() -> open(Arrays.copyOf(good, length), VALUES.size()))
           .withMessageContaining("object " + KEY);
     }
     assertThatExceptionOfType(DbException.class)
@@ -118,8 +118,8 @@ class ScalarIndexFormatTest {
   }
 
   @Test
-  void anIndexOfANewerVersionIsRefusedForGood() throws IOException {
-    byte[] newer = bytesOf(index(TEXTS));
+  void rejectsNewerVersionAsNonRetriable() throws IOException {
+    byte[] newer = bytesOf(index(VALUES));
     ByteBuffer file = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
     file.putInt(12, 4);
     CRC32C crc = new CRC32C();
@@ -127,15 +127,15 @@ class ScalarIndexFormatTest {
     file.putInt(8, (int) crc.getValue());
 
     assertThatExceptionOfType(DbException.class)
-        .isThrownBy(() -> open(newer, TEXTS.size()))
+        .isThrownBy(() -> open(newer, VALUES.size()))
         .matches(e -> e.code() == ErrorCode.OPERATION_UNSUPPORTED && !e.isRetriable())
         .withMessageContainingAll("format version 4", "reads up to 1");
   }
 
   /// Written by the first release of the format.
   @Test
-  void anIndexOfVersion1IsRead() {
-    findsTheRowsOfTexts(open(HexFormat.of().parseHex(VERSION_1), TEXTS.size()));
+  void readsVersion1() {
+    assertRangeLookups(open(HexFormat.of().parseHex(VERSION_1), VALUES.size()));
   }
 
   private static final String VERSION_1 =

@@ -29,7 +29,7 @@ final class FieldNamesTest {
   }
 
   @Test
-  void deeperOutputFieldsAreRefused() {
+  void rejectsNestedOutputFields() {
     for (String name :
         new String[] {"j[\"a\"]", "$meta[\"a\"][\"b\"]", "a[\"b\"]", "a b", "1", ""}) {
       assertThatThrownBy(() -> FieldNames.resolveOutput(name, schema))
@@ -41,7 +41,7 @@ final class FieldNamesTest {
   }
 
   @Test
-  void placesInsideJsonAreResolved() {
+  void resolvesJsonPaths() {
     assertThat(FieldNames.resolve("j[\"a\"][0]", schema).path()).containsExactly("a", "0");
     assertThat(FieldNames.resolve("k['x']", schema).path()).containsExactly("k", "x");
     assertThatThrownBy(() -> FieldNames.resolve("j == 1", schema))

@@ -34,7 +34,7 @@ final class FilterErrorsTest {
           .array("arr", DataType.INT64)
           .array("st[n]", DataType.INT64)
           .array("st[s]", DataType.VARCHAR)
-          .matched("m");
+          .textMatchField("m");
   private final CollectionSchema schema = table.schema();
 
   private static final Map<String, Value> TEMPLATES =
@@ -170,8 +170,8 @@ final class FilterErrorsTest {
         "{one} == 1; placeholder was not supported between two constants with operator: ==",
         "{one} + 1 == a; placeholder was not supported between two constants with operator: +",
       })
-  void refusesWithTheDocumentedText(String filter, String text) {
-    assertThatThrownBy(() -> Filters.parseForQuery(filter, schema, TEMPLATES))
+  void rejectsInvalidExpressionWithExpectedMessage(String filter, String text) {
+    assertThatThrownBy(() -> FilterExpressions.parseForQuery(filter, schema, TEMPLATES))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
@@ -198,29 +198,29 @@ final class FilterErrorsTest {
         "a in {one}; the value of term expression template variable {one} is not array",
         "s like {one}; the value of like expression template variable {one} is not string",
       })
-  void refusesTheFilterAsAWhole(String filter, String text) {
-    assertThatThrownBy(() -> Filters.parseForQuery(filter, schema, TEMPLATES))
+  void reportsFilterLevelErrorsWithoutParsePrefix(String filter, String text) {
+    assertThatThrownBy(() -> FilterExpressions.parseForQuery(filter, schema, TEMPLATES))
         .hasMessageStartingWith("failed to create query plan: " + text)
         .hasMessageEndingWith(": query plan failed: invalid parameter");
   }
 
   @Test
-  void bareNamesBeyondAsciiFailToParse() {
+  void reportsBareNonAsciiNameAsParseError() {
     CollectionSchema dynamic = new TestTable().key("id", DataType.INT64).dynamic().schema();
 
-    assertThatThrownBy(() -> Filters.parseForQuery("中文", dynamic, Map.of()))
+    assertThatThrownBy(() -> FilterExpressions.parseForQuery("中文", dynamic, Map.of()))
         .hasMessageContaining("cannot parse expression: 中文: predicate is not a boolean");
-    assertThatThrownBy(() -> Filters.parseForQuery("12-s", dynamic, Map.of()))
+    assertThatThrownBy(() -> FilterExpressions.parseForQuery("12-s", dynamic, Map.of()))
         .hasMessageContaining(
             "plan: predicate is not a boolean expression: 12-s, data type: Int64");
   }
 
   @Test
-  void refusesShapesThatAreNestedTooDeep() {
+  void rejectsDeeplyNestedGeometry() {
     String shape = "GEOMETRYCOLLECTION (".repeat(1000) + "POINT (1 1)" + ")".repeat(1000);
 
-    assertThatThrownBy(
-            () -> Filters.parseForQuery("st_within(g, '" + shape + "')", schema, Map.of()))
+    assertThatThrownBy(() ->
+            FilterExpressions.parseForQuery("st_within(g, '" + shape + "')", schema, Map.of()))
         .isInstanceOf(DbException.class)
         .hasMessageContaining("nested deeper than");
   }
@@ -256,16 +256,16 @@ final class FilterErrorsTest {
         "st[n] > 1; can not comparisons array fields directly",
         "array_contains(st, 1); struct array field st is tested by its fields",
       })
-  void refusesWrongTestsOfStructs(String filter, String reason) {
-    assertThatThrownBy(() -> Filters.parseForQuery(filter, schema, TEMPLATES))
+  void rejectsInvalidStructPredicates(String filter, String reason) {
+    assertThatThrownBy(() -> FilterExpressions.parseForQuery(filter, schema, TEMPLATES))
         .isInstanceOf(DbException.class)
         .hasMessageContaining(reason);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"arr[0] == a", "arr in [[1]]"})
-  void legalButMissingFormsAreUnimplemented(String filter) {
-    assertThatThrownBy(() -> Filters.parseForQuery(filter, schema, Map.of()))
+  void reportsUnsupportedSyntaxAsUnimplemented(String filter) {
+    assertThatThrownBy(() -> FilterExpressions.parseForQuery(filter, schema, Map.of()))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> {
@@ -275,32 +275,33 @@ final class FilterErrorsTest {
   }
 
   @Test
-  void deletesRefuseFiltersThatTakeEverything() {
-    assertThatThrownBy(() -> Filters.parseForDelete(" ", schema, Map.of()))
+  void rejectsAlwaysTrueDeleteFilter() {
+    assertThatThrownBy(() -> FilterExpressions.parseForDelete(" ", schema, Map.of()))
         .hasMessage("delete plan can't be empty or always true :  : invalid parameter");
-    assertThatThrownBy(() -> Filters.parseForDelete("a ==", schema, Map.of()))
+    assertThatThrownBy(() -> FilterExpressions.parseForDelete("a ==", schema, Map.of()))
         .hasMessageStartingWith(
             "failed to create delete plan: cannot parse expression: a ==: line 1:4");
-    assertThat(Filters.parseForDelete("id in [1]", schema, Map.of())).isNotNull();
+    assertThat(FilterExpressions.parseForDelete("id in [1]", schema, Map.of())).isNotNull();
   }
 
   @Test
-  void deepNestingIsRefusedAndModerateNestingIsNot() {
+  void enforcesNestingLimit() {
     String deep = "(".repeat(100_000) + "a == 1" + ")".repeat(100_000);
     String nots = "not ".repeat(100_000) + "flag";
     String moderate = "(".repeat(250) + "a == 1" + ")".repeat(250);
 
     for (String filter : List.of(deep, nots, "[".repeat(100_000))) {
-      assertThatThrownBy(() -> Filters.parseForQuery(filter, schema, Map.of()))
+      assertThatThrownBy(() -> FilterExpressions.parseForQuery(filter, schema, Map.of()))
           .isInstanceOf(DbException.class)
           .hasMessageContaining("expression is nested deeper than 300 levels");
     }
-    assertThat(Filters.parseForQuery(moderate, schema, Map.of())).isNotNull();
+    assertThat(FilterExpressions.parseForQuery(moderate, schema, Map.of())).isNotNull();
   }
 
   @Test
-  void columnsAreCountedInCharactersFromZero() {
-    assertThatThrownBy(() -> Filters.parseForQuery("s == '😀' and\n  a == @", schema, Map.of()))
+  void reportsZeroBasedErrorColumn() {
+    assertThatThrownBy(
+            () -> FilterExpressions.parseForQuery("s == '😀' and\n  a == @", schema, Map.of()))
         .hasMessageContaining(": line 2:7 token recognition error at: '@': query plan failed");
   }
 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
-import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +23,7 @@ final class FilterGrammarTest {
           .dynamic();
 
   private String canonical(String filter) {
-    return Analysis.canonicalText(table.parse(filter));
+    return ExprAnalysis.canonicalText(table.parse(filter));
   }
 
   @ParameterizedTest
@@ -97,12 +97,12 @@ final class FilterGrammarTest {
         "a == 1 and (b == 2 and random_sample(0.5)); a == 1 and b == 2 and random_sample(0.5)",
         "RANDOM_SAMPLE(.5); true and random_sample(0.5)",
       })
-  void meansTheSame(String filter, String same) {
-    assertThat(canonical(filter)).isEqualTo(canonical(same));
+  void parsesEquivalentFiltersToSameTree(String filter, String equivalent) {
+    assertThat(canonical(filter)).isEqualTo(canonical(equivalent));
   }
 
   @Test
-  void theSmallestIntegerIsALiteral() {
+  void parsesLongMinValue() {
     assertThat(canonical("a == -9223372036854775808")).isEqualTo("(== f101 -9223372036854775808)");
     assertThat(canonical("a == -(9223372036854775807) - 1"))
         .isEqualTo("(== f101 -9223372036854775808)");
@@ -120,14 +120,14 @@ final class FilterGrammarTest {
   }
 
   @Test
-  void keywordsMayStartNames() {
+  void acceptsIdentifiersWithKeywordPrefix() {
     assertThat(canonical("inner == 1 and not_x == 2 and likes == 3 and isx == 4"))
         .isEqualTo(
             "(and (== f107/5:inner 1) (== f107/5:not_x 2) (== f107/5:likes 3) (== f107/3:isx 4))");
   }
 
   @Test
-  void chainsStayFlat() {
+  void flattensLogicalChains() {
     assertThat(table.parse("a == 1 and (b == 2 and flag) and s == 'x'"))
         .isInstanceOfSatisfying(Expr.And.class, and -> assertThat(and.operands()).hasSize(4));
   }

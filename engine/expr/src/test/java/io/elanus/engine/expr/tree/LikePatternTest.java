@@ -57,8 +57,9 @@ final class LikePatternTest {
         "a\\, a\\, true",
         "A%, a, false",
       })
-  void matchesWholeValues(String pattern, String value, boolean want) {
-    assertThat(matches(pattern == null ? "" : pattern, value == null ? "" : value)).isEqualTo(want);
+  void matchesWholeValues(String pattern, String value, boolean expected) {
+    assertThat(matches(pattern == null ? "" : pattern, value == null ? "" : value))
+        .isEqualTo(expected);
   }
 
   @Test

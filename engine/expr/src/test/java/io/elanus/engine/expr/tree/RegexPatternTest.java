@@ -12,7 +12,7 @@ class RegexPatternTest {
   }
 
   @Test
-  void textsBeginAndEndOnceWhateverTheirCharacters() {
+  void anchorsHandleMultiByteCharacters() {
     for (String before : new String[] {"x", "é", "～", "😀"}) {
       assertThat(finds("^b", before + "b")).as(before).isFalse();
       assertThat(finds("^.b", before + "b")).as(before).isTrue();

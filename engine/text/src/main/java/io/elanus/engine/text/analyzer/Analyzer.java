@@ -28,16 +28,16 @@ public final class Analyzer implements Tokenizer {
 
   private final Tokenizer tokenizer;
   private final List<TokenFilter> filters;
-  private final List<FileUse> files;
+  private final List<FileResourceRef> files;
 
-  Analyzer(Tokenizer tokenizer, List<TokenFilter> filters, List<FileUse> files) {
+  Analyzer(Tokenizer tokenizer, List<TokenFilter> filters, List<FileResourceRef> files) {
     this.tokenizer = tokenizer;
     this.filters = List.copyOf(filters);
     this.files = List.copyOf(files);
   }
 
   /// The files that it uses; its first text reads them.
-  public List<FileUse> files() {
+  public List<FileResourceRef> files() {
     return files;
   }
 
@@ -59,11 +59,11 @@ public final class Analyzer implements Tokenizer {
 
   /// Like [#tokenize], for a caller that has reserved the working memory.
   void tokenizeReserved(String text, Consumer<Token> out) {
-    Consumer<Token> first = out;
+    Consumer<Token> chain = out;
     for (TokenFilter filter : filters.reversed()) {
-      first = filter.before(filter.canExpand() ? bounded(text, first) : first);
+      chain = filter.wrap(filter.canExpand() ? bounded(text, chain) : chain);
     }
-    tokenizer.tokenize(text, first);
+    tokenizer.tokenize(text, chain);
   }
 
   /// Returns an equivalent analyzer whose memory can be reclaimed, unless rebuilding it would read
@@ -115,17 +115,17 @@ public final class Analyzer implements Tokenizer {
   }
 
   /// The tokens with offsets in bytes of the text's UTF-8 form.
-  public List<Token> tokensByBytes(String text) {
+  public List<Token> tokensWithByteOffsets(String text) {
     List<Token> tokens = tokens(text);
     int[] bytes = new int[text.length() + 1];
-    int at = 0;
+    int offset = 0;
     for (int i = 0; i < text.length(); i++) {
-      bytes[i] = at;
+      bytes[i] = offset;
       char c = text.charAt(i);
       // A surrogate pair takes four bytes.
-      at += c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
+      offset += c < 0x80 ? 1 : c < 0x800 || Character.isSurrogate(c) ? 2 : 3;
     }
-    bytes[text.length()] = at;
+    bytes[text.length()] = offset;
     tokens.replaceAll(t ->
         new Token(t.term(), bytes[t.start()], bytes[t.end()], t.position(), t.positionLength()));
     return tokens;

@@ -2,12 +2,12 @@ package io.elanus.engine.text.analyzer;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.text.filter.Stemmer;
+import io.elanus.engine.text.filter.StemmerFilter;
 import io.elanus.engine.text.filter.StopWords;
-import io.elanus.engine.text.filter.Terms;
+import io.elanus.engine.text.filter.TermOps;
 import io.elanus.engine.text.filter.TokenFilter;
 import io.elanus.engine.text.jieba.JiebaTokenizer;
-import io.elanus.engine.text.token.RunTokenizer;
+import io.elanus.engine.text.token.CharTokenizer;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,16 +32,18 @@ public final class Analyzers {
 
   /// The same with files: `paths` tells by the names of file resources where their contents lie.
   public static Analyzer of(String params, Map<String, String> paths) {
-    return of(params.isEmpty() ? Params.empty() : Params.parse(params), new FileParams(paths));
+    return of(
+        params.isEmpty() ? AnalyzerParams.empty() : AnalyzerParams.parse(params),
+        new AnalyzerBuildContext(paths));
   }
 
-  static Analyzer of(Params params, FileParams files) {
+  static Analyzer of(AnalyzerParams params, AnalyzerBuildContext context) {
     WorkScope.checkCancelled();
     if (params.values().isEmpty()) {
-      return builtIn("standard", params, files);
+      return builtIn("standard", params, context);
     }
     if (params.has("type")) {
-      return builtIn(params.text("type", "analyzer type should be string"), params, files);
+      return builtIn(params.string("type", "analyzer type should be string"), params, context);
     }
     if (!params.has("tokenizer")) {
       throw DbException.invalid("tokenizer name or type must be set");
@@ -51,7 +53,7 @@ public final class Analyzers {
         throw DbException.invalid("unknown analyzer option key: " + key);
       }
     }
-    Tokenizer tokenizer = Tokenizers.of(params.get("tokenizer"), files);
+    Tokenizer tokenizer = Tokenizers.of(params.get("tokenizer"), context);
     List<TokenFilter> filters = new ArrayList<>();
     if (params.has("filter")) {
       if (!(params.get("filter") instanceof List<?> list)) {
@@ -61,30 +63,31 @@ public final class Analyzers {
         throw DbException.outOfRange(
             "number of filters of an analyzer", list.size(), 0, MAX_FILTERS);
       }
-      files.addFilters(list.size());
+      context.addFilters(list.size());
       for (Object filter : list) {
-        filters.add(Filters.of(filter, files));
+        filters.add(TokenFilters.of(filter, context));
       }
     }
-    return new Analyzer(tokenizer, filters, files.uses());
+    return new Analyzer(tokenizer, filters, context.files());
   }
 
-  private static Analyzer builtIn(String type, Params params, FileParams files) {
-    TokenFilter lowerCase = TokenFilter.changing(Terms::lowerCase);
+  private static Analyzer builtIn(
+      String type, AnalyzerParams params, AnalyzerBuildContext context) {
+    TokenFilter lowerCase = TokenFilter.mapping(TermOps::lowerCase);
     return switch (type) {
-      case "standard" -> analyzer(RunTokenizer.STANDARD, lowerCase, stopWords(params, files));
+      case "standard" -> analyzer(CharTokenizer.STANDARD, lowerCase, stopWords(params, context));
       case "english" ->
           analyzer(
-              RunTokenizer.STANDARD,
+              CharTokenizer.STANDARD,
               lowerCase,
-              Objects.requireNonNull(Stemmer.of("english")),
-              Filters.without(StopWords.english()),
-              stopWords(params, files));
+              Objects.requireNonNull(StemmerFilter.of("english")),
+              TokenFilters.stopFilter(StopWords.english()),
+              stopWords(params, context));
       case "chinese" ->
           analyzer(
               new JiebaTokenizer(JiebaTokenizer.Dictionaries.STANDARD, true, true),
-              TokenFilter.keeping(Terms::hasHanOrAlphanumeric),
-              stopWords(params, files));
+              TokenFilter.filtering(TermOps::hasHanOrAlphanumeric),
+              stopWords(params, context));
       default -> throw DbException.invalid("unknown build-in analyzer type: " + type);
     };
   }
@@ -99,9 +102,11 @@ public final class Analyzers {
     return new Analyzer(tokenizer, used, List.of());
   }
 
-  private static @Nullable TokenFilter stopWords(Params params, FileParams files) {
+  private static @Nullable TokenFilter stopWords(
+      AnalyzerParams params, AnalyzerBuildContext context) {
     return params.has("stop_words")
-        ? Filters.without(files.stopWords(params.texts("stop_words", "filter stop_words")))
+        ? TokenFilters.stopFilter(
+            context.stopWords(params.strings("stop_words", "filter stop_words")))
         : null;
   }
 }

@@ -48,7 +48,7 @@ public final class FieldAnalyzer {
   }
 
   /// Whether filters may look for terms of the field.
-  public static boolean isMatched(FieldSchema field) {
+  public static boolean isMatchEnabled(FieldSchema field) {
     return Booleans.isTrue(field.typeParams().get(ENABLE_MATCH));
   }
 
@@ -60,41 +60,43 @@ public final class FieldAnalyzer {
   }
 
   private static FieldAnalyzer build(FieldSchema field) {
-    String several = field.typeParams().get(MULTI_PARAMS);
-    String json = several == null ? field.typeParams().getOrDefault(PARAMS, "") : several;
+    String multiParams = field.typeParams().get(MULTI_PARAMS);
+    String json = multiParams == null ? field.typeParams().getOrDefault(PARAMS, "") : multiParams;
     if (json.length() > MAX_PARAM_CHARS) {
       throw DbException.described(
           ErrorCode.PARAMETER_TOO_LARGE,
           "analyzer params of %d characters, the limit is %d; use a file resource"
               .formatted(json.length(), MAX_PARAM_CHARS));
     }
-    if (several == null) {
+    if (multiParams == null) {
       Analyzer analyzer = Analyzers.of(json, field.files()).reclaimable(() -> Analyzers.of(json));
       return new FieldAnalyzer(null, Map.of(DEFAULT, analyzer), Map.of());
     }
-    Params params = Params.parse(several);
-    String byField = params.text("by_field", "multi analyzer params must set by_field to a string");
-    Params given = params.object("analyzers", "multi analyzer params must set analyzers");
-    FileParams files = new FileParams(field.files());
+    AnalyzerParams params = AnalyzerParams.parse(multiParams);
+    String byField =
+        params.string("by_field", "multi analyzer params must set by_field to a string");
+    AnalyzerParams configured =
+        params.object("analyzers", "multi analyzer params must set analyzers");
+    AnalyzerBuildContext context = new AnalyzerBuildContext(field.files());
     Map<String, Analyzer> analyzers = new TreeMap<>();
-    for (String name : given.values().keySet()) {
+    for (String name : configured.values().keySet()) {
       String message = "params of analyzer " + name + " must be a json map";
       analyzers.put(
           name,
-          Analyzers.of(given.object(name, message), files)
+          Analyzers.of(configured.object(name, message), context)
               .reclaimable(() ->
                   Analyzers.of(
-                      Params.parse(json).object("analyzers", message).object(name, message),
-                      new FileParams(Map.of()))));
+                      AnalyzerParams.parse(json).object("analyzers", message).object(name, message),
+                      new AnalyzerBuildContext(Map.of()))));
     }
     if (!analyzers.containsKey(DEFAULT)) {
       throw DbException.invalid("multi analyzer must have default analyzer");
     }
     Map<String, String> aliases = new TreeMap<>();
     if (params.has("alias")) {
-      Params alias = params.object("alias", "multi analyzer alias must be a json map");
+      AnalyzerParams alias = params.object("alias", "multi analyzer alias must be a json map");
       for (String name : alias.values().keySet()) {
-        aliases.put(name, alias.text(name, "multi analyzer alias must map strings to strings"));
+        aliases.put(name, alias.string(name, "multi analyzer alias must map strings to strings"));
       }
     }
     return new FieldAnalyzer(byField, analyzers, aliases);
@@ -102,20 +104,20 @@ public final class FieldAnalyzer {
 
   /// The files that a field's analyzers use. Parameters that name none aren't looked at: they may
   /// be wrong where nothing uses them.
-  public static List<FileUse> filesOf(FieldSchema field) {
+  public static List<FileResourceRef> filesOf(FieldSchema field) {
     String params =
         field.typeParams().getOrDefault(PARAMS, "")
             + field.typeParams().getOrDefault(MULTI_PARAMS, "");
     return isEnabled(field) && params.contains("_file") ? of(field).files() : List.of();
   }
 
-  private List<FileUse> files() {
+  private List<FileResourceRef> files() {
     return analyzers.values().stream().flatMap(a -> a.files().stream()).toList();
   }
 
   /// Reads its files, which blocks, so that no text has to; error 1100 for what doesn't fit.
-  public void readFiles() {
-    files().forEach(use -> use.reading().run());
+  public void loadFiles() {
+    files().forEach(file -> file.loader().run());
   }
 
   /// The field whose values name analyzers; null when there is only one.
@@ -126,26 +128,26 @@ public final class FieldAnalyzer {
   /// The analyzer of a name or alias, the default one for others.
   public Analyzer named(String name) {
     Analyzer found = analyzers.get(aliases.getOrDefault(name, name));
-    return found == null ? byDefault() : found;
+    return found == null ? defaultAnalyzer() : found;
   }
 
-  public Analyzer byDefault() {
+  public Analyzer defaultAnalyzer() {
     return Objects.requireNonNull(analyzers.get(DEFAULT));
   }
 
-  /// One analyzer for each of `texts` texts, as `names` say: one for all or one each.
-  public List<Analyzer> forTexts(int texts, List<String> names) {
+  /// One analyzer for each of `textCount` texts, as `names` say: one for all or one each.
+  public List<Analyzer> forTexts(int textCount, List<String> names) {
     if (byField == null) {
-      return Collections.nCopies(texts, byDefault());
+      return Collections.nCopies(textCount, defaultAnalyzer());
     }
     if (names.isEmpty()) {
       throw DbException.of(
           ErrorCode.PARAMETER_MISSING, "analyzer names must be set for multi analyzer");
     }
     if (names.size() == 1) {
-      return Collections.nCopies(texts, named(names.getFirst()));
+      return Collections.nCopies(textCount, named(names.getFirst()));
     }
-    if (names.size() != texts) {
+    if (names.size() != textCount) {
       throw DbException.invalid(
           "multi analyzer input text and analyzer name must have same length");
     }

@@ -1,8 +1,8 @@
 package io.elanus.engine.text.analyzer;
 
 import io.elanus.base.error.DbException;
-import io.elanus.engine.text.morph.MorphFilter;
 import io.elanus.engine.text.morph.MorphTokenizer;
+import io.elanus.engine.text.morph.MorphemeFilter;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,11 +14,11 @@ import java.util.List;
 final class LinderaParams {
   private LinderaParams() {}
 
-  static Tokenizer tokenizer(Params params) {
+  static Tokenizer tokenizer(AnalyzerParams params) {
     if (!params.has("dict_kind")) {
       throw DbException.invalid("lindera tokenizer dict_kind must be set");
     }
-    String kind = params.text("dict_kind", "lindera tokenizer dict kind should be string");
+    String kind = params.string("dict_kind", "lindera tokenizer dict kind should be string");
     MorphTokenizer.Language language =
         switch (kind) {
           case "ipadic" -> MorphTokenizer.Language.JAPANESE;
@@ -27,13 +27,13 @@ final class LinderaParams {
               throw Tokenizers.unsupported("lindera dictionary " + kind);
           default -> throw DbException.invalid("unsupported lindera dict type: " + kind);
         };
-    List<MorphFilter> filters = new ArrayList<>();
+    List<MorphemeFilter> filters = new ArrayList<>();
     if (params.has("filter")) {
       if (!(params.get("filter") instanceof List<?> list)) {
         throw DbException.invalid("lindera filters should be array");
       }
       for (Object filter : list) {
-        if (!(filter instanceof Params object)) {
+        if (!(filter instanceof AnalyzerParams object)) {
           throw DbException.invalid("lindera tokenizer filter params must be object");
         }
         filters.add(filter(object));
@@ -42,23 +42,23 @@ final class LinderaParams {
     return new MorphTokenizer(language, filters);
   }
 
-  private static MorphFilter filter(Params params) {
-    String kind = params.text("kind", "lindera tokenizer filter must have kind");
+  private static MorphemeFilter filter(AnalyzerParams params) {
+    String kind = params.string("kind", "lindera tokenizer filter must have kind");
     return switch (kind) {
-      case "japanese_stop_tags", "korean_stop_tags" -> MorphFilter.tagged(tags(params), false);
-      case "japanese_keep_tags", "korean_keep_tags" -> MorphFilter.tagged(tags(params), true);
+      case "japanese_stop_tags", "korean_stop_tags" -> MorphemeFilter.tagged(tags(params), false);
+      case "japanese_keep_tags", "korean_keep_tags" -> MorphemeFilter.tagged(tags(params), true);
       case "japanese_compound_word" ->
-          MorphFilter.joined(
+          MorphemeFilter.joined(
               tags(params),
               params.has("new_tag")
-                  ? params.text(
+                  ? params.string(
                       "new_tag", "lindera japanese compound word filter new_tag must be string")
                   : "複合語");
       default -> throw DbException.invalid("unknown lindera filter type");
     };
   }
 
-  private static List<String> tags(Params params) {
-    return params.texts("tags", "lindera filter tags");
+  private static List<String> tags(AnalyzerParams params) {
+    return params.strings("tags", "lindera filter tags");
   }
 }

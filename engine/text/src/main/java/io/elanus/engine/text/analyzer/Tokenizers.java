@@ -5,9 +5,9 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.text.jieba.JiebaTokenizer;
 import io.elanus.engine.text.language.LanguageIdentifier;
 import io.elanus.engine.text.token.CharClasses;
+import io.elanus.engine.text.token.CharTokenizer;
 import io.elanus.engine.text.token.IcuTokenizer;
 import io.elanus.engine.text.token.LanguageTokenizer;
-import io.elanus.engine.text.token.RunTokenizer;
 import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -29,50 +29,51 @@ final class Tokenizers {
 
   private Tokenizers() {}
 
-  static Tokenizer of(@Nullable Object tokenizer, FileParams files) {
+  static Tokenizer of(@Nullable Object tokenizer, AnalyzerBuildContext context) {
     return switch (tokenizer) {
-      case String name -> of(name, null, files);
-      case Params params -> {
+      case String name -> of(name, null, context);
+      case AnalyzerParams params -> {
         if (!params.has("type")) {
           throw DbException.invalid("customized tokenizer must set type");
         }
-        yield of(params.text("type", "tokenizer type should be string"), params, files);
+        yield of(params.string("type", "tokenizer type should be string"), params, context);
       }
       case null, default -> throw DbException.invalid("tokenizer name should be string or dict");
     };
   }
 
-  private static Tokenizer of(String name, @Nullable Params params, FileParams files) {
+  private static Tokenizer of(
+      String name, @Nullable AnalyzerParams params, AnalyzerBuildContext context) {
     return switch (name) {
-      case "standard" -> RunTokenizer.STANDARD;
-      case "whitespace" -> RunTokenizer.WHITESPACE;
-      case "jieba" -> jieba(params == null ? Params.empty() : params, files);
+      case "standard" -> CharTokenizer.STANDARD;
+      case "whitespace" -> CharTokenizer.WHITESPACE;
+      case "jieba" -> jieba(params == null ? AnalyzerParams.empty() : params, context);
       case "icu" -> new IcuTokenizer();
-      case "lindera" -> LinderaParams.tokenizer(customized(params, "lindera"));
-      case "char_group" -> charGroup(customized(params, "char group"));
-      case "language_identifier" -> language(customized(params, "lang ident"), files);
+      case "lindera" -> LinderaParams.tokenizer(requireParams(params, "lindera"));
+      case "char_group" -> charGroup(requireParams(params, "char group"));
+      case "language_identifier" -> language(requireParams(params, "lang ident"), context);
       case "grpc" -> throw unsupported("tokenizer grpc");
       default -> throw DbException.invalid("unsupported tokenizer: " + name);
     };
   }
 
-  static DbException unsupported(String what) {
-    return DbException.of(ErrorCode.UNIMPLEMENTED, what + " is not supported yet");
+  static DbException unsupported(String label) {
+    return DbException.of(ErrorCode.UNIMPLEMENTED, label + " is not supported yet");
   }
 
-  private static Params customized(@Nullable Params params, String what) {
+  private static AnalyzerParams requireParams(@Nullable AnalyzerParams params, String label) {
     if (params == null) {
-      throw DbException.invalid(what + " tokenizer must be customized");
+      throw DbException.invalid(label + " tokenizer must be customized");
     }
     return params;
   }
 
-  private static Tokenizer jieba(Params params, FileParams files) {
+  private static Tokenizer jieba(AnalyzerParams params, AnalyzerBuildContext context) {
     boolean standard = false;
     List<String> words = new ArrayList<>();
-    List<String> given =
-        params.has("dict") ? params.texts("dict", "jieba tokenizer dict") : List.of("_default_");
-    for (String word : given) {
+    List<String> configured =
+        params.has("dict") ? params.strings("dict", "jieba tokenizer dict") : List.of("_default_");
+    for (String word : configured) {
       if (word.equals("_extend_default_")) {
         throw unsupported("jieba dictionary _extend_default_");
       } else if (word.equals("_default_")) {
@@ -88,7 +89,7 @@ final class Tokenizers {
     }
     boolean search =
         switch (params.has("mode")
-            ? params.text("mode", "jieba tokenizer mode must be string")
+            ? params.string("mode", "jieba tokenizer mode must be string")
             : "search") {
           case "search" -> true;
           case "exact" -> false;
@@ -98,22 +99,23 @@ final class Tokenizers {
     if (params.has("hmm") && !(params.get("hmm") instanceof Boolean)) {
       throw DbException.invalid("jieba tokenizer hmm must be boolean");
     }
-    boolean guessUnknown = !Boolean.FALSE.equals(params.get("hmm"));
+    boolean useHmm = !Boolean.FALSE.equals(params.get("hmm"));
     JiebaTokenizer tokenizer =
-        new JiebaTokenizer(new JiebaTokenizer.Dictionaries(standard, words), search, guessUnknown);
+        new JiebaTokenizer(new JiebaTokenizer.Dictionaries(standard, words), search, useHmm);
     return params.has("extra_dict_file")
-        ? files.tokenizer(params, "extra_dict_file", "jieba extra dict file", tokenizer::with)
+        ? context.tokenizer(
+            params, "extra_dict_file", "jieba extra dict file", tokenizer::withEntries)
         : tokenizer;
   }
 
-  private static Tokenizer charGroup(Params params) {
+  private static Tokenizer charGroup(AnalyzerParams params) {
     if (!params.has("delimiters")) {
       throw DbException.invalid("char group tokenizer delimiters can't be empty");
     }
     Set<Integer> characters = new HashSet<>();
     IntPredicate isDelimiter = characters::contains;
     for (String name :
-        new LinkedHashSet<>(params.texts("delimiters", "char group tokenizer delimiters"))) {
+        new LinkedHashSet<>(params.strings("delimiters", "char group tokenizer delimiters"))) {
       if (name.codePointCount(0, name.length()) == 1) {
         characters.add(name.codePointAt(0));
       } else {
@@ -124,15 +126,15 @@ final class Tokenizers {
         isDelimiter = isDelimiter.or(group);
       }
     }
-    return new RunTokenizer(isDelimiter.negate());
+    return new CharTokenizer(isDelimiter.negate());
   }
 
-  private static Tokenizer language(Params params, FileParams files) {
-    Params given = params.object("analyzers", "analyzers must be set");
+  private static Tokenizer language(AnalyzerParams params, AnalyzerBuildContext context) {
+    AnalyzerParams configured = params.object("analyzers", "analyzers must be set");
     Map<String, Tokenizer> analyzers = new TreeMap<>();
-    for (String name : given.values().keySet()) {
+    for (String name : configured.values().keySet()) {
       String message = "sub analyzer \"" + name + "\" params must be dict";
-      analyzers.put(name, Analyzers.of(given.object(name, message), files));
+      analyzers.put(name, Analyzers.of(configured.object(name, message), context));
     }
     if (!analyzers.containsKey(LanguageTokenizer.DEFAULT)) {
       throw DbException.invalid(
@@ -140,34 +142,34 @@ final class Tokenizers {
     }
     Map<String, String> names = new TreeMap<>();
     if (params.has("mapping")) {
-      Params mapping = params.object("mapping", "mapping must be dict");
+      AnalyzerParams mapping = params.object("mapping", "mapping must be dict");
       for (String language : mapping.values().keySet()) {
-        names.put(language, mapping.text(language, "mapping must be from string to string"));
+        names.put(language, mapping.string(language, "mapping must be from string to string"));
       }
     }
     return new LanguageTokenizer(identifier(params), analyzers, names);
   }
 
-  private static UnaryOperator<String> identifier(Params params) {
-    Object given = params.has("identifier") ? params.get("identifier") : "whatlang";
+  private static UnaryOperator<String> identifier(AnalyzerParams params) {
+    Object configured = params.has("identifier") ? params.get("identifier") : "whatlang";
     String name;
     double confidence = 0;
-    if (given instanceof Params object) {
-      name = object.text("type", "identifier type must be string");
+    if (configured instanceof AnalyzerParams object) {
+      name = object.string("type", "identifier type must be string");
       if (object.has("confidence")) {
         if (!(object.get("confidence") instanceof Number number)) {
           throw DbException.invalid("confidence must be float");
         }
         confidence = number.doubleValue();
       }
-    } else if (given instanceof String text) {
+    } else if (configured instanceof String text) {
       name = text;
     } else {
       throw DbException.invalid("identifier params must be string or dict");
     }
     return switch (name) {
-      case "whatlang" -> LanguageIdentifier.WHATLANG.above(confidence);
-      case "lingua" -> LanguageIdentifier.LINGUA.above(0);
+      case "whatlang" -> LanguageIdentifier.WHATLANG.withThreshold(confidence);
+      case "lingua" -> LanguageIdentifier.LINGUA.withThreshold(0);
       default -> throw DbException.invalid("unknown identifier name: " + name);
     };
   }

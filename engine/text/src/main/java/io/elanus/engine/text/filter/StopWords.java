@@ -34,7 +34,7 @@ public final class StopWords {
 
   /// English words, 33 of them.
   public static Set<String> english() {
-    return texts(EnglishAnalyzer.ENGLISH_STOP_WORDS_SET);
+    return toStrings(EnglishAnalyzer.ENGLISH_STOP_WORDS_SET);
   }
 
   /// The words with the names of lists (`_german_`) replaced by what is in these lists.
@@ -55,17 +55,17 @@ public final class StopWords {
 
   private static Set<String> snowball(String language) {
     try (InputStream in = SnowballFilter.class.getResourceAsStream(language + "_stop.txt")) {
-      return texts(WordlistLoader.getSnowballWordSet(in));
+      return toStrings(WordlistLoader.getSnowballWordSet(in));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static Set<String> texts(CharArraySet words) {
-    Set<String> texts = new TreeSet<>();
+  private static Set<String> toStrings(CharArraySet words) {
+    Set<String> strings = new TreeSet<>();
     for (Object word : words) {
-      texts.add(new String((char[]) word));
+      strings.add(new String((char[]) word));
     }
-    return texts;
+    return strings;
   }
 }

@@ -11,23 +11,23 @@ import java.util.function.UnaryOperator;
 @FunctionalInterface
 public interface TokenFilter {
   /// Where the tokens of one text go in; what is left of them goes to `next`.
-  Consumer<Token> before(Consumer<Token> next);
+  Consumer<Token> wrap(Consumer<Token> next);
 
   /// Returns whether one token can become many, or a much longer one.
   default boolean canExpand() {
     return false;
   }
 
-  static TokenFilter keeping(Predicate<String> kept) {
+  static TokenFilter filtering(Predicate<String> accept) {
     return next ->
         token -> {
-          if (kept.test(token.term())) {
+          if (accept.test(token.term())) {
             next.accept(token);
           }
         };
   }
 
-  static TokenFilter changing(UnaryOperator<String> change) {
-    return next -> token -> next.accept(token.withTerm(change.apply(token.term())));
+  static TokenFilter mapping(UnaryOperator<String> mapper) {
+    return next -> token -> next.accept(token.withTerm(mapper.apply(token.term())));
   }
 }

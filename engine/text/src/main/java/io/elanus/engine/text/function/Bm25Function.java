@@ -53,7 +53,7 @@ public final class Bm25Function extends TextFunction {
   }
 
   @Override
-  public Column queries(List<String> texts, String analyzerName) {
+  public Column encodeQueries(List<String> texts, String analyzerName) {
     TermCounter counter = new TermCounter();
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, texts.size());
     for (String text : texts) {

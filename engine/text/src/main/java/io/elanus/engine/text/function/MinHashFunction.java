@@ -26,34 +26,34 @@ public final class MinHashFunction extends TextFunction {
   MinHashFunction(FunctionSchema function, CollectionSchema schema) {
     super(function, schema);
     this.params = MinHashParams.read(function, output());
-    this.analyzer = FieldAnalyzer.of(input()).byDefault();
+    this.analyzer = FieldAnalyzer.of(input()).defaultAnalyzer();
     this.factors = new long[params.hashes()];
     this.offsets = new long[params.hashes()];
-    MersenneTwister numbers = new MersenneTwister(params.seed());
+    MersenneTwister random = new MersenneTwister(params.seed());
     for (int i = 0; i < factors.length; i++) {
-      factors[i] = Long.remainderUnsigned(numbers.next(), MinHasher.PRIME - 1) + 1;
-      offsets[i] = Long.remainderUnsigned(numbers.next(), MinHasher.PRIME);
+      factors[i] = Long.remainderUnsigned(random.next(), MinHasher.PRIME - 1) + 1;
+      offsets[i] = Long.remainderUnsigned(random.next(), MinHasher.PRIME);
     }
   }
 
   @Override
   public Column apply(ColumnBatch rows, int from, int to) {
     Column texts = Objects.requireNonNull(rows.column(input().id()));
-    MinHasher signer = new MinHasher(params, analyzer, factors, offsets);
+    MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), to - from);
     for (int row = from; row < to; row++) {
-      out.addBytes(signer.sign(texts.isNull(row) ? "" : texts.textAt(row)));
+      out.addBytes(hasher.signature(texts.isNull(row) ? "" : texts.textAt(row)));
     }
     return out.build();
   }
 
   /// The field has one analyzer, whatever `analyzerName` says.
   @Override
-  public Column queries(List<String> texts, String analyzerName) {
-    MinHasher signer = new MinHasher(params, analyzer, factors, offsets);
+  public Column encodeQueries(List<String> texts, String analyzerName) {
+    MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), texts.size());
     for (String text : texts) {
-      out.addBytes(signer.sign(text));
+      out.addBytes(hasher.signature(text));
     }
     return out.build();
   }

@@ -47,25 +47,25 @@ final class MinHasher {
   }
 
   /// The bytes of a BINARY_VECTOR, each number little-endian.
-  byte[] sign(String text) {
+  byte[] signature(String text) {
     int shingles = params.ofBytes() ? hashBytes(text) : hashTerms(text);
     ByteBuffer out = ByteBuffer.allocate(4 * factors.length).order(ByteOrder.LITTLE_ENDIAN);
     for (int i = 0; i < factors.length; i++) {
       cancellation.check();
-      out.putInt(least(factors[i], offsets[i], shingles));
+      out.putInt(minHash(factors[i], offsets[i], shingles));
     }
     return out.array();
   }
 
-  private int least(long factor, long offset, int shingles) {
-    long least = 0xFFFFFFFFL;
+  private int minHash(long factor, long offset, int shingles) {
+    long min = 0xFFFFFFFFL;
     for (int i = 0; i < shingles; i++) {
       long value = factor * hashes[i] + offset;
       value = (value & PRIME) + (value >>> 61);
       value = value >= PRIME ? value - PRIME : value;
-      least = Math.min(least, value & 0xFFFFFFFFL);
+      min = Math.min(min, value & 0xFFFFFFFFL);
     }
-    return (int) least;
+    return (int) min;
   }
 
   /// Hashes all runs of `shingle` bytes, or all bytes when there are fewer.

@@ -7,8 +7,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// Texts as sparse vectors: how often each term is there, under the term's number
-/// ([io.elanus.engine.text.analyzer.TermId]).
+/// Texts as sparse vectors: how often each term is there, under the term's number ([TermId]).
 ///
 /// Confined to the caller.
 final class TermCounter {

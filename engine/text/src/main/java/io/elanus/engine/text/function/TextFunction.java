@@ -47,5 +47,5 @@ public abstract sealed class TextFunction permits Bm25Function, MinHashFunction 
   public abstract Column apply(ColumnBatch rows, int from, int to);
 
   /// The vectors of queries, a row each; `analyzerName` chooses one of several analyzers.
-  public abstract Column queries(List<String> texts, String analyzerName);
+  public abstract Column encodeQueries(List<String> texts, String analyzerName);
 }

@@ -28,7 +28,7 @@ public final class TextFunctions {
   private final List<TextFunction> functions;
 
   /// The analyzers of text indexes that may reject a text.
-  private final Map<FieldId, Analyzer> expanding = new TreeMap<>();
+  private final Map<FieldId, Analyzer> expandingAnalyzers = new TreeMap<>();
 
   /// Of a checked schema.
   public TextFunctions(CollectionSchema schema) {
@@ -38,10 +38,10 @@ public final class TextFunctions {
             .<TextFunction>map(f -> function(f, schema))
             .toList();
     for (FieldSchema field : schema.fields()) {
-      if (field.type() == DataType.VARCHAR && FieldAnalyzer.isMatched(field)) {
-        Analyzer analyzer = FieldAnalyzer.of(field).byDefault();
+      if (field.type() == DataType.VARCHAR && FieldAnalyzer.isMatchEnabled(field)) {
+        Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
         if (analyzer.canExpand()) {
-          expanding.put(field.id(), analyzer);
+          expandingAnalyzers.put(field.id(), analyzer);
         }
       }
     }
@@ -57,7 +57,7 @@ public final class TextFunctions {
   }
 
   public boolean isEmpty() {
-    return functions.isEmpty() && expanding.isEmpty();
+    return functions.isEmpty() && expandingAnalyzers.isEmpty();
   }
 
   /// The function that fills a field; null when none does.
@@ -80,7 +80,7 @@ public final class TextFunctions {
   /// @param reserve receives the additional heap bytes needed after every few rows, and may throw
   ///   to stop the computation
   public ColumnBatch complete(ColumnBatch rows, LongConsumer reserve) {
-    expanding.forEach((field, analyzer) -> checkExpansion(rows.column(field), analyzer));
+    expandingAnalyzers.forEach((field, analyzer) -> checkExpansion(rows.column(field), analyzer));
     if (functions.isEmpty()) {
       return rows;
     }

@@ -156,15 +156,15 @@ final class Xxh3 {
     return mixed ^ mixed >>> 32;
   }
 
-  private static long secret(int at) {
-    return longAt(SECRET, at);
+  private static long secret(int offset) {
+    return longAt(SECRET, offset);
   }
 
-  private static long longAt(byte[] in, int at) {
-    return (long) LONGS.get(in, at);
+  private static long longAt(byte[] in, int offset) {
+    return (long) LONGS.get(in, offset);
   }
 
-  private static long intAt(byte[] in, int at) {
-    return (int) INTS.get(in, at) & 0xFFFFFFFFL;
+  private static long intAt(byte[] in, int offset) {
+    return (int) INTS.get(in, offset) & 0xFFFFFFFFL;
   }
 }

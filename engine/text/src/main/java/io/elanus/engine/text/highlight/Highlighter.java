@@ -12,14 +12,14 @@ import java.util.Set;
 /// 9). The n-th mark of a fragment gets the n-th tags, in turns.
 ///
 /// Immutable.
-public record Highlighter(List<String> before, List<String> after, Cut cut) {
-  /// How fragments are cut, in characters: each begins `lead` in front of its first mark, is `size`
-  /// long, or longer when a mark reaches over its end, and there are at most `count`.
-  public record Cut(int size, int lead, int count) {}
+public record Highlighter(List<String> preTags, List<String> postTags, FragmentOptions options) {
+  /// How fragments are cut, in characters: each begins `offset` in front of its first mark, is
+  /// `size` long, or longer when a mark reaches over its end, and there are at most `count`.
+  public record FragmentOptions(int size, int offset, int count) {}
 
   public Highlighter {
-    before = List.copyOf(before);
-    after = List.copyOf(after);
+    preTags = List.copyOf(preTags);
+    postTags = List.copyOf(postTags);
   }
 
   /// From one character to another, in code points.
@@ -27,26 +27,26 @@ public record Highlighter(List<String> before, List<String> after, Cut cut) {
 
   /// The fragments of a text, none when it has none of the terms.
   public List<String> fragments(String text, Analyzer analyzer, Set<String> terms) {
-    List<Span> marks = marks(text, analyzer, terms);
-    int[] characters = text.codePoints().toArray();
+    List<Span> matches = findMatches(text, analyzer, terms);
+    int[] codePoints = text.codePoints().toArray();
     List<String> fragments = new ArrayList<>();
     int first = 0;
-    while (first < marks.size() && fragments.size() < cut.count) {
-      int start = Math.max(0, marks.get(first).from - cut.lead);
-      int end = Math.min(characters.length, Math.max(marks.get(first).to, start + cut.size));
+    while (first < matches.size() && fragments.size() < options.count) {
+      int start = Math.max(0, matches.get(first).from - options.offset);
+      int end = Math.min(codePoints.length, Math.max(matches.get(first).to, start + options.size));
       int last = first + 1;
-      while (last < marks.size() && marks.get(last).from <= end) {
-        end = Math.max(end, marks.get(last).to);
+      while (last < matches.size() && matches.get(last).from <= end) {
+        end = Math.max(end, matches.get(last).to);
         last++;
       }
-      fragments.add(marked(characters, new Span(start, end), marks.subList(first, last)));
+      fragments.add(format(codePoints, new Span(start, end), matches.subList(first, last)));
       first = last;
     }
     return fragments;
   }
 
   /// Where the terms are; those that touch or overlap are one.
-  private static List<Span> marks(String text, Analyzer analyzer, Set<String> terms) {
+  private static List<Span> findMatches(String text, Analyzer analyzer, Set<String> terms) {
     List<Token> found = new ArrayList<>();
     analyzer.tokenize(
         text,
@@ -56,37 +56,38 @@ public record Highlighter(List<String> before, List<String> after, Cut cut) {
           }
         });
     found.sort(Comparator.comparingInt(Token::start).thenComparingInt(Token::end));
-    List<Span> marks = new ArrayList<>();
+    List<Span> matches = new ArrayList<>();
     for (Token token : found) {
       WorkScope.checkCancelled();
       int from = text.codePointCount(0, token.start());
       int to = text.codePointCount(0, token.end());
-      if (!marks.isEmpty() && from <= marks.getLast().to) {
-        Span joined = marks.removeLast();
-        marks.add(new Span(joined.from, Math.max(joined.to, to)));
+      if (!matches.isEmpty() && from <= matches.getLast().to) {
+        Span joined = matches.removeLast();
+        matches.add(new Span(joined.from, Math.max(joined.to, to)));
       } else {
-        marks.add(new Span(from, to));
+        matches.add(new Span(from, to));
       }
     }
-    return marks;
+    return matches;
   }
 
-  private String marked(int[] characters, Span fragment, List<Span> marks) {
+  private String format(int[] codePoints, Span fragment, List<Span> matches) {
     long length = (long) fragment.to - fragment.from;
-    for (int i = 0; i < marks.size(); i++) {
-      length += before.get(i % before.size()).length() + after.get(i % after.size()).length();
+    for (int i = 0; i < matches.size(); i++) {
+      length +=
+          preTags.get(i % preTags.size()).length() + postTags.get(i % postTags.size()).length();
     }
     WorkScope.reserve(48 + 4 * length); // The builder and the string, in UTF-16.
     StringBuilder out = new StringBuilder();
-    int at = fragment.from;
-    for (int i = 0; i < marks.size(); i++) {
-      Span mark = marks.get(i);
-      out.append(new String(characters, at, mark.from - at));
-      out.append(before.get(i % before.size()));
-      out.append(new String(characters, mark.from, mark.to - mark.from));
-      out.append(after.get(i % after.size()));
-      at = mark.to;
+    int cursor = fragment.from;
+    for (int i = 0; i < matches.size(); i++) {
+      Span match = matches.get(i);
+      out.append(new String(codePoints, cursor, match.from - cursor));
+      out.append(preTags.get(i % preTags.size()));
+      out.append(new String(codePoints, match.from, match.to - match.from));
+      out.append(postTags.get(i % postTags.size()));
+      cursor = match.to;
     }
-    return out.append(new String(characters, at, fragment.to - at)).toString();
+    return out.append(new String(codePoints, cursor, fragment.to - cursor)).toString();
   }
 }

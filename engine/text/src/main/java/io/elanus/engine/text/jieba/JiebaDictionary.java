@@ -31,7 +31,7 @@ final class JiebaDictionary {
 
     private static JiebaDictionary load() {
       JiebaDictionary words = new JiebaDictionary(null, MAX_STANDARD_ENTRIES);
-      Resources.lines(
+      JiebaResources.forEachLine(
           "/dict.txt",
           line -> {
             int end = line.indexOf(' ');
@@ -54,30 +54,30 @@ final class JiebaDictionary {
   }
 
   /// This dictionary and more words, each frequent enough to be found in a text.
-  JiebaDictionary with(List<String> words) {
+  JiebaDictionary withWords(List<String> words) {
     int characters = 0;
     for (String word : words) {
       characters += word.length();
     }
-    JiebaDictionary more = new JiebaDictionary(this, 2 * characters);
+    JiebaDictionary extended = new JiebaDictionary(this, 2 * characters);
     for (String word : words) {
       int[] text = word.codePoints().toArray();
-      more.add(text, more.frequencyToBeFound(text));
+      extended.add(text, extended.suggestFrequency(text));
     }
-    return more;
+    return extended;
   }
 
   /// The same with frequencies, where lines have them behind their words.
   JiebaDictionary withEntries(List<String> lines) {
-    JiebaDictionary more = new JiebaDictionary(this, 8 * lines.size());
+    JiebaDictionary extended = new JiebaDictionary(this, 8 * lines.size());
     for (String line : lines) {
       String[] entry = line.strip().split("\\s+", 3);
       int[] word = entry[0].codePoints().toArray();
       if (word.length > 0) {
-        more.add(word, entry.length == 1 ? frequencyToBeFound(word) : frequency(entry[1], line));
+        extended.add(word, entry.length == 1 ? suggestFrequency(word) : frequency(entry[1], line));
       }
     }
-    return more;
+    return extended;
   }
 
   private static int frequency(String text, String line) {
@@ -90,11 +90,11 @@ final class JiebaDictionary {
     }
   }
 
-  private int frequencyToBeFound(int[] word) {
+  private int suggestFrequency(int[] word) {
     double logTotal = Math.log((double) total);
     double log = 0;
     int from = 0;
-    for (int to : new JiebaWords(this, null).ends(word)) {
+    for (int to : new DictionarySegmenter(this, null).wordEnds(word)) {
       log += Math.log(Math.max(1, frequency(word, from, to))) - logTotal;
       from = to;
     }
@@ -104,7 +104,7 @@ final class JiebaDictionary {
   private void add(int[] word, int frequency) {
     long hash = 0;
     for (int i = 0; i < word.length; i++) {
-      hash = next(hash, word[i]);
+      hash = extendHash(hash, word[i]);
       int slot = slot(hash);
       if (hashes[slot] == 0) {
         slot = insert(hash);
@@ -136,7 +136,7 @@ final class JiebaDictionary {
   }
 
   /// The hash of a word from that of the word without its last character; never 0.
-  static long next(long hash, int character) {
+  static long extendHash(long hash, int character) {
     long z = (hash + character + 1) * 0x9e3779b97f4a7c15L;
     z = (z ^ (z >>> 32)) * 0xbf58476d1ce4e5b9L;
     z ^= z >>> 29;
@@ -162,7 +162,7 @@ final class JiebaDictionary {
   int frequency(int[] text, int from, int to) {
     long hash = 0;
     for (int i = from; i < to; i++) {
-      hash = next(hash, text[i]);
+      hash = extendHash(hash, text[i]);
     }
     return frequency(hash);
   }

@@ -11,54 +11,54 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: immutable but for what the first text loads.
 public final class JiebaTokenizer implements Tokenizer {
   private final Dictionaries dictionaries;
-  private final boolean shortWordsToo;
-  private final boolean guessUnknown;
+  private final boolean searchMode;
+  private final boolean useHmm;
   private volatile @Nullable Loaded loaded;
 
   /// Which words are known: the standard dictionary's or not, and the user's own.
-  public record Dictionaries(boolean standard, List<String> own) {
+  public record Dictionaries(boolean standard, List<String> userWords) {
     public static final Dictionaries STANDARD = new Dictionaries(true, List.of());
 
     public Dictionaries {
-      own = List.copyOf(own);
+      userWords = List.copyOf(userWords);
     }
 
     private JiebaDictionary load() {
       JiebaDictionary base = standard ? JiebaDictionary.standard() : JiebaDictionary.empty();
-      return own.isEmpty() ? base : base.with(own);
+      return userWords.isEmpty() ? base : base.withWords(userWords);
     }
   }
 
-  private record Loaded(JiebaDictionary dictionary, JiebaWords words) {}
+  private record Loaded(JiebaDictionary dictionary, DictionarySegmenter segmenter) {}
 
-  /// `shortWordsToo` (mode `search`) gives the words of two and three characters inside of longer
-  /// ones as well; `guessUnknown` joins characters to words that the dictionary doesn't have.
-  public JiebaTokenizer(Dictionaries dictionaries, boolean shortWordsToo, boolean guessUnknown) {
+  /// `searchMode` (mode `search`) gives the words of two and three characters inside of longer ones
+  /// as well; `useHmm` joins characters to words that the dictionary doesn't have.
+  public JiebaTokenizer(Dictionaries dictionaries, boolean searchMode, boolean useHmm) {
     this.dictionaries = dictionaries;
-    this.shortWordsToo = shortWordsToo;
-    this.guessUnknown = guessUnknown;
+    this.searchMode = searchMode;
+    this.useHmm = useHmm;
   }
 
   /// A tokenizer that knows the words of a dictionary file too. Each line has a word and, if it is
   /// known, how frequent that is; the rest of the line means nothing.
-  public JiebaTokenizer with(List<String> lines) {
-    JiebaTokenizer more = new JiebaTokenizer(dictionaries, shortWordsToo, guessUnknown);
-    more.loaded = load(loaded().dictionary().withEntries(lines));
-    return more;
+  public JiebaTokenizer withEntries(List<String> lines) {
+    JiebaTokenizer extended = new JiebaTokenizer(dictionaries, searchMode, useHmm);
+    extended.loaded = load(loaded().dictionary().withEntries(lines));
+    return extended;
   }
 
   private Loaded loaded() {
-    Loaded known = loaded;
-    if (known == null) {
-      known = load(dictionaries.load());
-      loaded = known;
+    Loaded current = loaded;
+    if (current == null) {
+      current = load(dictionaries.load());
+      loaded = current;
     }
-    return known;
+    return current;
   }
 
   private Loaded load(JiebaDictionary dictionary) {
     return new Loaded(
-        dictionary, new JiebaWords(dictionary, guessUnknown ? UnknownWords.model() : null));
+        dictionary, new DictionarySegmenter(dictionary, useHmm ? HmmSegmenter.model() : null));
   }
 
   @Override
@@ -70,11 +70,11 @@ public final class JiebaTokenizer implements Tokenizer {
     }
     JiebaDictionary dictionary = loaded().dictionary();
     int from = 0;
-    for (int to : loaded().words().ends(characters)) {
-      for (int length = 2; shortWordsToo && length <= 3 && length < to - from; length++) {
-        for (int at = from; at + length <= to; at++) {
-          if (dictionary.frequency(characters, at, at + length) > 0) {
-            out.accept(token(text, offsets, at, at + length));
+    for (int to : loaded().segmenter().wordEnds(characters)) {
+      for (int length = 2; searchMode && length <= 3 && length < to - from; length++) {
+        for (int offset = from; offset + length <= to; offset++) {
+          if (dictionary.frequency(characters, offset, offset + length) > 0) {
+            out.accept(token(text, offsets, offset, offset + length));
           }
         }
       }

@@ -21,50 +21,52 @@ public enum LanguageIdentifier {
   /// What is looked at of a long text.
   private static final int MAX_CHARS = 2000;
 
-  private final String chinese;
+  private final String chineseName;
 
-  LanguageIdentifier(String chinese) {
-    this.chinese = chinese;
+  LanguageIdentifier(String chineseName) {
+    this.chineseName = chineseName;
   }
 
   private static final class Latin {
-    static final ScriptLanguages LANGUAGES =
+    static final NGramLanguageClassifier LANGUAGES =
         load("af ca cs da de en es et fi fr hr hu id it lt lv nl no pl pt ro sk sl sv tl tr vi");
   }
 
-  private static final class Others {
-    static final ScriptLanguages CYRILLIC = load("be bg mk ru sr uk");
-    static final ScriptLanguages ARABIC = load("ar fa ur");
-    static final ScriptLanguages DEVANAGARI = load("hi mr ne");
-    static final ScriptLanguages HEBREW = load("he yi");
+  private static final class NonLatin {
+    static final NGramLanguageClassifier CYRILLIC = load("be bg mk ru sr uk");
+    static final NGramLanguageClassifier ARABIC = load("ar fa ur");
+    static final NGramLanguageClassifier DEVANAGARI = load("hi mr ne");
+    static final NGramLanguageClassifier HEBREW = load("he yi");
   }
 
-  private static ScriptLanguages load(String languages) {
-    return new ScriptLanguages(List.of(languages.split(" ", -1)));
+  private static NGramLanguageClassifier load(String languages) {
+    return new NGramLanguageClassifier(List.of(languages.split(" ", -1)));
   }
 
   /// Names languages that are likelier than `confidence`, 0 to 1.
-  public UnaryOperator<String> above(double confidence) {
+  public UnaryOperator<String> withThreshold(double confidence) {
     return text -> {
       String head = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) : text;
       UnicodeScript script = mainScript(head);
       if (script == null) {
         return LanguageTokenizer.DEFAULT;
       }
-      ScriptLanguages languages =
+      NGramLanguageClassifier languages =
           switch (script) {
             case LATIN -> Latin.LANGUAGES;
-            case CYRILLIC -> Others.CYRILLIC;
-            case ARABIC -> Others.ARABIC;
-            case DEVANAGARI -> Others.DEVANAGARI;
-            case HEBREW -> Others.HEBREW;
+            case CYRILLIC -> NonLatin.CYRILLIC;
+            case ARABIC -> NonLatin.ARABIC;
+            case DEVANAGARI -> NonLatin.DEVANAGARI;
+            case HEBREW -> NonLatin.HEBREW;
             default -> null;
           };
       if (languages == null) {
         return confidence < 1 ? onlyLanguageOf(script) : LanguageTokenizer.DEFAULT;
       }
-      ScriptLanguages.Guess guess = languages.guess(head);
-      return guess.probability() > confidence ? name(guess.language()) : LanguageTokenizer.DEFAULT;
+      NGramLanguageClassifier.Prediction prediction = languages.classify(head);
+      return prediction.probability() > confidence
+          ? name(prediction.language())
+          : LanguageTokenizer.DEFAULT;
     };
   }
 
@@ -87,10 +89,10 @@ public enum LanguageIdentifier {
       letters.merge(UnicodeScript.HIRAGANA, han, Integer::sum);
     }
     UnicodeScript main = null;
-    int most = 0;
+    int max = 0;
     for (Map.Entry<UnicodeScript, Integer> entry : letters.entrySet()) {
-      if (entry.getValue() > most) {
-        most = entry.getValue();
+      if (entry.getValue() > max) {
+        max = entry.getValue();
         main = entry.getKey();
       }
     }
@@ -99,7 +101,7 @@ public enum LanguageIdentifier {
 
   private String onlyLanguageOf(UnicodeScript script) {
     return switch (script) {
-      case HAN -> chinese;
+      case HAN -> chineseName;
       case HIRAGANA -> "Japanese";
       case HANGUL -> "Korean";
       case ETHIOPIC -> "Amharic";

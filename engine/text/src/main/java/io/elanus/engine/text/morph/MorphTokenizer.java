@@ -32,9 +32,9 @@ public final class MorphTokenizer implements Tokenizer {
   private static final long WORD_BYTES = 176;
 
   private final Language language;
-  private final List<MorphFilter> filters;
+  private final List<MorphemeFilter> filters;
 
-  public MorphTokenizer(Language language, List<MorphFilter> filters) {
+  public MorphTokenizer(Language language, List<MorphemeFilter> filters) {
     this.language = language;
     this.filters = List.copyOf(filters);
   }
@@ -43,7 +43,7 @@ public final class MorphTokenizer implements Tokenizer {
   public void tokenize(String text, Consumer<Token> out) {
     List<Morpheme> words = words(text);
     long reservedBytes = WORD_BYTES * words.size();
-    for (MorphFilter filter : filters) {
+    for (MorphemeFilter filter : filters) {
       WorkScope.checkCancelled();
       words = filter.apply(words);
     }

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /// A regular expression in RE2 syntax whose compiled size is bounded and whose matching can be
-/// cancelled through the current [io.elanus.base.work.WorkScope].
+/// cancelled through the current [WorkScope].
 ///
 /// Immutable.
 ///
@@ -21,7 +21,7 @@ public record Regex(Pattern pattern, long sizeBytes) {
   /// @param flags those of [Pattern], except `CASE_INSENSITIVE`
   /// @throws com.google.re2j.PatternSyntaxException if the expression is malformed or too large
   public static Regex compile(String expression, int flags) {
-    long sizeBytes = ProgramSize.estimateBytes(expression);
+    long sizeBytes = RegexSizeEstimator.estimateBytes(expression);
     WorkScope.reserve(sizeBytes);
     return new Regex(Pattern.compile(expression, flags), sizeBytes);
   }

@@ -10,10 +10,10 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /// The terms of the rows of one block, as they are kept and stored: the places of term `i` are the
-/// bytes `starts[i] .. starts[i + 1]` of `places`, written by [PositionPostings]. Terms rise.
+/// bytes `starts[i] .. starts[i + 1]` of `postings`, written by [PositionPostings]. Terms rise.
 ///
 /// Immutable; the segments hold little-endian numbers, on or off the heap.
-public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegment places) {
+public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegment postings) {
   /// What terms and places are made of: with another number they have to be made anew. To be raised
   /// when an analyzer cuts texts in another way than before.
   public static final int VERSION = 1;
@@ -29,12 +29,12 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
   }
 
   long sizeBytes() {
-    return terms.byteSize() + starts.byteSize() + places.byteSize();
+    return terms.byteSize() + starts.byteSize() + postings.byteSize();
   }
 
   private PositionPostings.Reader read(int index) {
     return new PositionPostings.Reader(
-        places, starts.getAtIndex(INT, index), starts.getAtIndex(INT, index + 1L));
+        postings, starts.getAtIndex(INT, index), starts.getAtIndex(INT, index + 1L));
   }
 
   PositionPostings.@Nullable Reader find(long term) {
@@ -60,7 +60,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     Builder out =
         new Builder(
             runs.stream().mapToLong(PackedTerms::count).sum(),
-            runs.stream().mapToLong(run -> run.places.byteSize()).sum(),
+            runs.stream().mapToLong(run -> run.postings.byteSize()).sum(),
             allocator);
     PriorityQueue<Head> heads =
         new PriorityQueue<>(Comparator.comparingLong(Head::term).thenComparingInt(Head::run));
@@ -89,32 +89,32 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
 
   /// Takes terms in ascending order, each after its places.
   static final class Builder {
-    private final PackedTerms room;
+    private final PackedTerms buffers;
     private int count;
-    private int placeBytes;
+    private int postingBytes;
 
-    Builder(long maxTerms, long maxPlaceBytes, SegmentAllocator allocator) {
-      room =
+    Builder(long maxTerms, long maxPostingBytes, SegmentAllocator allocator) {
+      buffers =
           new PackedTerms(
               allocator.allocate(LONG, maxTerms),
               allocator.allocate(INT, maxTerms + 1),
-              allocator.allocate(maxPlaceBytes));
+              allocator.allocate(maxPostingBytes));
     }
 
     void drain(PositionPostings source) {
-      placeBytes += source.drainTo(room.places, placeBytes);
+      postingBytes += source.drainTo(buffers.postings, postingBytes);
     }
 
     void endTerm(long term) {
-      room.terms.setAtIndex(LONG, count++, term);
-      room.starts.setAtIndex(INT, count, placeBytes);
+      buffers.terms.setAtIndex(LONG, count++, term);
+      buffers.starts.setAtIndex(INT, count, postingBytes);
     }
 
     PackedTerms build() {
       return new PackedTerms(
-          room.terms.asSlice(0, 8L * count),
-          room.starts.asSlice(0, 4L * (count + 1)),
-          room.places.asSlice(0, placeBytes));
+          buffers.terms.asSlice(0, 8L * count),
+          buffers.starts.asSlice(0, 4L * (count + 1)),
+          buffers.postings.asSlice(0, postingBytes));
     }
   }
 }

@@ -17,17 +17,17 @@ final class PositionPostings {
 
   void add(int row, int position) {
     if (row != lastRow || lastPosition < 0) {
-      write(2L * (row - lastRow) + 1);
-      write(position);
+      writeVarint(2L * (row - lastRow) + 1);
+      writeVarint(position);
     } else {
       int delta = position - lastPosition;
-      write(2L * ((delta << 1) ^ (delta >> 31)));
+      writeVarint(2L * ((delta << 1) ^ (delta >> 31)));
     }
     lastRow = row;
     lastPosition = position;
   }
 
-  private void write(long value) {
+  private void writeVarint(long value) {
     if (length + 6 > bytes.length) {
       bytes = Arrays.copyOf(bytes, 2 * bytes.length);
     }
@@ -44,9 +44,9 @@ final class PositionPostings {
   }
 
   /// Moves the bytes written so far to `out` and returns their count. Later places continue them.
-  int drainTo(MemorySegment out, int at) {
+  int drainTo(MemorySegment out, int offset) {
     int count = length;
-    MemorySegment.copy(bytes, 0, out, ValueLayout.JAVA_BYTE, at, count);
+    MemorySegment.copy(bytes, 0, out, ValueLayout.JAVA_BYTE, offset, count);
     length = 0;
     return count;
   }
@@ -59,25 +59,25 @@ final class PositionPostings {
   static final class Reader {
     private final MemorySegment bytes;
     private final int end;
-    private int at;
+    private int offset;
     private int row;
     private int position;
 
     Reader(MemorySegment bytes, int from, int end) {
       this.bytes = bytes;
-      this.at = from;
+      this.offset = from;
       this.end = end;
     }
 
     /// Moves to the next place; false behind the last.
     boolean next() {
-      if (at == end) {
+      if (offset == end) {
         return false;
       }
-      long code = number();
+      long code = readVarint();
       if ((code & 1) != 0) {
         row += (int) (code >>> 1);
-        position = (int) number();
+        position = (int) readVarint();
       } else {
         int delta = (int) (code >>> 1);
         position += (delta >>> 1) ^ -(delta & 1);
@@ -85,12 +85,12 @@ final class PositionPostings {
       return true;
     }
 
-    private long number() {
+    private long readVarint() {
       long value = 0;
       int shift = 0;
       byte next;
       do {
-        next = bytes.get(ValueLayout.JAVA_BYTE, at++);
+        next = bytes.get(ValueLayout.JAVA_BYTE, offset++);
         value |= (next & 127L) << shift;
         shift += 7;
       } while (next < 0);

@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
 final class TermBlock {
   static final int ROWS = 4096;
 
-  private static final int MAX_OPEN_BYTES = 2 << 20;
+  private static final int MAX_BUFFERED_BYTES = 2 << 20;
   private static final int MAX_IDLE_BYTES = 64 << 10;
   private static final int TERM_BYTES = 110;
-  private static final int PLACE_BYTES = 4;
+  private static final int POSITION_BYTES = 4;
 
   private final SegmentAllocator allocator;
   private final List<PackedTerms> runs = new ArrayList<>();
-  private Map<Long, PositionPostings> open = new HashMap<>();
-  private long openPlaces;
+  private Map<Long, PositionPostings> buffer = new HashMap<>();
+  private long bufferedPositions;
 
   /// Finds the places of a term in some of the rows.
-  private interface Lookup {
+  private interface TermDictionary {
     PositionPostings.@Nullable Reader find(long term);
   }
 
@@ -44,49 +44,50 @@ final class TermBlock {
   }
 
   void add(int row, String text, Analyzer analyzer) {
-    if (openBytes() > MAX_OPEN_BYTES) {
-      endRun();
+    if (bufferedBytes() > MAX_BUFFERED_BYTES) {
+      flushRun();
     }
     analyzer.tokenizeStored(
         text,
         token -> {
-          open.computeIfAbsent(TermQuery.hash(token.term()), t -> new PositionPostings())
+          buffer
+              .computeIfAbsent(TermQuery.hash(token.term()), t -> new PositionPostings())
               .add(row, token.position());
-          openPlaces++;
+          bufferedPositions++;
         });
   }
 
   /// Returns the approximate heap size of the rows that are not in a run.
-  long openBytes() {
-    return (long) TERM_BYTES * open.size() + PLACE_BYTES * openPlaces;
+  long bufferedBytes() {
+    return (long) TERM_BYTES * buffer.size() + POSITION_BYTES * bufferedPositions;
   }
 
   /// Keeps little on the heap until more rows come.
   void trim() {
-    if (openBytes() > MAX_IDLE_BYTES) {
-      endRun();
+    if (bufferedBytes() > MAX_IDLE_BYTES) {
+      flushRun();
     }
   }
 
-  private void endRun() {
+  private void flushRun() {
     PackedTerms.Builder run =
         new PackedTerms.Builder(
-            open.size(),
-            open.values().stream().mapToLong(PositionPostings::length).sum(),
+            buffer.size(),
+            buffer.values().stream().mapToLong(PositionPostings::length).sum(),
             allocator);
-    for (long term : open.keySet().stream().mapToLong(Long::longValue).sorted().toArray()) {
-      run.drain(Objects.requireNonNull(open.get(term)));
+    for (long term : buffer.keySet().stream().mapToLong(Long::longValue).sorted().toArray()) {
+      run.drain(Objects.requireNonNull(buffer.get(term)));
       run.endTerm(term);
     }
     runs.add(run.build());
-    open = new HashMap<>();
-    openPlaces = 0;
+    buffer = new HashMap<>();
+    bufferedPositions = 0;
   }
 
   /// Merges all rows into one run and returns it. The block takes no more rows.
   PackedTerms pack() {
-    if (!open.isEmpty()) {
-      endRun();
+    if (!buffer.isEmpty()) {
+      flushRun();
     }
     PackedTerms packed = runs.size() == 1 ? runs.getFirst() : PackedTerms.merge(runs, allocator);
     runs.clear();
@@ -95,12 +96,12 @@ final class TermBlock {
   }
 
   long sizeBytes() {
-    return openBytes() + runs.stream().mapToLong(PackedTerms::sizeBytes).sum();
+    return bufferedBytes() + runs.stream().mapToLong(PackedTerms::sizeBytes).sum();
   }
 
-  private PositionPostings.@Nullable Reader findOpen(long term) {
-    PositionPostings places = open.get(term);
-    return places == null ? null : places.read();
+  private PositionPostings.@Nullable Reader findBuffered(long term) {
+    PositionPostings postings = buffer.get(term);
+    return postings == null ? null : postings.read();
   }
 
   /// Sets the bits of the rows that match.
@@ -108,26 +109,26 @@ final class TermBlock {
     for (PackedTerms run : runs) {
       match(run::find, query, out);
     }
-    if (!open.isEmpty()) {
-      match(this::findOpen, query, out);
+    if (!buffer.isEmpty()) {
+      match(this::findBuffered, query, out);
     }
   }
 
-  private static void match(Lookup rows, TermQuery query, long[] out) {
+  private static void match(TermDictionary dictionary, TermQuery query, long[] out) {
     switch (query) {
-      case TermQuery.Some some -> matchSome(rows, some, out);
-      case TermQuery.Phrase phrase -> matchPhrase(rows, phrase, out);
+      case TermQuery.AtLeast atLeast -> matchAtLeast(dictionary, atLeast, out);
+      case TermQuery.Phrase phrase -> matchPhrase(dictionary, phrase, out);
     }
   }
 
-  private static void matchSome(Lookup rows, TermQuery.Some query, long[] out) {
-    short[] found = query.minimum() > 1 ? new short[ROWS] : null;
+  private static void matchAtLeast(TermDictionary dictionary, TermQuery.AtLeast query, long[] out) {
+    short[] matchCounts = query.minimum() > 1 ? new short[ROWS] : null;
     for (long term : query.terms()) {
-      PositionPostings.Reader places = rows.find(term);
+      PositionPostings.Reader postings = dictionary.find(term);
       int last = -1;
-      while (places != null && places.next()) {
-        int row = places.row();
-        if (row != last && (found == null || ++found[row] == query.minimum())) {
+      while (postings != null && postings.next()) {
+        int row = postings.row();
+        if (row != last && (matchCounts == null || ++matchCounts[row] == query.minimum())) {
           out[row >> 6] |= 1L << row;
         }
         last = row;
@@ -135,27 +136,27 @@ final class TermBlock {
     }
   }
 
-  private static void matchPhrase(Lookup rows, TermQuery.Phrase query, long[] out) {
+  private static void matchPhrase(TermDictionary dictionary, TermQuery.Phrase query, long[] out) {
     int n = query.terms().length;
     if (n == 0) {
       return;
     }
-    Starts[] all = new Starts[n];
+    PhrasePositions[] phraseTerms = new PhrasePositions[n];
     for (int i = 0; i < n; i++) {
-      PositionPostings.Reader places = rows.find(query.terms()[i]);
-      if (places == null) {
+      PositionPostings.Reader postings = dictionary.find(query.terms()[i]);
+      if (postings == null) {
         return;
       }
-      all[i] = new Starts(places, query.offsets()[i]);
+      phraseTerms[i] = new PhrasePositions(postings, query.offsets()[i]);
     }
     int row = 0;
     while (row < ROWS) {
-      int wanted = row;
-      for (Starts of : all) {
-        row = Math.max(row, of.moveTo(wanted));
+      int target = row;
+      for (PhrasePositions positions : phraseTerms) {
+        row = Math.max(row, positions.advance(target));
       }
-      if (row == wanted) {
-        if (row < ROWS && isNear(all, query.slop())) {
+      if (row == target) {
+        if (row < ROWS && isWithinSlop(phraseTerms, query.slop())) {
           out[row >> 6] |= 1L << row;
         }
         row++;
@@ -165,54 +166,57 @@ final class TermBlock {
 
   /// Whether some choice of one start of each term has them within `slop`: the smallest start moves
   /// on until they have, or there is none left.
-  private static boolean isNear(Starts[] all, long slop) {
-    int[] at = new int[all.length];
+  private static boolean isWithinSlop(PhrasePositions[] phraseTerms, long slop) {
+    int[] cursors = new int[phraseTerms.length];
     while (true) {
       int first = 0;
-      int most = Integer.MIN_VALUE;
-      for (int i = 0; i < all.length; i++) {
-        most = Math.max(most, all[i].starts[at[i]]);
-        first = all[i].starts[at[i]] < all[first].starts[at[first]] ? i : first;
+      int max = Integer.MIN_VALUE;
+      for (int i = 0; i < phraseTerms.length; i++) {
+        max = Math.max(max, phraseTerms[i].starts[cursors[i]]);
+        first =
+            phraseTerms[i].starts[cursors[i]] < phraseTerms[first].starts[cursors[first]]
+                ? i
+                : first;
       }
-      if ((long) most - all[first].starts[at[first]] <= slop) {
+      if ((long) max - phraseTerms[first].starts[cursors[first]] <= slop) {
         return true;
       }
-      if (++at[first] == all[first].count) {
+      if (++cursors[first] == phraseTerms[first].count) {
         return false;
       }
     }
   }
 
   /// Where a phrase would start in one row if a term of it stood where it does, ascending.
-  private static final class Starts {
-    private final PositionPostings.Reader places;
+  private static final class PhrasePositions {
+    private final PositionPostings.Reader postings;
     private final int offset;
-    private boolean more;
+    private boolean hasNext;
     private int row = -1;
     private int[] starts = new int[4];
     private int count;
 
-    Starts(PositionPostings.Reader places, int offset) {
-      this.places = places;
+    PhrasePositions(PositionPostings.Reader postings, int offset) {
+      this.postings = postings;
       this.offset = offset;
-      this.more = places.next();
+      this.hasNext = postings.next();
     }
 
-    /// Reads the first row from `wanted` on that has the term; answers it, [#ROWS] when none has.
-    int moveTo(int wanted) {
-      while (row < wanted) {
-        if (!more) {
+    /// Reads the first row from `target` on that has the term; answers it, [#ROWS] when none has.
+    int advance(int target) {
+      while (row < target) {
+        if (!hasNext) {
           row = ROWS;
           return row;
         }
-        row = places.row();
+        row = postings.row();
         count = 0;
-        while (more && places.row() == row) {
+        while (hasNext && postings.row() == row) {
           if (count == starts.length) {
             starts = Arrays.copyOf(starts, 2 * count);
           }
-          starts[count++] = places.position() - offset;
-          more = places.next();
+          starts[count++] = postings.position() - offset;
+          hasNext = postings.next();
         }
         Arrays.sort(starts, 0, count);
       }

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 public final class TermIndex {
   public static final int BLOCK_ROWS = TermBlock.ROWS;
 
-  private static final int MATCH_ONCE_BYTES = 1 << 20;
+  private static final int MAX_UNINDEXED_BUFFER_BYTES = 1 << 20;
 
   private final SegmentAllocator allocator;
   private final int capacity;
-  private final AtomicReferenceArray<@Nullable Part> parts;
+  private final AtomicReferenceArray<@Nullable LazyBlock> blocks;
   private final @Nullable IntFunction<PackedTerms> stored;
 
   /// An index for a column of up to `capacity` rows.
@@ -41,7 +41,7 @@ public final class TermIndex {
     this.allocator = allocator;
     this.capacity = capacity;
     this.stored = stored;
-    this.parts = new AtomicReferenceArray<>((capacity + BLOCK_ROWS - 1) / BLOCK_ROWS);
+    this.blocks = new AtomicReferenceArray<>((capacity + BLOCK_ROWS - 1) / BLOCK_ROWS);
   }
 
   /// Returns an index of up to `capacity` rows that keeps its terms in the zeroed memory of
@@ -50,7 +50,7 @@ public final class TermIndex {
     return new TermIndex(capacity, null, allocator);
   }
 
-  private static final class Part {
+  private static final class LazyBlock {
     private final TermBlock block;
     private final int firstRow;
     private final int capacity;
@@ -58,13 +58,13 @@ public final class TermIndex {
     private volatile boolean full;
     private volatile long sizeBytes;
 
-    Part(int firstRow, int capacity, SegmentAllocator allocator) {
+    LazyBlock(int firstRow, int capacity, SegmentAllocator allocator) {
       this.block = new TermBlock(allocator);
       this.firstRow = firstRow;
       this.capacity = capacity;
     }
 
-    Part(int firstRow, int capacity, PackedTerms stored) {
+    LazyBlock(int firstRow, int capacity, PackedTerms stored) {
       this.block = new TermBlock(stored);
       this.firstRow = firstRow;
       this.capacity = capacity;
@@ -105,37 +105,39 @@ public final class TermIndex {
   /// `from` is a multiple of [#BLOCK_ROWS] and `rows` at most that; `analyzer` is always the same.
   public void match(
       TermQuery query, Column column, int from, int rows, Analyzer analyzer, long[] out) {
-    int at = from / BLOCK_ROWS;
-    Part part = parts.get(at);
-    if (part == null) {
-      int held = Math.min(BLOCK_ROWS, capacity - from);
-      Part made =
-          stored == null ? new Part(from, held, allocator) : new Part(from, held, stored.apply(at));
-      parts.compareAndSet(at, null, made);
-      part = Objects.requireNonNull(parts.get(at));
+    int blockIndex = from / BLOCK_ROWS;
+    LazyBlock lazyBlock = blocks.get(blockIndex);
+    if (lazyBlock == null) {
+      int blockRows = Math.min(BLOCK_ROWS, capacity - from);
+      LazyBlock created =
+          stored == null
+              ? new LazyBlock(from, blockRows, allocator)
+              : new LazyBlock(from, blockRows, stored.apply(blockIndex));
+      blocks.compareAndSet(blockIndex, null, created);
+      lazyBlock = Objects.requireNonNull(blocks.get(blockIndex));
     }
     Arrays.fill(out, 0, (rows + 63) >>> 6, 0);
-    part.match(query, column, rows, analyzer, out);
+    lazyBlock.match(query, column, rows, analyzer, out);
   }
 
   /// The same for single rows, whose terms are forgotten again: of `from .. from + rows` those in
-  /// `wanted`.
-  public static void matchOnce(
+  /// `mask`.
+  public static void matchUnindexed(
       TermQuery query,
       Column column,
       int from,
       int rows,
       Analyzer analyzer,
-      long[] wanted,
+      long[] mask,
       long[] out) {
     long[] found = new long[(rows + 63) >>> 6];
     TermBlock block = new TermBlock(Columns.HEAP);
     for (int row = 0; row < rows; row++) {
-      if ((wanted[row >> 6] >>> row & 1) != 0 && !column.isNull(from + row)) {
+      if ((mask[row >> 6] >>> row & 1) != 0 && !column.isNull(from + row)) {
         WorkScope.checkCancelled();
         block.add(row, column.textAt(from + row), analyzer);
       }
-      if (block.openBytes() > MATCH_ONCE_BYTES) {
+      if (block.bufferedBytes() > MAX_UNINDEXED_BUFFER_BYTES) {
         block.match(query, found);
         block = new TermBlock(Columns.HEAP);
       }
@@ -147,9 +149,9 @@ public final class TermIndex {
   /// Memory held; stored terms are read in place.
   public long sizeBytes() {
     long total = 0;
-    for (int i = 0; i < parts.length(); i++) {
-      Part part = parts.get(i);
-      total += part == null ? 0 : part.sizeBytes;
+    for (int i = 0; i < blocks.length(); i++) {
+      LazyBlock lazyBlock = blocks.get(i);
+      total += lazyBlock == null ? 0 : lazyBlock.sizeBytes;
     }
     return total;
   }

@@ -9,14 +9,14 @@ import java.util.List;
 /// Immutable; nobody may write the arrays.
 public sealed interface TermQuery {
   /// At least `minimum` of the terms; one that is asked for twice counts twice.
-  record Some(long[] terms, int minimum) implements TermQuery {}
+  record AtLeast(long[] terms, int minimum) implements TermQuery {}
 
   /// All terms, each `offsets[i]` behind the phrase's start. How far apart the starts may be that
   /// the terms' places tell is the `slop`: `a b` is found in `a x b` with 1, in `b a` with 2.
   record Phrase(long[] terms, int[] offsets, long slop) implements TermQuery {}
 
-  static TermQuery some(Analyzer analyzer, String text, int minimum) {
-    return new Some(hashes(analyzer.tokens(text)), minimum);
+  static TermQuery atLeast(Analyzer analyzer, String text, int minimum) {
+    return new AtLeast(hashes(analyzer.tokens(text)), minimum);
   }
 
   static TermQuery phrase(Analyzer analyzer, String text, long slop) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 public final class CharClasses {
   private CharClasses() {}
 
-  static boolean isAsciiBlank(int c) {
+  static boolean isAsciiWhitespace(int c) {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r' || c == '\f';
   }
 
@@ -33,7 +33,7 @@ public final class CharClasses {
   }
 
   /// Unicode's White_Space.
-  public static boolean isBlank(int c) {
+  public static boolean isWhitespace(int c) {
     return (c >= 9 && c <= 13) || c == 0x85 || Character.isSpaceChar(c);
   }
 
@@ -74,13 +74,13 @@ public final class CharClasses {
   /// The class of a `char_group` tokenizer's name, null when there is none.
   public static @Nullable IntPredicate ofName(String name) {
     return switch (name) {
-      case "whitespace" -> CharClasses::isBlank;
+      case "whitespace" -> CharClasses::isWhitespace;
       case "letter" -> Character::isAlphabetic;
       // Milvus counts only 0 to 9 here, whatever the name promises.
       case "digit", "ascii_digit" -> CharClasses::isAsciiDigit;
       case "punctuation" -> CharClasses::isPunctuation;
       case "symbol" -> CharClasses::isSymbol;
-      case "ascii_whitespace" -> CharClasses::isAsciiBlank;
+      case "ascii_whitespace" -> CharClasses::isAsciiWhitespace;
       case "ascii_letter" -> CharClasses::isAsciiLetter;
       case "ascii_punctuation" -> CharClasses::isAsciiPunctuation;
       default -> null;

@@ -12,7 +12,7 @@ public record Token(String term, int start, int end, int position, int positionL
 
   /// The term's `index`-th part, from 0, at a position of its own as far as the term has some.
   public Token withPart(String part, int index) {
-    int at = index <= positionLength ? position + index : position;
-    return new Token(part, start, end, at, 1);
+    int partPosition = index <= positionLength ? position + index : position;
+    return new Token(part, start, end, partPosition, 1);
   }
 }

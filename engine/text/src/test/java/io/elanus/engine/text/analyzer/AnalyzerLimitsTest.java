@@ -31,7 +31,7 @@ class AnalyzerLimitsTest {
   }
 
   @Test
-  void aLargeSynonymGroupTakesLinearMemory() {
+  void largeSynonymGroupUsesLinearMemory() {
     String group =
         IntStream.range(0, 100_000).mapToObj(i -> "w" + i).collect(Collectors.joining(","));
 

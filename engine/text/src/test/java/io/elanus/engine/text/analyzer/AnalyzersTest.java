@@ -25,7 +25,7 @@ class AnalyzersTest {
   }
 
   @Test
-  void analyzesByTheStandardAnalyzerWithoutParams() {
+  void defaultsToStandardAnalyzer() {
     for (String params : List.of("", "{}", "{\"type\":\"standard\"}")) {
       assertThat(terms(params, "Élan-vital №5, the C3PO!"))
           .containsExactly("élan", "vital", "5", "the", "c3po");
@@ -42,20 +42,20 @@ class AnalyzersTest {
 
   @Test
   void countsOffsetsInBytesAndPositionsInWords() {
-    assertThat(Analyzers.of("").tokensByBytes("é 𠮷x, b"))
+    assertThat(Analyzers.of("").tokensWithByteOffsets("é 𠮷x, b"))
         .containsExactly(
             new Token("é", 0, 2, 0, 1), new Token("𠮷x", 3, 8, 1, 1), new Token("b", 10, 11, 2, 1));
   }
 
   @Test
-  void droppedTokensLeaveTheirPositionsEmpty() {
+  void removedTokensLeavePositionGaps() {
     var analyzer = Analyzers.of("{\"type\":\"standard\",\"stop_words\":[\"of\"]}");
     assertThat(analyzer.tokens("end of time").stream().map(Token::position)).containsExactly(0, 2);
   }
 
   /// The answers of jieba-rs 0.6.8, which Milvus 2.6 uses.
   @Test
-  void cutsChineseLikeJieba() throws IOException {
+  void segmentsChineseLikeJiebaRs() throws IOException {
     Map<String, Analyzer> analyzers = new HashMap<>();
     String cases;
     try (var in = AnalyzersTest.class.getResourceAsStream("jieba.tsv")) {
@@ -78,7 +78,7 @@ class AnalyzersTest {
 
   @Test
   void jiebaPositionsCountCharacters() {
-    assertThat(Analyzers.of("{\"tokenizer\":\"jieba\"}").tokensByBytes("a数据库"))
+    assertThat(Analyzers.of("{\"tokenizer\":\"jieba\"}").tokensWithByteOffsets("a数据库"))
         .containsExactly(
             new Token("a", 0, 1, 0, 1),
             new Token("数据", 1, 7, 1, 2),
@@ -87,25 +87,26 @@ class AnalyzersTest {
   }
 
   @Test
-  void findsTheUsersOwnChineseWords() {
-    String own = "{\"tokenizer\":{\"type\":\"jieba\",\"mode\":\"exact\",\"dict\":[%s\"结巴分词器\"]}}";
+  void appliesJiebaUserDictionary() {
+    String template =
+        "{\"tokenizer\":{\"type\":\"jieba\",\"mode\":\"exact\",\"dict\":[%s\"结巴分词器\"]}}";
     String text = "milvus结巴分词器中文测试";
-    assertThat(terms(own.formatted("\"_default_\","), text))
+    assertThat(terms(template.formatted("\"_default_\","), text))
         .containsExactly("milvus", "结巴分词器", "中文", "测试");
-    assertThat(terms(own.formatted(""), text)).contains("结巴分词器");
+    assertThat(terms(template.formatted(""), text)).contains("结巴分词器");
     // Other analyzers don't know the word.
     assertThat(terms("{\"tokenizer\":\"jieba\"}", text)).doesNotContain("结巴分词器");
   }
 
   @Test
-  void keepsOnlyWordsOfChineseTexts() {
+  void chineseAnalyzerDropsPunctuation() {
     assertThat(terms("{\"type\":\"chinese\"}", "Hello, 世界 100%!"))
         .containsExactly("Hello", "世界", "100%");
   }
 
   @Test
   void splitsAtUnicodeWordsWithIcu() {
-    assertThat(Analyzers.of("{\"tokenizer\":\"icu\"}").tokensByBytes("can't 東京。"))
+    assertThat(Analyzers.of("{\"tokenizer\":\"icu\"}").tokensWithByteOffsets("can't 東京。"))
         .containsExactly(
             new Token("can't", 0, 5, 0, 5),
             new Token(" ", 5, 6, 5, 1),
@@ -114,13 +115,13 @@ class AnalyzersTest {
   }
 
   @Test
-  void splitsAtGivenCharacters() {
+  void splitsAtCharGroupDelimiters() {
     String params = "{\"tokenizer\":{\"type\":\"char_group\",\"delimiters\":[%s]}}";
     assertThat(terms(params.formatted("\"-\",\"whitespace\""), "a-b, c"))
         .containsExactly("a", "b,", "c");
     assertThat(terms(params.formatted("\"digit\",\"punctuation\""), "a1b.c d"))
         .containsExactly("a", "b", "c d");
-    assertRefused(params.formatted("\"digits\""), "not a char or name of build-in char group");
+    assertRejected(params.formatted("\"digits\""), "not a char or name of build-in char group");
   }
 
   @Test
@@ -142,7 +143,7 @@ class AnalyzersTest {
 
   @Test
   @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-  void openLevelsOfAPartOfSpeechMayBeMany() {
+  void stripsManyWildcardTagLevels() {
     String params =
         """
         {"tokenizer": {"type": "lindera", "dict_kind": "ko-dic",
@@ -154,7 +155,7 @@ class AnalyzersTest {
   }
 
   @Test
-  void picksTheAnalyzerOfTheTextsLanguage() {
+  void selectsAnalyzerByDetectedLanguage() {
     for (String identifier : List.of("whatlang", "lingua")) {
       Analyzer analyzer =
           Analyzers.of(
@@ -202,7 +203,7 @@ class AnalyzersTest {
   }
 
   @Test
-  void addsHowChineseTermsAreSpoken() {
+  void emitsPinyinTokens() {
     String joined =
         """
         {"type":"pinyin","keep_full_pinyin":false,"keep_joined_full_pinyin":true,\
@@ -220,7 +221,7 @@ class AnalyzersTest {
         .containsExactly("北京0", "bei0", "jing1");
   }
 
-  private static void assertRefused(String params, String message) {
+  private static void assertRejected(String params, String message) {
     assertThatThrownBy(() -> Analyzers.of(params))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.PARAMETER_INVALID))
@@ -228,14 +229,14 @@ class AnalyzersTest {
   }
 
   @Test
-  void refusesWhatItDoesNotKnow() {
-    assertRefused("{\"type\":\"klingon\"}", "unknown build-in analyzer type: klingon");
-    assertRefused("{\"tokenizer\":\"x\"}", "unsupported tokenizer: x");
-    assertRefused("{\"tokenizer\":\"standard\",\"char\":1}", "unknown analyzer option key: char");
-    assertRefused(
+  void rejectsInvalidParams() {
+    assertRejected("{\"type\":\"klingon\"}", "unknown build-in analyzer type: klingon");
+    assertRejected("{\"tokenizer\":\"x\"}", "unsupported tokenizer: x");
+    assertRejected("{\"tokenizer\":\"standard\",\"char\":1}", "unknown analyzer option key: char");
+    assertRejected(
         "{\"tokenizer\":\"standard\",\"filter\":[\"x\"]}",
         "build analyzer failed, filter not found :x");
-    assertRefused(
+    assertRejected(
         "{\"tokenizer\":\"standard\",\"filter\":[{\"type\":\"x\"}]}", "unsupport filter type: x");
     for (String params :
         List.of(
@@ -251,12 +252,12 @@ class AnalyzersTest {
             "{\"tokenizer\":\"standard\",\"filter\":[{\"type\":\"stop\"}]}",
             "{\"tokenizer\":\"standard\",\"filter\":[{\"type\":\"pinyin\",\"keep_original\":1}]}",
             "{\"tokenizer\":\"standard\",\"filter\":[{\"type\":\"regex\",\"expr\":\"(\"}]}")) {
-      assertRefused(params, "");
+      assertRejected(params, "");
     }
   }
 
   @Test
-  void refusesByNameWhatCannotBeDoneYet() {
+  void reportsUnsupportedTokenizersAsUnimplemented() {
     for (String tokenizer :
         List.of(
             "{\"type\":\"grpc\",\"endpoint\":\"x\"}",

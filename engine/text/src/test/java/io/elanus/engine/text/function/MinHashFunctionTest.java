@@ -39,18 +39,18 @@ class MinHashFunctionTest {
 
   private static int[] signature(Map<String, String> params, String text) {
     TextFunction function = Objects.requireNonNull(functions(params).of(SIGNATURE));
-    return signature(function.queries(List.of(text), ""), 0);
+    return signature(function.encodeQueries(List.of(text), ""), 0);
   }
 
   /// Worked out by the definition, with the reference implementation of the hashes; Milvus's own
   /// tests compare their server with the same program.
   @Test
-  void signaturesAreThoseOfMilvus() {
-    Map<String, String> ofBytes = Map.of("token_level", "char");
+  void matchesMilvusSignatures() {
+    Map<String, String> byteLevel = Map.of("token_level", "char");
 
-    assertThat(signature(ofBytes, "hello wörld"))
+    assertThat(signature(byteLevel, "hello wörld"))
         .containsExactly(0x4995caa4, 0x213bc590, 0x10346e09, 0x1822630c);
-    assertThat(signature(ofBytes, "ab"))
+    assertThat(signature(byteLevel, "ab"))
         .containsExactly(0xb3be52c6, 0x94eaddc4, 0xa7acbb00, 0xeb808500);
     assertThat(signature(Map.of("token_level", "char", "HASH_function", "SHA1"), "hello wörld"))
         .containsExactly(0x23580240, 0x1293e728, 0x367c74a6, 0x39c4933);
@@ -87,7 +87,7 @@ class MinHashFunctionTest {
     "token_level, line, unknown token_level: line",
     "seed, x, param seed:x is not a number",
   })
-  void refusesParametersThatCannotBe(String name, String value, String message) {
+  void rejectsInvalidParams(String name, String value, String message) {
     assertThatThrownBy(() -> functions(Map.of(name, value))).hasMessageContaining(message);
   }
 }

@@ -36,7 +36,7 @@ class TextFunctionsTest {
             "c", "", false, 0, List.of(LANGUAGE, text, TERMS), List.of(), List.of(bm25)));
   }
 
-  private static Column texts(@Nullable String... values) {
+  private static Column strings(@Nullable String... values) {
     ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, values.length);
     for (String value : values) {
       if (value == null) {
@@ -70,9 +70,10 @@ class TextFunctionsTest {
   }
 
   @Test
-  void countsHowOftenATextHasEachTerm() {
+  void computesTermFrequencies() {
     Column terms =
-        computed(functions(Map.of()), texts("", "", ""), texts("To be, or not to be", "", null));
+        computed(
+            functions(Map.of()), strings("", "", ""), strings("To be, or not to be", "", null));
 
     assertThat(counts(terms, 0))
         .isEqualTo(
@@ -91,17 +92,19 @@ class TextFunctionsTest {
   }
 
   @Test
-  void aFieldOfTheRowChoosesTheAnalyzer() {
-    String several =
+  void selectsAnalyzerPerRow() {
+    String multiParams =
         """
         {"by_field": "lang", "analyzers": {"default": {"type": "standard"}, "en": {"type": "english"}},
          "alias": {"english": "en"}}\
         """;
 
-    TextFunctions functions = functions(Map.of("multi_analyzer_params", several));
+    TextFunctions functions = functions(Map.of("multi_analyzer_params", multiParams));
     Column terms =
-        computed(functions, texts("de", "en", "english"), texts("running", "running", "running"));
-    Column queries = Objects.requireNonNull(functions.of(TERMS)).queries(List.of("running"), "en");
+        computed(
+            functions, strings("de", "en", "english"), strings("running", "running", "running"));
+    Column queries =
+        Objects.requireNonNull(functions.of(TERMS)).encodeQueries(List.of("running"), "en");
 
     assertThat(counts(terms, 0)).containsOnlyKeys(TermId.of("running"));
     assertThat(counts(terms, 1)).containsOnlyKeys(TermId.of("run"));

@@ -8,22 +8,24 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class HighlighterTest {
-  private static List<String> fragments(int size, int lead, int count, String text) {
+  private static List<String> fragments(int size, int offset, int count, String text) {
     Highlighter highlighter =
         new Highlighter(
-            List.of("<", "{"), List.of(">", "}"), new Highlighter.Cut(size, lead, count));
+            List.of("<", "{"),
+            List.of(">", "}"),
+            new Highlighter.FragmentOptions(size, offset, count));
     return highlighter.fragments(text, Analyzers.of(""), Set.of("fox", "dog"));
   }
 
   @Test
-  void marksTermsWithTagsInTurns() {
+  void cyclesThroughTags() {
     assertThat(fragments(100, 0, 5, "The Fox, the dog and a fox."))
         .containsExactly("<Fox>, the {dog} and a <fox>.");
     assertThat(fragments(100, 0, 5, "A cat.")).isEmpty();
   }
 
   @Test
-  void aFragmentBeginsBeforeItsFirstMark() {
+  void startsFragmentBeforeFirstMatch() {
     assertThat(fragments(8, 4, 5, "one two fox three four five six dog"))
         .containsExactly("two <fox> ", "six <dog>");
     assertThat(fragments(8, 4, 1, "one two fox three four five six dog"))
@@ -32,13 +34,13 @@ class HighlighterTest {
   }
 
   @Test
-  void aMarkIsNeverCut() {
+  void neverSplitsMatch() {
     assertThat(fragments(2, 0, 5, "fox")).containsExactly("<fox>");
     assertThat(fragments(5, 0, 5, "fox dog x")).containsExactly("<fox> {dog}");
   }
 
   @Test
-  void countsCharactersOutsideTheBasicPlaneOnce() {
+  void measuresFragmentsInCodePoints() {
     assertThat(fragments(5, 2, 5, "🐎🐎🐎 fox 🐎🐎")).containsExactly("🐎 <fox>");
   }
 }

@@ -52,7 +52,7 @@ class RegexTest {
   }
 
   @Test
-  void theEstimateCoversTheCompiledProgram() {
+  void sizeEstimateIsUpperBound() {
     List<String> parts =
         List.of(
             "a",

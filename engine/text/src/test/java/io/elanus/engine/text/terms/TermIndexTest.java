@@ -50,17 +50,17 @@ class TermIndexTest {
     return text == null || text.isEmpty() ? List.of() : List.of(text.split(" ", -1));
   }
 
-  private static boolean hasSome(List<String> words, List<String> wanted, int minimum) {
-    return wanted.stream().filter(words::contains).count() >= minimum;
+  private static boolean hasAtLeast(List<String> words, List<String> queryTerms, int minimum) {
+    return queryTerms.stream().filter(words::contains).count() >= minimum;
   }
 
   /// Tries every place of every word.
-  private static boolean hasPhrase(List<String> words, List<String> wanted, int slop) {
-    return !wanted.isEmpty() && hasPhrase(words, wanted, 0, new int[0], slop);
+  private static boolean hasPhrase(List<String> words, List<String> queryTerms, int slop) {
+    return !queryTerms.isEmpty() && hasPhrase(words, queryTerms, 0, new int[0], slop);
   }
 
   private static boolean hasPhrase(
-      List<String> words, List<String> wanted, int next, int[] starts, int slop) {
+      List<String> words, List<String> queryTerms, int next, int[] starts, int slop) {
     if (starts.length > 1) {
       int[] sorted = starts.clone();
       Arrays.sort(sorted);
@@ -68,14 +68,14 @@ class TermIndexTest {
         return false;
       }
     }
-    if (next == wanted.size()) {
+    if (next == queryTerms.size()) {
       return true;
     }
     for (int i = 0; i < words.size(); i++) {
-      if (words.get(i).equals(wanted.get(next))) {
-        int[] more = Arrays.copyOf(starts, starts.length + 1);
-        more[starts.length] = i - next;
-        if (hasPhrase(words, wanted, next + 1, more, slop)) {
+      if (words.get(i).equals(queryTerms.get(next))) {
+        int[] extended = Arrays.copyOf(starts, starts.length + 1);
+        extended[starts.length] = i - next;
+        if (hasPhrase(words, queryTerms, next + 1, extended, slop)) {
           return true;
         }
       }
@@ -84,7 +84,7 @@ class TermIndexTest {
   }
 
   @Test
-  void findsWhatAPlainSearchFinds() {
+  void agreesWithBruteForce() {
     List<@Nullable String> texts = new ArrayList<>();
     for (int i = 0; i < ROWS; i++) {
       texts.add(text(12));
@@ -100,36 +100,36 @@ class TermIndexTest {
         TermQuery terms =
             phrase
                 ? TermQuery.phrase(ANALYZER, query, slop)
-                : TermQuery.some(ANALYZER, query, minimum);
+                : TermQuery.atLeast(ANALYZER, query, minimum);
         for (int from = 0; from < ROWS; from += TermIndex.BLOCK_ROWS) {
           int rows = Math.min(TermIndex.BLOCK_ROWS, ROWS - from);
           long[] found = new long[TermIndex.BLOCK_ROWS / 64];
           index.match(terms, column, from, rows, ANALYZER, found);
           long[] all = new long[found.length];
           Arrays.fill(all, -1);
-          long[] once = new long[found.length];
-          TermIndex.matchOnce(terms, column, from, rows, ANALYZER, all, once);
+          long[] unindexed = new long[found.length];
+          TermIndex.matchUnindexed(terms, column, from, rows, ANALYZER, all, unindexed);
           for (int i = 0; i < rows; i++) {
             List<String> words = words(texts.get(from + i));
             boolean expected =
                 phrase
                     ? hasPhrase(words, words(query), slop)
-                    : hasSome(words, words(query), minimum);
+                    : hasAtLeast(words, words(query), minimum);
             assertThat((found[i >> 6] >>> i & 1) != 0)
                 .as("%s %s in '%s' of '%s'", terms, query, texts.get(from + i), phrase)
                 .isEqualTo(expected);
           }
-          assertThat(once).isEqualTo(found);
+          assertThat(unindexed).isEqualTo(found);
         }
       }
     }
   }
 
   @Test
-  void takesRowsThatComeLater() {
+  void indexesAppendedRows() {
     List<@Nullable String> texts = new ArrayList<>();
     TermIndex index = new TermIndex(200);
-    TermQuery query = TermQuery.some(ANALYZER, "b", 1);
+    TermQuery query = TermQuery.atLeast(ANALYZER, "b", 1);
     for (int rows = 0; rows <= 200; rows += 20) {
       while (texts.size() < rows) {
         texts.add(texts.size() % 3 == 0 ? "a b" : "a");
@@ -143,7 +143,7 @@ class TermIndexTest {
   }
 
   @Test
-  void storedTermsAreNotMadeAgain() {
+  void usesStoredPostingsWithoutAnalysis() {
     TermIndexWriter writer = new TermIndexWriter(ANALYZER, Columns.HEAP);
     for (int row = 0; row < ROWS; row++) {
       writer.add(row % 7 == 0 ? "x" : null);
@@ -155,7 +155,7 @@ class TermIndexTest {
 
     for (int from = 0; from < ROWS; from += TermIndex.BLOCK_ROWS) {
       int rows = Math.min(TermIndex.BLOCK_ROWS, ROWS - from);
-      index.match(TermQuery.some(ANALYZER, "x", 1), empty, from, rows, ANALYZER, out);
+      index.match(TermQuery.atLeast(ANALYZER, "x", 1), empty, from, rows, ANALYZER, out);
       for (int row = 0; row < rows; row++) {
         assertThat((out[row >> 6] >>> row & 1) != 0).isEqualTo((from + row) % 7 == 0);
       }
@@ -163,7 +163,7 @@ class TermIndexTest {
   }
 
   @Test
-  void aBlockOfManyDistinctTermsKeepsLittleOnTheHeap() {
+  void boundsHeapUseWithManyDistinctTerms() {
     try (Arena arena = Arena.ofConfined()) {
       TermBlock block = new TermBlock(arena);
       long[] expected = new long[TermIndex.BLOCK_ROWS / 64];
@@ -174,9 +174,9 @@ class TermIndexTest {
         }
         block.add(row, text.toString(), ANALYZER);
         expected[row >> 6] |= row % 3 == 0 || row == 4001 ? 1L << row : 0;
-        assertThat(block.openBytes()).isLessThan(3 << 20);
+        assertThat(block.bufferedBytes()).isLessThan(3 << 20);
       }
-      TermQuery query = TermQuery.some(ANALYZER, "a b w120030", 2);
+      TermQuery query = TermQuery.atLeast(ANALYZER, "a b w120030", 2);
 
       long[] inRuns = new long[expected.length];
       block.match(query, inRuns);

@@ -8,7 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
-import io.elanus.engine.expr.eval.IndexKeys;
+import io.elanus.engine.expr.eval.ScalarIndexBuilder;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
@@ -66,7 +66,7 @@ public final class IndexBuildTask {
       if (column == null) {
         return new SegmentIndexMeta(index.id(), field.id(), "", 0, segment.rows());
       }
-      ScalarIndex built = IndexKeys.build(field, column, index.buildParams(), workspace);
+      ScalarIndex built = ScalarIndexBuilder.build(field, column, index.buildParams(), workspace);
       store.put(
           request.path(),
           channel -> ScalarIndexFormat.write(built, workspace.cancellable(channel)));

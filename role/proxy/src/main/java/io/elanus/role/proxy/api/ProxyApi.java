@@ -22,8 +22,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Every client operation, checked and carried out. Each future fails with a
-/// [io.elanus.base.error.DbException] only, whose code and message are what the client sees.
+/// Every client operation, checked and carried out. Each future fails with a [DbException] only,
+/// whose code and message are what the client sees.
 ///
 /// Thread-safe. No method blocks the calling thread, which may be an event loop.
 public interface ProxyApi {

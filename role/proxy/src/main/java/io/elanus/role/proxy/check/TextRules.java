@@ -13,7 +13,7 @@ final class TextRules {
   private TextRules() {}
 
   static void check(FieldSchema field) {
-    if (field.type() != DataType.VARCHAR || !FieldAnalyzer.isMatched(field)) {
+    if (field.type() != DataType.VARCHAR || !FieldAnalyzer.isMatchEnabled(field)) {
       return;
     }
     if (!FieldAnalyzer.isEnabled(field)) {

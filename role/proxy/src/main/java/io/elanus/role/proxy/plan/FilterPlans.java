@@ -3,10 +3,10 @@ package io.elanus.role.proxy.plan;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.engine.expr.parse.FilterWeight;
-import io.elanus.engine.expr.parse.Filters;
+import io.elanus.engine.expr.parse.FilterExpressions;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.FilterText;
+import io.elanus.engine.expr.tree.FilterFormatter;
 import io.elanus.engine.expr.tree.Value;
 import io.elanus.role.proxy.api.TemplateArgument;
 import java.time.ZoneId;
@@ -52,7 +52,7 @@ public final class FilterPlans {
       Map<String, Value> values = Templates.values(templates);
       return plan(parse(filter, values), Templates.fill(filter, values));
     }
-    if (filter.length() > MAX_CACHED_CHARS || FilterWeight.mayHaveRegex(filter)) {
+    if (filter.length() > MAX_CACHED_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
       return plan(parse(filter, Map.of()), filter);
     }
     @Nullable FilterPlan known = plans.getIfPresent(filter);
@@ -65,18 +65,18 @@ public final class FilterPlans {
   }
 
   private Expr parse(String filter, Map<String, Value> values) {
-    return Filters.parse(filter, schema, values, zone, Filters.QUERY_PREFIX);
+    return FilterExpressions.parse(filter, schema, values, zone, FilterExpressions.QUERY_PREFIX);
   }
 
   /// Shards take timestamps without an offset for UTC: elsewhere the text is written anew.
   private FilterPlan plan(Expr expr, String text) {
-    return new FilterPlan(expr, zone.equals(ZoneOffset.UTC) ? text : FilterText.of(expr));
+    return new FilterPlan(expr, zone.equals(ZoneOffset.UTC) ? text : FilterFormatter.of(expr));
   }
 
   /// The plan of a delete; refuses empty and always-true filters.
   public FilterPlan forDelete(String filter, Map<String, TemplateArgument> templates) {
     Map<String, Value> values = Templates.values(templates);
-    Expr expr = Filters.parseForDelete(filter, schema, values, zone);
+    Expr expr = FilterExpressions.parseForDelete(filter, schema, values, zone);
     return plan(expr, values.isEmpty() ? filter : Templates.fill(filter, values));
   }
 }

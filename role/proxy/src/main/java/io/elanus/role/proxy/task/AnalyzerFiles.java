@@ -5,8 +5,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
-import io.elanus.engine.text.analyzer.FileUse;
-import io.elanus.engine.text.file.TextFiles;
+import io.elanus.engine.text.analyzer.FileResourceRef;
+import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
 /// coordinator tells to proxies without access to the object store.
 ///
 /// Thread-safe.
-final class AnalyzerFiles implements TextFiles.Source {
+final class AnalyzerFiles implements FileResourceCache.Source {
   private static final Duration PART_TIMEOUT = Duration.ofSeconds(10);
 
   private final CatalogService catalog;
@@ -41,7 +41,8 @@ final class AnalyzerFiles implements TextFiles.Source {
   /// New fields with the files that their analyzers use, which are read to see whether they fit;
   /// error 1100 when not.
   CompletableFuture<List<FieldSchema>> bound(CallContext context, List<FieldSchema> fields) {
-    List<FileUse> uses = fields.stream().flatMap(f -> FieldAnalyzer.filesOf(f).stream()).toList();
+    List<FileResourceRef> uses =
+        fields.stream().flatMap(f -> FieldAnalyzer.filesOf(f).stream()).toList();
     return uses.isEmpty()
         ? CompletableFuture.completedFuture(
             fields.stream().map(field -> field.withFiles(Map.of())).toList())
@@ -53,18 +54,19 @@ final class AnalyzerFiles implements TextFiles.Source {
 
   private static FieldSchema bound(FieldSchema field, Map<String, String> contents) {
     Map<String, String> own = new TreeMap<>();
-    for (FileUse use : FieldAnalyzer.filesOf(field)) {
+    for (FileResourceRef use : FieldAnalyzer.filesOf(field)) {
       own.put(use.resource(), contents.getOrDefault(use.resource(), ""));
     }
     FieldSchema bound = field.withFiles(own);
     if (!own.isEmpty()) {
-      FieldAnalyzer.of(bound).readFiles();
+      FieldAnalyzer.of(bound).loadFiles();
     }
     return bound;
   }
 
   /// Where the contents of these files lie, by the names of their resources.
-  CompletableFuture<Map<String, String>> contents(CallContext context, Collection<FileUse> uses) {
+  CompletableFuture<Map<String, String>> contents(
+      CallContext context, Collection<FileResourceRef> uses) {
     if (uses.isEmpty()) {
       return CompletableFuture.completedFuture(Map.of());
     }
@@ -72,14 +74,14 @@ final class AnalyzerFiles implements TextFiles.Source {
         .fileResources(context, new CatalogService.ListFileResources())
         .thenApply(known -> {
           Map<String, String> contents = new TreeMap<>();
-          for (FileUse use : uses) {
+          for (FileResourceRef use : uses) {
             contents.put(use.resource(), find(use, known.resources()).content());
           }
           return contents;
         });
   }
 
-  private static FileResourceMeta find(FileUse use, List<FileResourceMeta> known) {
+  private static FileResourceMeta find(FileResourceRef use, List<FileResourceMeta> known) {
     for (FileResourceMeta resource : known) {
       if (resource.name().equals(use.resource())) {
         if (resource.file().equals(use.file())) {
@@ -90,7 +92,7 @@ final class AnalyzerFiles implements TextFiles.Source {
                 .formatted(use.resource(), resource.file(), use.file()));
       }
     }
-    throw FileUse.unknown(use.resource());
+    throw FileResourceRef.notFound(use.resource());
   }
 
   @Override

@@ -93,7 +93,7 @@ final class AnalyzerTask {
           List<Analyzer> analyzers = factory.get();
           WorkScope.reserve(CHAR_BYTES * texts.size());
           return IntStream.range(0, texts.size())
-              .mapToObj(i -> analyzers.get(i).tokensByBytes(texts.get(i)))
+              .mapToObj(i -> analyzers.get(i).tokensWithByteOffsets(texts.get(i)))
               .toList();
         });
   }

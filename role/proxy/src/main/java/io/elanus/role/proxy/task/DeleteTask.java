@@ -6,7 +6,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.expr.tree.Analysis;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
@@ -66,8 +66,8 @@ final class DeleteTask {
     if (!request.partition().isEmpty()) {
       partition = WriteSteps.partition(collection, request.partition());
     }
-    PrimaryKeyLookup lookup = Analysis.primaryKeyLookup(filter.expr());
-    if (lookup != null && lookup.isWhole()) {
+    PrimaryKeyLookup lookup = ExprAnalysis.primaryKeyLookup(filter.expr());
+    if (lookup != null && lookup.isExact()) {
       return append(write, collection, partition, lookup.keys());
     }
     return deleteMatches(write, collection, partition, filter.text(), 1, 0);

@@ -35,7 +35,8 @@ import tools.jackson.databind.JsonNode;
 final class Highlights {
   static final Highlights NONE =
       new Highlights(
-          new Highlighter(List.of(""), List.of(""), new Highlighter.Cut(0, 0, 0)), List.of());
+          new Highlighter(List.of(""), List.of(""), new Highlighter.FragmentOptions(0, 0, 0)),
+          List.of());
 
   private final Highlighter highlighter;
   private final List<Marked> fields;
@@ -72,7 +73,7 @@ final class Highlights {
         new Highlighter(
             tags(params, "pre_tags", "<em>"),
             tags(params, "post_tags", "</em>"),
-            new Highlighter.Cut(
+            new Highlighter.FragmentOptions(
                 number(params, "fragment_size", 100, 1),
                 number(params, "fragment_offset", 0, 0),
                 number(params, "num_of_fragments", 5, 0)));
@@ -93,7 +94,7 @@ final class Highlights {
             "unmarshal highlight queries failed: invalid highlight query type: "
                 + text(query, "type"));
       }
-      marked.ofAll.addAll(terms(marked.analyzer.byDefault(), text(query, "text")));
+      marked.ofAll.addAll(terms(marked.analyzer.defaultAnalyzer(), text(query, "text")));
     }
     return new Highlights(highlighter, List.copyOf(fields.values()));
   }
@@ -129,7 +130,7 @@ final class Highlights {
       throw DbException.invalid("get highlight failed, the highlight field not found, " + name);
     }
     FieldAnalyzer analyzer = FieldAnalyzer.of(field);
-    analyzer.readFiles(); // Hits are marked on event loops.
+    analyzer.loadFiles(); // Hits are marked on event loops.
     String byField = analyzer.byField();
     return new Marked(
         field,

@@ -8,7 +8,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.work.FairPool;
-import io.elanus.engine.text.file.TextFiles;
+import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.access.UserAccess;
 import io.elanus.role.proxy.api.AccessApi;
@@ -75,7 +75,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
   private final LookUps lookUps;
   private final Quotas quotas;
   private final GrantLookUp grants;
-  private final TextFiles.Reading fileReading;
+  private final FileResourceCache.Registration fileReading;
 
   /// What a proxy takes from its process, which closes `models`.
   public record Surroundings(
@@ -104,7 +104,7 @@ public final class ProxyNode implements ProxyApi, ProxyCacheService, AutoCloseab
                 threads.clock(),
                 task -> heavyWork.execute(AnalyzerFiles.class, Cancellation.NONE, task)),
             heavyWork);
-    this.fileReading = TextFiles.from(parts.files());
+    this.fileReading = FileResourceCache.register(parts.files());
     WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
     this.readSteps = new ReadSteps(threads, config.requests().maxOutputBytes());
     ShardReads reads = new ShardReads(parts, readSteps);

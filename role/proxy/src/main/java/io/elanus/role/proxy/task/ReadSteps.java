@@ -3,7 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.loop.Threads;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
-import io.elanus.engine.expr.parse.FilterWeight;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.Ranked;
@@ -39,8 +39,8 @@ final class ReadSteps implements AutoCloseable {
     long bytes = 0;
     boolean mayBeSlow = false;
     for (String filter : filters) {
-      bytes += FilterWeight.of(filter);
-      mayBeSlow |= FilterWeight.mayHaveRegex(filter);
+      bytes += FilterSizeEstimator.of(filter);
+      mayBeSlow |= FilterSizeEstimator.mayHaveRegex(filter);
     }
     return run(context, collection.id(), bytes, !mayBeSlow && bytes <= INLINE_BYTES, step);
   }

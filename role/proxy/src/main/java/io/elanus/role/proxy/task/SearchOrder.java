@@ -5,7 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.eval.JsonSortKeys;
+import io.elanus.engine.expr.json.JsonSortKeys;
 import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.role.proxy.reduce.Ranked;

@@ -10,8 +10,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.StructSchema;
-import io.elanus.engine.expr.tree.Analysis;
 import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.text.function.TextFunction;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
@@ -97,7 +97,7 @@ final class SearchPlanner {
     Column queries =
         function == null
             ? QueryVectors.read(request.queries(), field)
-            : function.queries(
+            : function.encodeQueries(
                 QueryVectors.texts(request.queries(), function.type()),
                 RequestParams.text(params, SearchPlan.ANALYZER_NAME));
     long claimed = request.queries().claimedCount();
@@ -172,7 +172,7 @@ final class SearchPlanner {
 
   /// `struct` has the elements that are searched; null when rows are.
   private static void checkElementFilter(FilterPlan filter, @Nullable StructSchema struct) {
-    Expr.Match test = Analysis.elementFilter(filter.expr());
+    Expr.Match test = ExprAnalysis.elementFilter(filter.expr());
     if (test != null && (struct == null || !struct.name().equals(test.struct()))) {
       throw DbException.invalid(
           "element_filter is only supported for element-level search on vector sub-fields of the"

@@ -35,10 +35,10 @@ final class ActiveReads {
 
   /// Cancels the reads that name a partition that is gone. Reads of the whole collection continue
   /// on their view.
-  void cancelOf(Predicate<PartitionId> isGone) {
+  void cancelForPartitions(Predicate<PartitionId> isRemoved) {
     for (ShardRead read : snapshot()) {
       read.scope().partitions().stream()
-          .filter(isGone)
+          .filter(isRemoved)
           .findFirst()
           .ifPresent(partition ->
               read.cancellation()

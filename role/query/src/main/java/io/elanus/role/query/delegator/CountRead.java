@@ -5,8 +5,8 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.search.SegmentScan;
+import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
-import io.elanus.role.query.search.Target;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.SegmentRows;
@@ -22,25 +22,25 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: as [ShardRead].
 final class CountRead extends ShardRead {
   private final List<CompletableFuture<SegmentRows>> calls = new ArrayList<>();
-  private @Nullable SegmentScan run;
+  private @Nullable SegmentScan work;
 
   CountRead(
       ShardDelegator shard, CallContext context, ReadRequest.Count request, HybridTs caughtUpAt) {
     super(shard, context, request, caughtUpAt);
   }
 
-  private SegmentScan run() {
-    return java.util.Objects.requireNonNull(run);
+  private SegmentScan work() {
+    return java.util.Objects.requireNonNull(work);
   }
 
   @Override
-  SegmentWork prepare(List<Target> targets, @Nullable SegmentFilter filter) {
-    run = new SegmentScan(filter, targets, -1, true, context().span());
-    return run;
+  SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter) {
+    work = new SegmentScan(filter, targets, -1, true, context().span());
+    return work;
   }
 
   @Override
-  CompletableFuture<?> ask(NodeId id, QueryNodeService node, List<SegmentId> segments) {
+  CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
     CompletableFuture<SegmentRows> call = node.query(context(), remoteRequest(segments, -1, true));
     calls.add(call);
     return call;
@@ -48,7 +48,7 @@ final class CountRead extends ShardRead {
 
   @Override
   CompletableFuture<ReadReply> merge() {
-    long total = run().count();
+    long total = work().count();
     for (CompletableFuture<SegmentRows> call : calls) {
       total += call.join().count();
     }

@@ -23,7 +23,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
   private final GrowingIndexer indexer;
   private final Map<VChannel, ShardDelegator> shards = new ConcurrentHashMap<>();
-  private final Map<PChannel, Meter> lags = new ConcurrentHashMap<>();
+  private final Map<PChannel, Meter> lagGauges = new ConcurrentHashMap<>();
 
   public Delegators(DelegatorDeps deps) {
     this.deps = deps;
@@ -33,13 +33,15 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   }
 
   /// To be called after a shard came or went.
-  private void shardsChanged(PChannel pchannel) {
-    lags.compute(
+  private void updateLagGauge(PChannel pchannel) {
+    lagGauges.compute(
         pchannel,
         (_, meter) -> {
           boolean served = shards.keySet().stream().anyMatch(it -> it.pchannel().equals(pchannel));
           if (served) {
-            return meter == null ? deps.metrics().lag(pchannel, () -> lagMs(pchannel)) : meter;
+            return meter == null
+                ? deps.metrics().registerLag(pchannel, () -> lagMs(pchannel))
+                : meter;
           }
           if (meter != null) {
             deps.metrics().remove(meter);
@@ -61,41 +63,41 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   /// Completes when every node of the view that is not known here is gone for good. One that came
   /// just now must be known before it is read: taken for gone, it would not get the deletes.
-  private CompletableFuture<Void> knowNodes(QueryView view) {
-    Set<NodeId> up = new TreeSet<>(deps.nodes().nodes());
-    return view.segments().stream().allMatch(copy -> up.contains(copy.node()))
+  private CompletableFuture<Void> discoverNodes(QueryView view) {
+    Set<NodeId> liveNodes = new TreeSet<>(deps.nodes().nodes());
+    return view.segments().stream().allMatch(copy -> liveNodes.contains(copy.node()))
         ? CompletableFuture.completedFuture(null)
         : deps.nodes().refresh();
   }
 
   @Override
   public CompletableFuture<Done> watch(CallContext context, WatchShard request) {
-    return knowNodes(request.view()).thenCompose(_ -> watch(request));
+    return discoverNodes(request.view()).thenCompose(_ -> watch(request));
   }
 
   private CompletableFuture<Done> watch(WatchShard request) {
     VChannel vchannel = request.recovery().checkpoint().vchannel();
-    ShardDelegator known = shards.get(vchannel);
-    if (known == null) {
-      ShardDelegator fresh = new ShardDelegator(request, deps, indexer, this::forget);
-      known = shards.putIfAbsent(vchannel, fresh);
-      if (known == null) {
-        deps.metrics().shards(1);
-        shardsChanged(vchannel.pchannel());
-        fresh.start(request);
-        return fresh.caughtUp().copy();
+    ShardDelegator existing = shards.get(vchannel);
+    if (existing == null) {
+      ShardDelegator created = new ShardDelegator(request, deps, indexer, this::remove);
+      existing = shards.putIfAbsent(vchannel, created);
+      if (existing == null) {
+        deps.metrics().addShards(1);
+        updateLagGauge(vchannel.pchannel());
+        created.start(request);
+        return created.caughtUp().copy();
       }
     }
     // Watched already, perhaps for a coordinator that was restarted: only the view may be newer.
-    ShardDelegator shard = known;
+    ShardDelegator shard = existing;
     UpdateView update = new UpdateView(vchannel, request.load(), request.indexes(), request.view());
     return shard.update(update).thenCompose(switched -> shard.caughtUp());
   }
 
-  private void forget(ShardDelegator ended) {
-    if (shards.remove(ended.vchannel(), ended)) {
-      deps.metrics().shards(-1);
-      shardsChanged(ended.vchannel().pchannel());
+  private void remove(ShardDelegator closed) {
+    if (shards.remove(closed.vchannel(), closed)) {
+      deps.metrics().addShards(-1);
+      updateLagGauge(closed.vchannel().pchannel());
     }
   }
 
@@ -107,7 +109,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
 
   @Override
   public CompletableFuture<Done> updateView(CallContext context, UpdateView request) {
-    return knowNodes(request.view()).thenCompose(_ -> updateView(request));
+    return discoverNodes(request.view()).thenCompose(_ -> updateView(request));
   }
 
   private CompletableFuture<Done> updateView(UpdateView request) {

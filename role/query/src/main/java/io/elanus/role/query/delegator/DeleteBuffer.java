@@ -30,11 +30,11 @@ final class DeleteBuffer {
   private static final int MAX_BLOCK_BYTES = 1 << 20;
 
   record Entry(PartitionId partition, PrimaryKeys keys, HybridTs tick) {
-    boolean concerns(PartitionId of) {
-      return Message.Delete.concerns(partition, of);
+    boolean appliesTo(PartitionId target) {
+      return Message.Delete.concerns(partition, target);
     }
 
-    ApplyDeletes to(List<SegmentId> segments) {
+    ApplyDeletes toRequest(List<SegmentId> segments) {
       return new ApplyDeletes(segments, partition, keys, ticks());
     }
 

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Owned by: the shard's loop.
 final class DeleteForwarder {
-  private static final Duration RETRY = Duration.ofMillis(100);
-  private static final Duration CALL_LIMIT = Duration.ofSeconds(10);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
 
   private final Loop loop;
   private final Timers timers;
@@ -39,11 +39,11 @@ final class DeleteForwarder {
   private final NodeLinks<QueryNodeService> nodes;
   private final BiPredicate<NodeId, SegmentId> isNeeded;
   private final Consumer<HybridTs> advance;
-  private final ArrayDeque<Step> steps = new ArrayDeque<>();
-  private List<CompletableFuture<Done>> current = new ArrayList<>();
+  private final ArrayDeque<PendingTick> pendingTicks = new ArrayDeque<>();
+  private List<CompletableFuture<Done>> inFlight = new ArrayList<>();
   private boolean closed;
 
-  private record Step(HybridTs tick, CompletableFuture<Void> acks) {}
+  private record PendingTick(HybridTs tick, CompletableFuture<Void> acks) {}
 
   DeleteForwarder(
       Loop loop,
@@ -58,32 +58,32 @@ final class DeleteForwarder {
     this.advance = advance;
   }
 
-  /// Sends deletes; the next [#progress] waits for them, and so does the answer.
+  /// Sends deletes; the next [#advanceWhenAcked] waits for them, and so does the answer.
   CompletableFuture<Done> send(NodeId node, ApplyDeletes deletes) {
     CompletableFuture<Done> ack = new CompletableFuture<>();
     attempt(node, deletes, ack);
-    current.add(ack);
+    inFlight.add(ack);
     return ack;
   }
 
   private void attempt(NodeId node, ApplyDeletes deletes, CompletableFuture<Done> ack) {
     CompletableFuture<Done> call;
     try {
-      CallContext context = new CallContext(Deadline.after(clock, CALL_LIMIT), "forward deletes");
+      CallContext context = new CallContext(Deadline.after(clock, CALL_TIMEOUT), "forward deletes");
       call = nodes.node(node).applyDeletes(context, deletes);
     } catch (RuntimeException e) {
       call = CompletableFuture.failedFuture(e);
     }
     call.whenComplete((done, failure) -> {
-      if (failure == null || isGone(failure)) {
+      if (failure == null || isNodeGone(failure)) {
         ack.complete(Done.INSTANCE);
       } else {
-        timers.after(RETRY, loop, () -> retry(node, deletes, ack));
+        timers.after(RETRY_DELAY, loop, () -> retry(node, deletes, ack));
       }
     });
   }
 
-  private static boolean isGone(Throwable failure) {
+  private static boolean isNodeGone(Throwable failure) {
     return WireStatus.classify(failure).code() == ErrorCode.NODE_NOT_FOUND;
   }
 
@@ -103,29 +103,29 @@ final class DeleteForwarder {
 
   /// Everything up to `tick` is applied here: ServiceTime may follow once what was sent is
   /// acknowledged.
-  void progress(HybridTs tick) {
+  void advanceWhenAcked(HybridTs tick) {
     @Nullable CompletableFuture<Void> acks = null;
-    if (!current.isEmpty()) {
-      acks = CompletableFuture.allOf(current.toArray(new CompletableFuture<?>[0]));
-      current = new ArrayList<>();
+    if (!inFlight.isEmpty()) {
+      acks = CompletableFuture.allOf(inFlight.toArray(new CompletableFuture<?>[0]));
+      inFlight = new ArrayList<>();
     }
-    if (steps.isEmpty() && (acks == null || acks.isDone())) {
+    if (pendingTicks.isEmpty() && (acks == null || acks.isDone())) {
       advance.accept(tick);
       return;
     }
     CompletableFuture<Void> waitFor = acks == null ? CompletableFuture.completedFuture(null) : acks;
-    steps.add(new Step(tick, waitFor));
-    waitFor.thenRun(() -> loop.runOrExecute(this::settle));
+    pendingTicks.add(new PendingTick(tick, waitFor));
+    waitFor.thenRun(() -> loop.runOrExecute(this::advanceAckedTicks));
   }
 
-  private void settle() {
-    while (!closed && !steps.isEmpty() && steps.peekFirst().acks.isDone()) {
-      advance.accept(steps.removeFirst().tick);
+  private void advanceAckedTicks() {
+    while (!closed && !pendingTicks.isEmpty() && pendingTicks.peekFirst().acks.isDone()) {
+      advance.accept(pendingTicks.removeFirst().tick);
     }
   }
 
   void close() {
     closed = true;
-    steps.clear();
+    pendingTicks.clear();
   }
 }

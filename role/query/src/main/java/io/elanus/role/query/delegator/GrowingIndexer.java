@@ -13,7 +13,7 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
 import io.elanus.engine.segment.GrowingSegment;
 import io.elanus.engine.segment.InterimIndexSlot;
-import io.elanus.role.query.search.Target;
+import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.wire.meta.IndexMeta;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: builds run on a thread of their own.
 final class GrowingIndexer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GrowingIndexer.class);
-  private static final int MAX_WAITING = 1024;
+  private static final int MAX_QUEUED_BUILDS = 1024;
 
   // All collections share one builder, so no graph may take arbitrarily long.
   private static final int MAX_M = 64;
@@ -37,17 +37,17 @@ final class GrowingIndexer implements AutoCloseable {
   private final WorkPool builder;
 
   GrowingIndexer(Threads threads) {
-    this.builder = threads.pool("query/growing-index", 1, MAX_WAITING);
+    this.builder = threads.pool("query/growing-index", 1, MAX_QUEUED_BUILDS);
   }
 
   /// To be called after a search of `field` in `targets`, which the caller still holds.
-  void searched(List<Target> targets, FieldId field, ShardSchema schema) {
+  void onSearched(List<SegmentTarget> targets, FieldId field, ShardSchema schema) {
     IndexMeta index = schema.index(field);
     IndexType type = index == null ? null : schema.indexType(field);
     if (index == null || type == null || type.resolved() == IndexType.FLAT) {
       return;
     }
-    for (Target target : targets) {
+    for (SegmentTarget target : targets) {
       if (target.segment() instanceof GrowingSegment growing) {
         growing.claimIndexBuilds(field).forEach(part -> submit(growing, part, type, index));
       }
@@ -86,15 +86,15 @@ final class GrowingIndexer implements AutoCloseable {
     if (metric == null) {
       return;
     }
-    BuildParams asked = IndexParams.parseBuild(type, params);
+    BuildParams requested = IndexParams.parseBuild(type, params);
     BuildParams build =
         new BuildParams(
-            asked.type(),
-            Math.min(asked.m(), MAX_M),
-            Math.min(asked.efConstruction(), MAX_EF_CONSTRUCTION),
-            asked.nlist(),
-            asked.quantization(),
-            asked.minHashParams());
+            requested.type(),
+            Math.min(requested.m(), MAX_M),
+            Math.min(requested.efConstruction(), MAX_EF_CONSTRUCTION),
+            requested.nlist(),
+            requested.quantization(),
+            requested.minHashParams());
     part.publish(
         VectorIndexBuilder.build(
             build,

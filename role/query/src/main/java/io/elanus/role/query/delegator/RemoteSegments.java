@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class RemoteSegments {
   private final Set<SegmentId> local;
   private final SortedMap<NodeId, List<SegmentId>> copies = new TreeMap<>();
-  private final SortedMap<SegmentId, List<NodeId>> places = new TreeMap<>();
-  private final AtomicInteger turns = new AtomicInteger();
+  private final SortedMap<SegmentId, List<NodeId>> nodesBySegment = new TreeMap<>();
+  private final AtomicInteger roundRobin = new AtomicInteger();
 
   /// `local` are segments that have a copy in this process too.
   RemoteSegments(Set<SegmentId> local) {
@@ -26,7 +26,7 @@ final class RemoteSegments {
 
   void add(NodeId node, SegmentId segment) {
     copies.computeIfAbsent(node, _ -> new ArrayList<>()).add(segment);
-    places.computeIfAbsent(segment, _ -> new ArrayList<>(1)).add(node);
+    nodesBySegment.computeIfAbsent(segment, _ -> new ArrayList<>(1)).add(node);
   }
 
   /// All copies, by node.
@@ -35,27 +35,27 @@ final class RemoteSegments {
   }
 
   boolean contains(NodeId node, SegmentId segment) {
-    List<SegmentId> there = copies.get(node);
-    return there != null && there.contains(segment);
+    List<SegmentId> onNode = copies.get(node);
+    return onNode != null && onNode.contains(segment);
   }
 
   /// What the next read asks each node for: what is not here, from each of its nodes in turn, and
-  /// from one that is not `up` only when no other has it.
-  SortedMap<NodeId, List<SegmentId>> route(Collection<NodeId> up) {
-    int turn = turns.getAndIncrement();
+  /// from one that is not `liveNodes` only when no other has it.
+  SortedMap<NodeId, List<SegmentId>> route(Collection<NodeId> liveNodes) {
+    int turn = roundRobin.getAndIncrement();
     SortedMap<NodeId, List<SegmentId>> route = new TreeMap<>();
-    places.forEach((segment, nodes) -> {
+    nodesBySegment.forEach((segment, nodes) -> {
       if (!local.contains(segment)) {
-        route.computeIfAbsent(choose(nodes, turn, up), _ -> new ArrayList<>()).add(segment);
+        route.computeIfAbsent(choose(nodes, turn, liveNodes), _ -> new ArrayList<>()).add(segment);
       }
     });
     return route;
   }
 
-  private static NodeId choose(List<NodeId> nodes, int turn, Collection<NodeId> up) {
+  private static NodeId choose(List<NodeId> nodes, int turn, Collection<NodeId> liveNodes) {
     for (int i = 0; i < nodes.size(); i++) {
       NodeId node = nodes.get(Math.floorMod(turn + i, nodes.size()));
-      if (up.contains(node)) {
+      if (liveNodes.contains(node)) {
         return node;
       }
     }

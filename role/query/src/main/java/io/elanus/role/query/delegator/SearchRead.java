@@ -7,10 +7,10 @@ import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.reduce.HitSource;
-import io.elanus.role.query.search.HitRules;
+import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentSearch;
+import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
-import io.elanus.role.query.search.Target;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.SearchSegments;
@@ -26,47 +26,47 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: as [ShardRead].
 final class SearchRead extends ShardRead {
-  private record Call(NodeId node, CompletableFuture<SegmentHits> answer) {}
+  private record Call(NodeId node, CompletableFuture<SegmentHits> result) {}
 
   private final ReadRequest.Search search;
   private final SearchSpec spec;
   private final List<Call> calls = new ArrayList<>();
-  private List<Target> targets = List.of();
-  private @Nullable SegmentSearch run;
+  private List<SegmentTarget> targets = List.of();
+  private @Nullable SegmentSearch work;
 
   SearchRead(
       ShardDelegator shard, CallContext context, ReadRequest.Search search, HybridTs caughtUpAt) {
     super(shard, context, search, caughtUpAt);
     this.search = search;
-    this.spec = HitRules.spec(search);
+    this.spec = SearchStrategy.spec(search);
   }
 
-  private SegmentSearch run() {
-    return java.util.Objects.requireNonNull(run);
+  private SegmentSearch work() {
+    return java.util.Objects.requireNonNull(work);
   }
 
   @Override
-  SegmentWork prepare(List<Target> local, @Nullable SegmentFilter filter) {
-    view().schema().require(spec.field());
+  SegmentWork prepare(List<SegmentTarget> local, @Nullable SegmentFilter filter) {
+    view().schema().requireField(spec.field());
     IndexType type = view().schema().indexType(spec.field());
     if (type != null) {
       spec.paramsFor(type); // Refuses wrong parameters whether or not a segment has the index yet.
     }
     targets = local;
     ShardSchema schema = view().schema();
-    HitRules rules =
-        HitRules.of(
+    SearchStrategy strategy =
+        SearchStrategy.of(
             search,
             text -> shard().deps().filters().get(schema.collection(), schema.schema(), text));
     int threads = shard().deps().pool().threads();
-    run =
+    work =
         new SegmentSearch(
-            spec.withSchema(schema.schema()), rules, filter, local, threads, context().span());
-    return run;
+            spec.withSchema(schema.schema()), strategy, filter, local, threads, context().span());
+    return work;
   }
 
   @Override
-  CompletableFuture<?> ask(NodeId id, QueryNodeService node, List<SegmentId> segments) {
+  CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
     CompletableFuture<SegmentHits> call =
         node.search(context(), new SearchSegments(segments, moment(), search.withFilter(filter())));
     calls.add(new Call(id, call));
@@ -75,21 +75,23 @@ final class SearchRead extends ShardRead {
 
   @Override
   CompletableFuture<ReadReply> merge() {
-    shard().indexer().searched(targets, spec.field(), view().schema());
-    List<HitSource> sources = run().hits();
-    long searched = run().searched();
-    List<OutputFetch.Remote> remote = new ArrayList<>(calls.size());
+    shard().indexer().onSearched(targets, spec.field(), view().schema());
+    List<HitSource> sources = work().hits();
+    long searched = work().searchedRows();
+    List<OutputFetcher.Remote> remote = new ArrayList<>(calls.size());
     for (Call call : calls) {
-      SegmentHits hits = call.answer.join();
+      SegmentHits hits = call.result.join();
       sources.add(new RemoteHits(hits));
-      remote.add(new OutputFetch.Remote(call.node, hits.rows()));
+      remote.add(new OutputFetcher.Remote(call.node, hits.rows()));
       searched += hits.searched();
     }
     long visible = searched;
-    OutputFetch outputs =
-        new OutputFetch(this, search.outputs(), targets, remote, search.outputLimit());
+    OutputFetcher outputs =
+        new OutputFetcher(this, search.outputs(), targets, remote, search.outputLimit());
     return execution()
-        .run(run().mergeBytes(sources), () -> run().merge(sources, view().schema().hasTextKeys()))
+        .run(
+            work().mergeBytes(sources),
+            () -> work().merge(sources, view().schema().hasStringKeys()))
         .thenCompose(merged ->
             outputs
                 .fetch(merged.sources(), merged.rows())
@@ -105,8 +107,8 @@ final class SearchRead extends ShardRead {
 
   @Override
   void dropIntermediates() {
-    if (run != null) {
-      run.clear();
+    if (work != null) {
+      work.clear();
     }
     calls.clear();
   }

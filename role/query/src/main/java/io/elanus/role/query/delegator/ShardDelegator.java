@@ -35,69 +35,69 @@ import org.slf4j.LoggerFactory;
 /// One shard: follows its WAL into growing segments, keeps ServiceTime, and switches query views.
 ///
 /// A view is switched in one step of the loop: segments that join get the buffered deletes first,
-/// then one new [ShardView] holds them and no longer the growing copies of the same rows. Every
+/// then one new [DelegatorView] holds them and no longer the growing copies of the same rows. Every
 /// change of what reads see is such a new view, so a read that pinned one is complete whatever
 /// happens meanwhile.
 ///
 /// Owned by: its loop. [#read] and [#status] come from any thread and use volatile state only.
 final class ShardDelegator implements WalTail.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ShardDelegator.class);
-  private static final int MAILBOX = 65_536;
+  private static final int MAILBOX_CAPACITY = 65_536;
 
   private final VChannel vchannel;
   private final DelegatorDeps deps;
   private final GrowingIndexer indexer;
   private final Loop loop;
-  private final WaitQueue waiters;
+  private final GuaranteeWaitQueue waiters;
   private final ActiveReads activeReads = new ActiveReads();
   private final DeleteForwarder forwarder;
-  private final Consumer<ShardDelegator> onEnded;
+  private final Consumer<ShardDelegator> onClose;
   private final CompletableFuture<Done> caughtUp = new CompletableFuture<>();
-  private final GrowingSet growing;
+  private final GrowingSegmentSet growing;
   private final DeleteBuffer deletes;
   private final List<PendingUpdate> updates = new ArrayList<>();
   private final HybridTs catchUpTo;
-  private SealedSet sealed = SealedSet.EMPTY;
-  private @Nullable SealedSet joining;
+  private SealedSegmentSet sealed = SealedSegmentSet.EMPTY;
+  private @Nullable SealedSegmentSet incoming;
   private QueryView queryView;
   private ShardSchema schema;
   private WalTail.@Nullable Subscription subscription;
-  private boolean ended;
+  private boolean closed;
   private volatile HybridTs serviceTime = HybridTs.ZERO;
-  private volatile @Nullable ShardView view;
+  private volatile @Nullable DelegatorView view;
 
   /// Snapshots before this tick may have included a partition that is no longer served. Written
   /// before the view without it is published.
   private volatile HybridTs partitionRemovedAt = HybridTs.ZERO;
 
   private record PendingUpdate(
-      UpdateView request, CompletableFuture<CompletableFuture<Void>> answer) {}
+      UpdateView request, CompletableFuture<CompletableFuture<Void>> result) {}
 
   ShardDelegator(
       WatchShard request,
       DelegatorDeps deps,
       GrowingIndexer indexer,
-      Consumer<ShardDelegator> onEnded) {
+      Consumer<ShardDelegator> onClose) {
     this.indexer = indexer;
     this.vchannel = request.recovery().checkpoint().vchannel();
     this.deps = deps;
-    this.growing = new GrowingSet(deps.memory());
+    this.growing = new GrowingSegmentSet(deps.memory());
     this.deletes = new DeleteBuffer(deps.memory());
-    this.onEnded = onEnded;
-    this.loop = deps.threads().loop("query/delegator/" + vchannel, MAILBOX);
+    this.onClose = onClose;
+    this.loop = deps.threads().loop("query/delegator/" + vchannel, MAILBOX_CAPACITY);
     this.waiters =
-        new WaitQueue(
+        new GuaranteeWaitQueue(
             vchannel,
             deps.config().waitingReads(),
             deps.threads().clock(),
             deps.threads().timers(),
             loop,
             deps.metrics());
-    this.forwarder = new DeleteForwarder(loop, deps, this::isNeeded, this::advance);
+    this.forwarder = new DeleteForwarder(loop, deps, this::isNeeded, this::advanceServiceTime);
     this.schema =
         ShardSchema.of(
                 request.recovery().collection(), request.load(), request.indexes(), List.of())
-            .truncated(request.recovery().checkpoint().truncatedTo());
+            .withTruncation(request.recovery().checkpoint().truncatedTo());
     this.queryView = request.view();
     if (!request.load().wholeCollection()) {
       // An earlier load may have included more partitions.
@@ -138,31 +138,31 @@ final class ShardDelegator implements WalTail.Listener {
   void start(WatchShard request) {
     loop.execute(() -> {
       try {
-        begin(request);
+        initialize(request);
       } catch (RuntimeException e) {
-        end(e);
+        close(e);
       }
     });
   }
 
-  private void begin(WatchShard request) {
-    sealed = SealedSet.hold(request.view(), deps.nodes());
-    retire(request.view());
-    publish();
+  private void initialize(WatchShard request) {
+    sealed = SealedSegmentSet.acquire(request.view(), deps.nodes());
+    retireGrowing(request.view());
+    publishView();
     subscription =
         deps.tail().subscribe(vchannel, request.recovery().checkpoint().position(), loop, this);
     deps.tail().demandTick(vchannel, catchUpTo);
   }
 
-  private void retire(QueryView of) {
-    List<SegmentId> ids = new ArrayList<>(of.replaced());
-    of.segments().forEach(segment -> ids.add(segment.segment()));
+  private void retireGrowing(QueryView newView) {
+    List<SegmentId> ids = new ArrayList<>(newView.replaced());
+    newView.segments().forEach(segment -> ids.add(segment.segment()));
     growing.retire(ids);
-    growing.freeTruncated(of.readableFrom());
+    growing.freeTruncated(newView.readableFrom());
   }
 
   /// Makes what is here now the view of reads that start from now on.
-  private void publish() {
+  private void publishView() {
     List<ShardSegment> local = new ArrayList<>();
     for (LoadedSegment segment : sealed.local().values()) {
       if (!growing.isDropped(segment.partition())) {
@@ -170,14 +170,14 @@ final class ShardDelegator implements WalTail.Listener {
       }
     }
     growing.addTo(local);
-    ShardView before = view;
+    DelegatorView previousView = view;
     CompletableFuture<Void> drained =
-        before == null ? CompletableFuture.completedFuture(null) : before.allDrained();
+        previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained();
     view =
-        new ShardView(
+        new DelegatorView(
             queryView.version(), queryView.readableFrom(), schema, local, sealed.remote(), drained);
-    if (before != null) {
-      before.unpin();
+    if (previousView != null) {
+      previousView.unpin();
     }
   }
 
@@ -185,25 +185,25 @@ final class ShardDelegator implements WalTail.Listener {
 
   @Override
   public void onBatch(TailBatch batch) {
-    if (ended) {
+    if (closed) {
       return;
     }
     try {
       boolean changed = false;
       for (WalMessage message : batch.messages()) {
-        changed |= !ended && apply(message);
+        changed |= !closed && apply(message);
       }
-      if (ended) {
+      if (closed) {
         return;
       }
       if (changed) {
-        publish();
+        publishView();
       }
-      deps.metrics().consumed(batch.messages().size());
-      forwarder.progress(batch.tick());
+      deps.metrics().recordConsumed(batch.messages().size());
+      forwarder.advanceWhenAcked(batch.tick());
     } catch (RuntimeException e) {
       LOG.atError().addKeyValue("vchannel", vchannel).setCause(e).log("shard can't follow its WAL");
-      end(e);
+      close(e);
     }
   }
 
@@ -220,20 +220,20 @@ final class ShardDelegator implements WalTail.Listener {
           partitionRemovedAt = HybridTs.max(partitionRemovedAt, message.timeTick());
         }
         growing.dropPartition(drop.partitionId());
-        activeReads.cancelOf(drop.partitionId()::equals);
+        activeReads.cancelForPartitions(drop.partitionId()::equals);
         yield true;
       }
       case Message.TruncateCollection _ -> {
-        schema = schema.truncated(message.timeTick());
+        schema = schema.withTruncation(message.timeTick());
         growing.truncate(message.timeTick());
         yield true;
       }
       case Message.AlterCollection alter -> {
-        schema = schema.altered(alter.after());
+        schema = schema.withCollection(alter.after());
         yield true;
       }
       case Message.DropCollection drop -> {
-        end(DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", drop.name()));
+        close(DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", drop.name()));
         yield false;
       }
       case Message.TimeTick _,
@@ -256,27 +256,29 @@ final class ShardDelegator implements WalTail.Listener {
     }
     deletes.add(delete);
     applyTo(sealed, delete, ticks);
-    if (joining != null) {
-      applyTo(joining, delete, ticks);
+    if (incoming != null) {
+      applyTo(incoming, delete, ticks);
     }
   }
 
-  private void applyTo(SealedSet set, DeleteBuffer.Entry delete, long[] ticks) {
+  private void applyTo(SealedSegmentSet set, DeleteBuffer.Entry delete, long[] ticks) {
     for (LoadedSegment segment : set.local().values()) {
-      if (delete.concerns(segment.partition())) {
+      if (delete.appliesTo(segment.partition())) {
         segment.segment().applyDeletes(delete.keys(), ticks);
       }
     }
-    set.remote().copies().forEach((node, segments) -> forwarder.send(node, delete.to(segments)));
+    set.remote()
+        .copies()
+        .forEach((node, segments) -> forwarder.send(node, delete.toRequest(segments)));
   }
 
   private boolean isNeeded(NodeId node, SegmentId segment) {
     return sealed.remote().contains(node, segment)
-        || (joining != null && joining.remote().contains(node, segment));
+        || (incoming != null && incoming.remote().contains(node, segment));
   }
 
-  private void advance(HybridTs tick) {
-    if (ended || !tick.isAfter(serviceTime)) {
+  private void advanceServiceTime(HybridTs tick) {
+    if (closed || !tick.isAfter(serviceTime)) {
       return;
     }
     serviceTime = tick;
@@ -292,33 +294,33 @@ final class ShardDelegator implements WalTail.Listener {
 
   @Override
   public void onClosed(Throwable reason) {
-    end(reason);
+    close(reason);
   }
 
   // Views.
 
   /// Answers, once the view is switched, when no read uses an older one.
   CompletableFuture<CompletableFuture<Void>> update(UpdateView request) {
-    CompletableFuture<CompletableFuture<Void>> answer = new CompletableFuture<>();
+    CompletableFuture<CompletableFuture<Void>> result = new CompletableFuture<>();
     try {
       loop.execute(() -> {
-        updates.add(new PendingUpdate(request, answer));
+        updates.add(new PendingUpdate(request, result));
         if (updates.size() == 1) {
-          nextUpdate();
+          processUpdates();
         }
       });
     } catch (RejectedExecutionException e) {
-      answer.completeExceptionally(unavailable().causedBy(e));
+      result.completeExceptionally(unavailable().causedBy(e));
     }
-    return answer;
+    return result;
   }
 
-  private void nextUpdate() {
+  private void processUpdates() {
     while (!updates.isEmpty()) {
       PendingUpdate next = updates.get(0);
-      if (ended) {
+      if (closed) {
         updates.remove(0);
-        next.answer.completeExceptionally(unavailable());
+        next.result.completeExceptionally(unavailable());
         continue;
       }
       try {
@@ -327,7 +329,7 @@ final class ShardDelegator implements WalTail.Listener {
         }
       } catch (RuntimeException e) {
         updates.remove(0);
-        next.answer.completeExceptionally(e);
+        next.result.completeExceptionally(e);
       }
     }
   }
@@ -337,7 +339,7 @@ final class ShardDelegator implements WalTail.Listener {
     QueryView next = update.request.view();
     if (next.version() <= queryView.version()) {
       updates.remove(0);
-      update.answer.complete(drained());
+      update.result.complete(drained());
       return true;
     }
     if (deletes.trimmedTo().isAfter(next.deltaTick())) {
@@ -345,13 +347,13 @@ final class ShardDelegator implements WalTail.Listener {
           ErrorCode.SERVICE_INTERNAL,
           "view has deletes up to " + next.deltaTick() + ", needed " + deletes.trimmedTo());
     }
-    SealedSet set = SealedSet.hold(next, deps.nodes());
-    joining = set;
+    SealedSegmentSet set = SealedSegmentSet.acquire(next, deps.nodes());
+    incoming = set;
     List<CompletableFuture<Done>> acks;
     try {
-      acks = catchUpDeletes(set);
+      acks = replayDeletes(set);
     } catch (DbException e) {
-      joining = null;
+      incoming = null;
       set.release();
       throw e;
     }
@@ -362,16 +364,16 @@ final class ShardDelegator implements WalTail.Listener {
     CompletableFuture.allOf(acks.toArray(new CompletableFuture<?>[0]))
         .thenRun(() ->
             loop.runOrExecute(() -> {
-              if (!ended) {
+              if (!closed) {
                 switchTo(update, set);
               }
-              nextUpdate();
+              processUpdates();
             }));
     return false;
   }
 
   /// Gives the buffered deletes to the segments that are new in the set.
-  private List<CompletableFuture<Done>> catchUpDeletes(SealedSet set) {
+  private List<CompletableFuture<Done>> replayDeletes(SealedSegmentSet set) {
     List<CompletableFuture<Done>> acks = new ArrayList<>();
 
     for (LoadedSegment segment : set.local().values()) {
@@ -379,7 +381,7 @@ final class ShardDelegator implements WalTail.Listener {
         continue;
       }
       deletes.forEach(delete -> {
-        if (delete.concerns(segment.partition())) {
+        if (delete.appliesTo(segment.partition())) {
           segment.segment().applyDeletes(delete.keys(), delete.ticks());
         }
       });
@@ -387,36 +389,37 @@ final class ShardDelegator implements WalTail.Listener {
     set.remote()
         .copies()
         .forEach((node, segments) -> {
-          List<SegmentId> fresh = new ArrayList<>();
+          List<SegmentId> added = new ArrayList<>();
           for (SegmentId id : segments) {
             if (!sealed.remote().contains(node, id)) {
-              fresh.add(id);
+              added.add(id);
             }
           }
-          if (!fresh.isEmpty()) {
-            deletes.forEach(delete -> acks.add(forwarder.send(node, delete.to(fresh))));
+          if (!added.isEmpty()) {
+            deletes.forEach(delete -> acks.add(forwarder.send(node, delete.toRequest(added))));
           }
         });
     return acks;
   }
 
-  private void switchTo(PendingUpdate update, SealedSet set) {
+  private void switchTo(PendingUpdate update, SealedSegmentSet set) {
     updates.remove(0);
-    joining = null;
-    SealedSet old = sealed;
+    incoming = null;
+    SealedSegmentSet old = sealed;
     sealed = set;
     queryView = update.request.view();
     ShardSchema previous = schema;
-    schema = schema.loaded(update.request.load(), update.request.indexes());
-    activeReads.cancelOf(partition -> previous.isLoaded(partition) && !schema.isLoaded(partition));
+    schema = schema.withLoad(update.request.load(), update.request.indexes());
+    activeReads.cancelForPartitions(
+        partition -> previous.isLoaded(partition) && !schema.isLoaded(partition));
     if (schema.releasesPartitionOf(previous)) {
       partitionRemovedAt = HybridTs.max(partitionRemovedAt, serviceTime.plus(1));
     }
     deletes.trim(queryView.deltaTick());
-    ShardView before = view;
+    DelegatorView previousView = view;
     // Growing copies leave the set before the new view is made, and live on in older views.
-    retire(queryView);
-    publish();
+    retireGrowing(queryView);
+    publishView();
     old.release();
     LOG.atInfo()
         .addKeyValue("vchannel", vchannel)
@@ -424,8 +427,8 @@ final class ShardDelegator implements WalTail.Listener {
         .addKeyValue("segments", queryView.segments().size())
         .addKeyValue("bufferedDeleteBytes", deletes.sizeBytes())
         .log("query view switched");
-    update.answer.complete(
-        before == null ? CompletableFuture.completedFuture(null) : before.allDrained());
+    update.result.complete(
+        previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained());
   }
 
   private CompletableFuture<Void> drained() {
@@ -436,14 +439,14 @@ final class ShardDelegator implements WalTail.Listener {
 
   CompletableFuture<ReadReply> read(CallContext context, ReadRequest request) {
     ShardRead read = ShardRead.of(this, context, request, catchUpTo);
-    HybridTs needed = read.needed();
+    HybridTs requiredTs = read.requiredTs();
     HybridTs now = serviceTime;
-    if (now.isAtLeast(needed)) {
+    if (now.isAtLeast(requiredTs)) {
       read.register();
-      read.ready();
-      return read.answer();
+      read.onReady();
+      return read.result();
     }
-    long lagMs = needed.physicalMs() - now.physicalMs();
+    long lagMs = requiredTs.physicalMs() - now.physicalMs();
     if (lagMs > deps.config().maxTimestampLag().toMillis()) {
       return CompletableFuture.failedFuture(
           DbException.verbatim(
@@ -458,23 +461,23 @@ final class ShardDelegator implements WalTail.Listener {
                   + " ms are waited for"));
     }
     read.register();
-    read.waits(now);
+    read.startWaitSpan(now);
     try {
       if (waiters.add(read)) {
-        deps.tail().demandTick(vchannel, needed);
+        deps.tail().demandTick(vchannel, requiredTs);
       } else {
-        read.ready();
+        read.onReady();
       }
     } catch (RuntimeException e) {
-      read.failed(e);
+      read.onFailure(e);
     }
-    return read.answer();
+    return read.result();
   }
 
   /// The current view, pinned: unpin it after use. Error 503 when the shard is not served.
-  ShardView pin() {
+  DelegatorView pin() {
     while (true) {
-      ShardView current = view;
+      DelegatorView current = view;
       if (current == null) {
         throw unavailable();
       }
@@ -496,7 +499,7 @@ final class ShardDelegator implements WalTail.Listener {
 
   /// Error 503 when the shard is not served.
   ShardStatus status() {
-    ShardView current = pin();
+    DelegatorView current = pin();
     try {
       List<GrowingStatus> status = new ArrayList<>();
       for (ShardSegment segment : current.local()) {
@@ -507,48 +510,48 @@ final class ShardDelegator implements WalTail.Listener {
         }
       }
       return new ShardStatus(
-          vchannel, serviceTime, current.version(), status, isShortOfMemory(status));
+          vchannel, serviceTime, current.version(), status, isUnderMemoryPressure(status));
     } finally {
       current.unpin();
     }
   }
 
-  private boolean isShortOfMemory(List<GrowingStatus> segments) {
+  private boolean isUnderMemoryPressure(List<GrowingStatus> segments) {
     MemoryPool rows = deps.memory().pool(MemoryUse.SEGMENTS);
     MemoryPool heap = deps.memory().pool(MemoryUse.METADATA);
     // Unlike the pool, the segments' own sizes include what has spilled.
-    long own = segments.stream().mapToLong(GrowingStatus::memoryBytes).sum();
-    return Math.max(own, rows.reservedBytes()) > rows.guaranteedBytes()
+    long growingBytes = segments.stream().mapToLong(GrowingStatus::memoryBytes).sum();
+    return Math.max(growingBytes, rows.reservedBytes()) > rows.guaranteedBytes()
         || heap.reservedBytes() > heap.limitBytes() / 2;
   }
 
   // The end.
 
   CompletableFuture<Done> stop() {
-    CompletableFuture<Done> answer = new CompletableFuture<>();
+    CompletableFuture<Done> result = new CompletableFuture<>();
     try {
       loop.execute(() -> {
-        end(unavailable());
-        answer.complete(Done.INSTANCE);
+        close(unavailable());
+        result.complete(Done.INSTANCE);
       });
     } catch (RejectedExecutionException e) {
-      answer.complete(Done.INSTANCE); // It has ended already.
+      result.complete(Done.INSTANCE); // It has ended already.
     }
-    return answer;
+    return result;
   }
 
-  private void end(Throwable reason) {
-    if (ended) {
+  private void close(Throwable reason) {
+    if (closed) {
       return;
     }
-    ended = true;
-    onEnded.accept(this);
+    closed = true;
+    onClose.accept(this);
     if (subscription != null) {
       subscription.cancel();
     }
     forwarder.close();
     waiters.close(reason);
-    ShardView last = view;
+    DelegatorView last = view;
     view = null;
     activeReads.cancelAll(unavailable().causedBy(reason));
     if (last != null) {
@@ -557,14 +560,14 @@ final class ShardDelegator implements WalTail.Listener {
     growing.dropAll();
     deletes.trim(HybridTs.MAX);
     sealed.release();
-    if (joining != null) {
-      joining.release();
-      joining = null;
+    if (incoming != null) {
+      incoming.release();
+      incoming = null;
     }
     caughtUp.completeExceptionally(reason);
     if (updates.size() > 0) {
       for (PendingUpdate update : updates) {
-        update.answer.completeExceptionally(unavailable().causedBy(reason));
+        update.result.completeExceptionally(unavailable().causedBy(reason));
       }
       updates.clear();
     }

@@ -15,8 +15,8 @@ import io.elanus.base.work.Execution;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.search.ParallelRunner;
+import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
-import io.elanus.role.query.search.Target;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.QueryNodeService.Moment;
@@ -44,27 +44,27 @@ import org.jspecify.annotations.Nullable;
 /// | merging | whoever ends last merges and fetches outputs | answered |
 ///
 /// Thread-safe: each state hands over to the next through the pool or an atomic count.
-abstract class ShardRead implements WaitQueue.Waiter {
+abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   /// The bound of a read whose caller gave none.
-  private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
+  private static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
   private final ShardDelegator shard;
   private final CallContext context;
   private final Cancellation caller;
   private final Execution execution;
   private final ReadRequest request;
-  private final HybridTs needed;
+  private final HybridTs requiredTs;
   private final Deadline deadline;
   private final Clock clock;
-  private final CompletableFuture<ReadReply> answer = new CompletableFuture<>();
-  private final long arrived;
-  private long readyAt;
-  private Span waiting = Span.NONE;
-  private Span merging = Span.NONE;
-  private final AtomicInteger partsLeft = new AtomicInteger();
+  private final CompletableFuture<ReadReply> result = new CompletableFuture<>();
+  private final long arrivedNanos;
+  private long readyNanos;
+  private Span waitSpan = Span.NONE;
+  private Span mergeSpan = Span.NONE;
+  private final AtomicInteger pendingParts = new AtomicInteger();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private @Nullable ShardView view;
-  private Cancellation.Registration link = () -> {};
+  private @Nullable DelegatorView view;
+  private Cancellation.Registration callerRegistration = () -> {};
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
 
@@ -75,11 +75,11 @@ abstract class ShardRead implements WaitQueue.Waiter {
     this.execution = this.context.execution(shard.deps().pool(), request.scope().collectionId());
     this.request = request;
     this.clock = shard.deps().threads().clock();
-    this.arrived = clock.nanoTime();
-    this.deadline = context.deadline().earlier(Deadline.after(clock, LONGEST_WAIT));
-    HybridTs least = HybridTs.max(request.guarantee().guaranteeTs(), caughtUpAt);
-    HybridTs fixed = request.guarantee().readTs();
-    this.needed = fixed == null ? least : HybridTs.max(least, fixed);
+    this.arrivedNanos = clock.nanoTime();
+    this.deadline = context.deadline().earlier(Deadline.after(clock, MAX_WAIT));
+    HybridTs minTs = HybridTs.max(request.guarantee().guaranteeTs(), caughtUpAt);
+    HybridTs snapshotTs = request.guarantee().readTs();
+    this.requiredTs = snapshotTs == null ? minTs : HybridTs.max(minTs, snapshotTs);
   }
 
   /// The read for a request. Nothing is read before ServiceTime has passed `caughtUpAt`.
@@ -87,14 +87,14 @@ abstract class ShardRead implements WaitQueue.Waiter {
       ShardDelegator shard, CallContext context, ReadRequest request, HybridTs caughtUpAt) {
     return switch (request) {
       case ReadRequest.Search search -> new SearchRead(shard, context, search, caughtUpAt);
-      case ReadRequest.Query query -> new RowsRead(shard, context, query, caughtUpAt);
+      case ReadRequest.Query query -> new QueryRead(shard, context, query, caughtUpAt);
       case ReadRequest.Count count -> new CountRead(shard, context, count, caughtUpAt);
-      case ReadRequest.CountTerms terms -> new TermsRead(shard, context, terms, caughtUpAt);
+      case ReadRequest.CountTerms terms -> new TermStatsRead(shard, context, terms, caughtUpAt);
     };
   }
 
-  CompletableFuture<ReadReply> answer() {
-    return answer;
+  CompletableFuture<ReadReply> result() {
+    return result;
   }
 
   final ShardDelegator shard() {
@@ -122,16 +122,16 @@ abstract class ShardRead implements WaitQueue.Waiter {
   /// Makes the read cancellable until it ends; to be called before it waits or is queued.
   final void register() {
     shard.activeReads().add(this);
-    link = caller.onCancel(cancellation()::cancel);
+    callerRegistration = caller.onCancel(cancellation()::cancel);
   }
 
-  final ShardView view() {
+  final DelegatorView view() {
     return java.util.Objects.requireNonNull(view);
   }
 
   @Override
-  public final HybridTs needed() {
-    return needed;
+  public final HybridTs requiredTs() {
+    return requiredTs;
   }
 
   @Override
@@ -140,32 +140,32 @@ abstract class ShardRead implements WaitQueue.Waiter {
   }
 
   /// The shard has only reached `serviceTime`: to be called before the read is queued for more.
-  final void waits(HybridTs serviceTime) {
-    waiting =
+  final void startWaitSpan(HybridTs serviceTime) {
+    waitSpan =
         context
             .span()
             .child("Delegator-waitTSafe")
             .with("message.vchannel", shard.vchannel().name())
-            .with("guarantee.timetick", needed.value())
+            .with("guarantee.timetick", requiredTs.value())
             .with("service.timetick", serviceTime.value());
   }
 
   @Override
-  public final void ready() {
-    readyAt = clock.nanoTime();
-    waiting.end();
+  public final void onReady() {
+    readyNanos = clock.nanoTime();
+    waitSpan.end();
     try {
       execution.execute(this::begin);
     } catch (RejectedExecutionException e) {
-      failed(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
+      onFailure(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
   }
 
   @Override
-  public final void failed(Throwable reason) {
-    waiting.failed(reason).end();
-    finished(false);
-    answer.completeExceptionally(reason);
+  public final void onFailure(Throwable reason) {
+    waitSpan.failed(reason).end();
+    unregister(false);
+    result.completeExceptionally(reason);
   }
 
   private void begin() {
@@ -176,46 +176,47 @@ abstract class ShardRead implements WaitQueue.Waiter {
       }
       pinView();
     } catch (RuntimeException e) {
-      failed(e);
+      onFailure(e);
       return;
     }
     try {
       checkPartitionsOfIterator();
       ShardSchema schema = view().schema();
-      filter = RowExpiry.alive(request.filter(), schema.schema(), schema.expiryField(), readTs);
+      filter =
+          RowExpiry.excludeExpired(request.filter(), schema.schema(), schema.expiryField(), readTs);
       SegmentFilter compiled;
       try (var _ = execution.enter()) {
         compiled = shard.deps().filters().get(schema.collection(), schema.schema(), filter);
       }
       SegmentWork prepared = prepare(targets(compiled), compiled);
 
-      askOthers();
-      ParallelRunner.run(execution, prepared, this::partEnded);
+      callRemoteNodes();
+      ParallelRunner.run(execution, prepared, this::onPartComplete);
     } catch (RuntimeException | Error e) {
-      partEnded(e);
+      onPartComplete(e);
     }
   }
 
   /// The moment is chosen before the view, which then has every row up to it. But a view that took
   /// its place between may lack rows that were deleted since: then a later moment is chosen.
   private void pinView() {
-    HybridTs fixed = request.guarantee().readTs();
+    HybridTs snapshotTs = request.guarantee().readTs();
     while (true) {
-      readTs = fixed == null ? shard.serviceTime() : fixed;
-      ShardView current = shard.pin();
+      readTs = snapshotTs == null ? shard.serviceTime() : snapshotTs;
+      DelegatorView current = shard.pin();
       if (readTs.isAtLeast(current.readableFrom())) {
         view = current;
         return;
       }
       current.unpin();
-      if (fixed == null && !shard.serviceTime().isAfter(readTs)) {
+      if (snapshotTs == null && !shard.serviceTime().isAfter(readTs)) {
         throw shard.unavailable(); // It reads the log first.
       }
-      if (fixed != null) {
+      if (snapshotTs != null) {
         throw DbException.described(
             ErrorCode.INCONSISTENT_REQUERY,
             "the read's timestamp "
-                + fixed
+                + snapshotTs
                 + " is older than a compaction or truncation at "
                 + current.readableFrom()
                 + "; an iterator's snapshot expires after elanus.iterator.idleTimeout"
@@ -253,21 +254,21 @@ abstract class ShardRead implements WaitQueue.Waiter {
   }
 
   /// The local segments that may have what is asked for.
-  private List<Target> targets(@Nullable SegmentFilter compiled) {
+  private List<SegmentTarget> targets(@Nullable SegmentFilter compiled) {
     ShardSchema schema = view().schema();
-    ReadPoint at = ReadPoint.of(readTs, schema.ttlMs()).after(schema.truncatedTo(readTs));
+    ReadPoint readPoint = ReadPoint.of(readTs, schema.ttlMs()).after(schema.truncatedTo(readTs));
     List<PartitionId> partitions = request.scope().partitions();
-    List<Target> targets = new ArrayList<>(view().local().size());
+    List<SegmentTarget> targets = new ArrayList<>(view().local().size());
     int skipped = 0;
     for (ShardSegment segment : view().local()) {
-      boolean isWanted =
+      boolean isSelected =
           partitions.isEmpty()
               ? schema.isLoaded(segment.partition())
               : partitions.contains(segment.partition());
-      if (isWanted && !(segment.isGrowing() && request.scope().ignoreGrowing())) {
+      if (isSelected && !(segment.isGrowing() && request.scope().ignoreGrowing())) {
         if (segment.segment().mayMatch(compiled)) {
           segment.segment().updateSchema(schema.schema());
-          targets.add(new Target(segment.id(), segment.segment(), at));
+          targets.add(new SegmentTarget(segment.id(), segment.segment(), readPoint));
         } else {
           skipped++;
         }
@@ -280,52 +281,52 @@ abstract class ShardRead implements WaitQueue.Waiter {
   }
 
   /// Calls other nodes; the local work counts as one part.
-  private void askOthers() {
+  private void callRemoteNodes() {
     RemoteSegments remote = view().remote();
     SortedMap<NodeId, List<SegmentId>> route =
         remote.copies().isEmpty() ? remote.copies() : remote.route(shard.deps().nodes().nodes());
-    partsLeft.set(1 + route.size());
+    pendingParts.set(1 + route.size());
     route.forEach((node, segments) -> {
       CompletableFuture<?> call;
       try {
-        call = ask(node, shard.deps().nodes().node(node), segments);
+        call = callRemote(node, shard.deps().nodes().node(node), segments);
       } catch (RuntimeException e) {
         call = CompletableFuture.failedFuture(e);
       }
-      call.whenComplete((done, thrown) -> partEnded(thrown));
+      call.whenComplete((done, error) -> onPartComplete(error));
     });
   }
 
-  private void partEnded(@Nullable Throwable thrown) {
-    if (thrown != null) {
-      failure.compareAndSet(null, Futures.unwrap(thrown));
+  private void onPartComplete(@Nullable Throwable error) {
+    if (error != null) {
+      failure.compareAndSet(null, Futures.unwrap(error));
     }
-    if (partsLeft.get() == 0 || partsLeft.decrementAndGet() == 0) {
+    if (pendingParts.get() == 0 || pendingParts.decrementAndGet() == 0) {
       if (view().remote().copies().isEmpty() || failure.get() != null) {
         mergeAll();
       } else {
         // The last reply came on a thread of the link: merging belongs on the pool.
-        onPool(this::mergeAll);
+        runOnPool(this::mergeAll);
       }
     }
   }
 
-  private void onPool(Runnable task) {
+  private void runOnPool(Runnable task) {
     try {
       execution.execute(task);
     } catch (RejectedExecutionException e) {
-      endWith(
+      completeWith(
           CompletableFuture.failedFuture(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e)));
     }
   }
 
   private void mergeAll() {
-    Throwable thrown = failure.get();
-    if (thrown != null) {
-      endWith(CompletableFuture.failedFuture(thrown));
+    Throwable error = failure.get();
+    if (error != null) {
+      completeWith(CompletableFuture.failedFuture(error));
       return;
     }
-    merging = context.span().child("Delegator-Merge");
+    mergeSpan = context.span().child("Delegator-Merge");
     CompletableFuture<ReadReply> reply;
     try {
       cancellation().check();
@@ -334,54 +335,55 @@ abstract class ShardRead implements WaitQueue.Waiter {
       // Whatever it was, the caller is answered and the view let go.
       reply = CompletableFuture.failedFuture(e);
     }
-    endWith(reply);
+    completeWith(reply);
   }
 
-  private void endWith(CompletableFuture<ReadReply> reply) {
-    execution.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::end);
+  private void completeWith(CompletableFuture<ReadReply> reply) {
+    execution.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::complete);
   }
 
   /// Answers and lets go of the view.
-  private void end(@Nullable ReadReply reply, @Nullable Throwable thrown) {
+  private void complete(@Nullable ReadReply reply, @Nullable Throwable error) {
     dropIntermediates();
     view().unpin();
-    merging.end();
-    finished(reply != null);
+    mergeSpan.end();
+    unregister(reply != null);
     if (reply != null) {
-      answer.complete(reply);
+      result.complete(reply);
     } else {
-      answer.completeExceptionally(
-          thrown == null
+      result.completeExceptionally(
+          error == null
               ? new IllegalStateException("read ended without an answer")
-              : Futures.unwrap(thrown));
+              : Futures.unwrap(error));
     }
   }
 
-  private void finished(boolean succeeded) {
-    link.close();
+  private void unregister(boolean succeeded) {
+    callerRegistration.close();
     shard.activeReads().remove(this);
     long now = clock.nanoTime();
-    long waited = readyAt == 0 ? now - arrived : readyAt - arrived;
+    long waited = readyNanos == 0 ? now - arrivedNanos : readyNanos - arrivedNanos;
     shard
         .deps()
         .metrics()
-        .readEnded(request instanceof ReadRequest.Search, succeeded, now - arrived, waited);
+        .recordRead(request instanceof ReadRequest.Search, succeeded, now - arrivedNanos, waited);
   }
 
   final Cost cost() {
     long now = clock.nanoTime();
     return new Cost(
         readTs,
-        (now - readyAt) / 1000,
-        new ReadReply.Wait(shard.vchannel(), needed, (readyAt - arrived) / 1000),
+        (now - readyNanos) / 1000,
+        new ReadReply.Wait(shard.vchannel(), requiredTs, (readyNanos - arrivedNanos) / 1000),
         shard.deps().pool().queued());
   }
 
   /// What is to be done with `targets`, the local segments; nothing is read yet.
-  abstract SegmentWork prepare(List<Target> targets, @Nullable SegmentFilter filter);
+  abstract SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter);
 
   /// Asks another node for its segments.
-  abstract CompletableFuture<?> ask(NodeId id, QueryNodeService node, List<SegmentId> segments);
+  abstract CompletableFuture<?> callRemote(
+      NodeId id, QueryNodeService node, List<SegmentId> segments);
 
   /// Merges the results of all parts and fetches the output fields.
   abstract CompletableFuture<ReadReply> merge();

@@ -8,7 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.index.vector.IndexType;
-import io.elanus.role.query.search.Outputs;
+import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -41,25 +41,25 @@ record ShardSchema(
   }
 
   /// The same with what AlterCollection made of the collection.
-  ShardSchema altered(CollectionMeta after) {
+  ShardSchema withCollection(CollectionMeta after) {
     if (after.schema().version() < schema.version()) {
       return this; // An old message on replay: what the recovery gave is newer.
     }
     return of(after, load, indexes, truncations);
   }
 
-  ShardSchema loaded(LoadMeta newLoad, List<IndexMeta> newIndexes) {
+  ShardSchema withLoad(LoadMeta newLoad, List<IndexMeta> newIndexes) {
     return new ShardSchema(
         collection, schema, ttlMs, expiryField, newLoad, newIndexes, truncations);
   }
 
-  ShardSchema truncated(HybridTs tick) {
+  ShardSchema withTruncation(HybridTs tick) {
     if (!truncations.isEmpty() && truncations.getLast().isAtLeast(tick)) {
       return this; // An old message on replay.
     }
-    List<HybridTs> more = new ArrayList<>(truncations);
-    more.add(tick);
-    return new ShardSchema(collection, schema, ttlMs, expiryField, load, indexes, more);
+    List<HybridTs> extended = new ArrayList<>(truncations);
+    extended.add(tick);
+    return new ShardSchema(collection, schema, ttlMs, expiryField, load, indexes, extended);
   }
 
   /// Up to which tick rows are gone for a read at `readTs`; zero when none are.
@@ -73,11 +73,11 @@ record ShardSchema(
   }
 
   /// Error 1700 for a field that was dropped since the request was made.
-  void require(FieldId field) {
-    Outputs.fields(schema, List.of(field));
+  void requireField(FieldId field) {
+    OutputMaterializer.fields(schema, List.of(field));
   }
 
-  boolean hasTextKeys() {
+  boolean hasStringKeys() {
     return schema.primaryKey().type() != DataType.INT64;
   }
 

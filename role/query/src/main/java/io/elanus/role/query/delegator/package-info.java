@@ -1,5 +1,5 @@
 /// Shard delegators. [Delegators] is the service, [ShardDelegator] one shard: it follows the WAL,
-/// keeps ServiceTime, and gives each read one complete [ShardView].
+/// keeps ServiceTime, and gives each read one complete [DelegatorView].
 ///
 /// Invariants: ServiceTime passes a tick only when everything up to it is applied, deletes to
 /// sealed segments included; a row is in exactly one segment of every view.

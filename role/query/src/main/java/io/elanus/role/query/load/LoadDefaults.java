@@ -68,7 +68,7 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   }
 
   /// What is loaded.
-  enum Part {
+  enum DataKind {
     SCALAR_FIELD,
     SCALAR_INDEX,
     VECTOR_FIELD,
@@ -83,14 +83,14 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
         ConfigBinder.bind(Mapped.class, settings), ConfigBinder.bind(Warmups.class, settings));
   }
 
-  FileMode decide(Part part, LoadMode asked) {
-    LoadMode mode = asked.or(of(part));
+  FileMode resolve(DataKind kind, LoadMode requested) {
+    LoadMode mode = requested.or(of(kind));
     boolean isMapped = Objects.requireNonNull(mode.isMapped());
     return new FileMode(isMapped, isMapped ? Objects.requireNonNull(mode.warmup()) : Warmup.SYNC);
   }
 
-  private LoadMode of(Part part) {
-    return switch (part) {
+  private LoadMode of(DataKind kind) {
+    return switch (kind) {
       case SCALAR_FIELD -> mode(mapped.scalarField, warmups.scalarField);
       case SCALAR_INDEX -> mode(mapped.scalarIndex, warmups.scalarIndex);
       case VECTOR_FIELD -> mode(mapped.vectorField, warmups.vectorField);

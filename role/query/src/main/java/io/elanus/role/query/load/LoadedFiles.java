@@ -19,16 +19,16 @@ final class LoadedFiles implements SegmentMemory {
   private static final int ALIGNMENT = 64;
 
   private final ObjectStore store;
-  private final DataMemory memory;
+  private final LoadedDataMemory memory;
   private final Function<StoredFile, FileMode> modes;
   private final Arena arena = Arena.ofShared();
-  private final TreeMap<String, HeldIndex> indexes = new TreeMap<>();
-  private long held;
-  private long mapped;
+  private final TreeMap<String, ResidentIndex> indexes = new TreeMap<>();
+  private long residentBytes;
+  private long mappedBytes;
 
-  private record HeldIndex(Arena arena, long bytes) {}
+  private record ResidentIndex(Arena arena, long bytes) {}
 
-  LoadedFiles(ObjectStore store, DataMemory memory, Function<StoredFile, FileMode> modes) {
+  LoadedFiles(ObjectStore store, LoadedDataMemory memory, Function<StoredFile, FileMode> modes) {
     this.store = store;
     this.memory = memory;
     this.modes = modes;
@@ -38,7 +38,7 @@ final class LoadedFiles implements SegmentMemory {
   public MemorySegment open(StoredFile file) {
     return modes.apply(file).isMapped()
         ? map(file.key(), arena)
-        : hold(file.key(), file.sizeBytes());
+        : readResident(file.key(), file.sizeBytes());
   }
 
   @Override
@@ -47,47 +47,47 @@ final class LoadedFiles implements SegmentMemory {
   }
 
   MemorySegment openVectorIndex(String key, FileMode mode) {
-    return mode.isMapped() ? map(key, arena) : holdIndex(key);
+    return mode.isMapped() ? map(key, arena) : readResidentIndex(key);
   }
 
   /// When it is mapped, that ends with its use: it may be dropped while the segment is loaded.
-  MemorySegment openFilterIndex(String key, FileMode mode) {
-    return mode.isMapped() ? map(key, Arena.ofAuto()) : holdIndex(key);
+  MemorySegment openScalarIndex(String key, FileMode mode) {
+    return mode.isMapped() ? map(key, Arena.ofAuto()) : readResidentIndex(key);
   }
 
-  private MemorySegment map(String key, Arena until) {
-    MemorySegment bytes = store.map(key, until);
-    memory.mapped(bytes.byteSize());
-    mapped += bytes.byteSize();
+  private MemorySegment map(String key, Arena owner) {
+    MemorySegment bytes = store.map(key, owner);
+    memory.addMapped(bytes.byteSize());
+    mappedBytes += bytes.byteSize();
     return bytes;
   }
 
   @SuppressWarnings("MustBeClosedChecker") // Closed by discard.
-  private MemorySegment holdIndex(String key) {
+  private MemorySegment readResidentIndex(String key) {
     long sizeBytes = store.size(key).orElse(0); // Reading a missing object fails with its name.
-    memory.hold(sizeBytes);
-    HeldIndex index = new HeldIndex(Arena.ofShared(), sizeBytes);
+    memory.reserve(sizeBytes);
+    ResidentIndex index = new ResidentIndex(Arena.ofShared(), sizeBytes);
     indexes.put(key, index);
     return read(key, index.arena, sizeBytes);
   }
 
   /// Gives back the memory of an index that can't be opened, if it is held.
   void discard(String key) {
-    HeldIndex index = indexes.remove(key);
+    ResidentIndex index = indexes.remove(key);
     if (index != null) {
       index.arena.close();
-      memory.letGo(index.bytes);
+      memory.release(index.bytes);
     }
   }
 
-  private MemorySegment hold(String key, long sizeBytes) {
-    memory.hold(sizeBytes);
-    held += sizeBytes;
+  private MemorySegment readResident(String key, long sizeBytes) {
+    memory.reserve(sizeBytes);
+    residentBytes += sizeBytes;
     return read(key, arena, sizeBytes);
   }
 
-  private MemorySegment read(String key, Arena until, long sizeBytes) {
-    MemorySegment bytes = until.allocate(sizeBytes, ALIGNMENT);
+  private MemorySegment read(String key, Arena owner, long sizeBytes) {
+    MemorySegment bytes = owner.allocate(sizeBytes, ALIGNMENT);
     store.readInto(key, 0, bytes);
     return bytes.asReadOnly();
   }
@@ -96,7 +96,7 @@ final class LoadedFiles implements SegmentMemory {
   public void close() {
     List.copyOf(indexes.keySet()).forEach(this::discard);
     arena.close();
-    memory.letGo(held);
-    memory.mapped(-mapped);
+    memory.release(residentBytes);
+    memory.addMapped(-mappedBytes);
   }
 }

@@ -18,7 +18,7 @@ public final class LoadedSegment {
   final LoadedFiles files;
 
   /// What the meters count of it: its memory when it was loaded.
-  long countedBytes;
+  long reportedBytes;
 
   final TreeSet<Long> deltas = new TreeSet<>();
   final TreeSet<String> indexPaths = new TreeSet<>();
@@ -54,7 +54,7 @@ public final class LoadedSegment {
     return segment;
   }
 
-  SegmentMeta.Place place() {
+  SegmentMeta.Place location() {
     return meta.place();
   }
 

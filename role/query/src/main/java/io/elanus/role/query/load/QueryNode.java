@@ -23,14 +23,14 @@ import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.reduce.MergedHits;
 import io.elanus.role.query.reduce.RowMerge;
 import io.elanus.role.query.search.FilterCache;
-import io.elanus.role.query.search.HitRules;
-import io.elanus.role.query.search.Outputs;
+import io.elanus.role.query.search.OutputMaterializer;
 import io.elanus.role.query.search.ParallelRunner;
+import io.elanus.role.query.search.SearchStrategy;
 import io.elanus.role.query.search.SegmentScan;
 import io.elanus.role.query.search.SegmentSearch;
+import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
-import io.elanus.role.query.search.Target;
-import io.elanus.role.query.search.TermCount;
+import io.elanus.role.query.search.TermStatsScan;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
@@ -54,8 +54,8 @@ import org.slf4j.LoggerFactory;
 /// Holds sealed segments, as they were loaded from the object store, and reads them. It knows no
 /// more of the cluster than what it was told to load (rule R-22).
 ///
-/// A delegator in the same process takes hold of segments directly ([#hold]) and needs no call for
-/// a read; others use the service.
+/// A delegator in the same process takes hold of segments directly ([#acquire]) and needs no call
+/// for a read; others use the service.
 ///
 /// Thread-safe: a segment is loaded and released on one of a few blocking loops, chosen by its id;
 /// the map of segments is concurrent.
@@ -97,50 +97,50 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return loops.get((int) Long.remainderUnsigned(id.value(), LOADERS));
   }
 
-  private static <T> CompletableFuture<T> on(
+  private static <T> CompletableFuture<T> submit(
       java.util.concurrent.Executor executor, Supplier<T> work) {
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> result = new CompletableFuture<>();
     try {
       executor.execute(() -> {
         try {
-          answer.complete(work.get());
+          result.complete(work.get());
         } catch (RuntimeException e) {
-          answer.completeExceptionally(e);
+          result.completeExceptionally(e);
         }
       });
     } catch (RejectedExecutionException e) {
-      answer.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
+      result.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
-    return answer;
+    return result;
   }
 
   @Override
   public CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request) {
-    return on(loopOf(request.segment().id()), () -> loadNow(request));
+    return submit(loopOf(request.segment().id()), () -> loadNow(request));
   }
 
   private SegmentLoaded loadNow(LoadSegment request) {
     SegmentId id = request.segment().id();
     long start = clock.nanoTime();
-    LoadedSegment known = segments.get(id);
-    if (known != null) {
-      loader.refresh(known, request);
-      warmUp(known);
-      return loaded(known);
+    LoadedSegment existing = segments.get(id);
+    if (existing != null) {
+      loader.refresh(existing, request);
+      warmUp(existing);
+      return toResponse(existing);
     }
-    LoadedSegment fresh = loader.load(request);
-    fresh.countedBytes = fresh.segment().memoryBytes();
-    segments.put(id, fresh);
-    warmUp(fresh);
+    LoadedSegment created = loader.load(request);
+    created.reportedBytes = created.segment().memoryBytes();
+    segments.put(id, created);
+    warmUp(created);
     long nanos = clock.nanoTime() - start;
-    metrics.segments(1, fresh.segment().rows(), fresh.countedBytes);
-    metrics.loaded(nanos);
+    metrics.addSegments(1, created.segment().rows(), created.reportedBytes);
+    metrics.recordLoad(nanos);
     LOG.atInfo()
         .addKeyValue("segment", id)
-        .addKeyValue("rows", fresh.segment().rows())
+        .addKeyValue("rows", created.segment().rows())
         .addKeyValue("tookUs", nanos / 1000)
         .log("segment loaded");
-    return loaded(fresh);
+    return toResponse(created);
   }
 
   /// Reads in the background what the load left for that. When too much waits already, the first
@@ -151,13 +151,13 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       return;
     }
     try {
-      warmups.execute(() -> reads.forEach(read -> whileLoaded(segment, read)));
+      warmups.execute(() -> reads.forEach(read -> runIfLoaded(segment, read)));
     } catch (RejectedExecutionException e) {
       LOG.atInfo().addKeyValue("segment", segment.id()).log("too many warm-ups, left to first use");
     }
   }
 
-  private void whileLoaded(LoadedSegment segment, Runnable read) {
+  private void runIfLoaded(LoadedSegment segment, Runnable read) {
     if (segments.get(segment.id()) != segment || !segment.segment().retain()) {
       return;
     }
@@ -174,7 +174,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
-  private static SegmentLoaded loaded(LoadedSegment segment) {
+  private static SegmentLoaded toResponse(LoadedSegment segment) {
     return new SegmentLoaded(
         segment.id(), segment.segment().rows(), segment.segment().memoryBytes());
   }
@@ -183,17 +183,17 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   public CompletableFuture<Done> release(CallContext context, ReleaseSegments request) {
     List<CompletableFuture<Done>> parts = new ArrayList<>();
     for (SegmentId id : request.segments()) {
-      parts.add(on(loopOf(id), () -> releaseNow(id)));
+      parts.add(submit(loopOf(id), () -> releaseNow(id)));
     }
     return CompletableFuture.allOf(parts.toArray(new CompletableFuture<?>[0]))
         .thenApply(all -> Done.INSTANCE);
   }
 
   private Done releaseNow(SegmentId id) {
-    LoadedSegment gone = segments.remove(id);
-    if (gone != null) {
-      metrics.segments(-1, -gone.segment().rows(), -gone.countedBytes);
-      gone.segment().release();
+    LoadedSegment removed = segments.remove(id);
+    if (removed != null) {
+      metrics.addSegments(-1, -removed.segment().rows(), -removed.reportedBytes);
+      removed.segment().release();
       LOG.atInfo().addKeyValue("segment", id).log("segment released");
     }
     return Done.INSTANCE;
@@ -204,60 +204,60 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return CompletableFuture.completedFuture(
         new HeldSegments(
             segments.values().stream()
-                .map(segment -> new HeldSegment(segment.id(), segment.place()))
+                .map(segment -> new HeldSegment(segment.id(), segment.location()))
                 .sorted(Comparator.comparing(HeldSegment::id))
                 .toList()));
   }
 
   /// Takes hold of a loaded segment: release it after use. Null when it is not loaded here.
-  public @Nullable LoadedSegment hold(SegmentId id) {
+  public @Nullable LoadedSegment acquire(SegmentId id) {
     LoadedSegment found = segments.get(id);
     return found != null && found.segment().retain() ? found : null;
   }
 
   /// Holds the segments that are in the partitions, or fails with 601 and holds none.
-  private List<LoadedSegment> holdAll(List<SegmentId> ids, List<PartitionId> partitions) {
-    List<LoadedSegment> held = new ArrayList<>(ids.size());
+  private List<LoadedSegment> acquireAll(List<SegmentId> ids, List<PartitionId> partitions) {
+    List<LoadedSegment> acquired = new ArrayList<>(ids.size());
     for (SegmentId id : ids) {
-      LoadedSegment segment = hold(id);
+      LoadedSegment segment = acquire(id);
       if (segment == null) {
-        releaseAll(held);
+        releaseAll(acquired);
         throw DbException.withFields(ErrorCode.SEGMENT_NOT_LOADED, "segment", id);
       }
-      held.add(segment);
+      acquired.add(segment);
     }
     if (partitions.isEmpty()) {
-      return held;
+      return acquired;
     }
-    List<LoadedSegment> wanted = new ArrayList<>(held.size());
-    for (LoadedSegment segment : held) {
+    List<LoadedSegment> selected = new ArrayList<>(acquired.size());
+    for (LoadedSegment segment : acquired) {
       if (partitions.contains(segment.partition())) {
-        wanted.add(segment);
+        selected.add(segment);
       } else {
         segment.segment().release();
       }
     }
-    return wanted;
+    return selected;
   }
 
   /// Lets go of the segments in which no row passes the filter, and answers the others.
   private static List<LoadedSegment> keepMatching(
-      List<LoadedSegment> held, @Nullable SegmentFilter filter) {
+      List<LoadedSegment> acquired, @Nullable SegmentFilter filter) {
     Map<Boolean, List<LoadedSegment>> parts =
-        held.stream().collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter)));
+        acquired.stream().collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter)));
     releaseAll(parts.getOrDefault(false, List.of()));
     return parts.getOrDefault(true, List.of());
   }
 
-  private static void releaseAll(List<LoadedSegment> held) {
-    held.forEach(segment -> segment.segment().release());
+  private static void releaseAll(List<LoadedSegment> acquired) {
+    acquired.forEach(segment -> segment.segment().release());
   }
 
   @Override
   public CompletableFuture<Done> applyDeletes(CallContext context, ApplyDeletes request) {
     try {
       for (SegmentId id : request.segments()) {
-        LoadedSegment segment = hold(id);
+        LoadedSegment segment = acquire(id);
         if (segment == null) {
           throw DbException.withFields(ErrorCode.SEGMENT_NOT_LOADED, "segment", id);
         }
@@ -275,31 +275,34 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
-  private static List<Target> targets(List<LoadedSegment> held, Moment moment) {
-    ReadPoint at = ReadPoint.of(moment.readTs(), moment.ttlMs()).after(moment.truncatedTo());
-    List<Target> targets = new ArrayList<>(held.size());
-    for (LoadedSegment segment : held) {
+  private static List<SegmentTarget> targets(List<LoadedSegment> acquired, Moment moment) {
+    ReadPoint readPoint = ReadPoint.of(moment.readTs(), moment.ttlMs()).after(moment.truncatedTo());
+    List<SegmentTarget> targets = new ArrayList<>(acquired.size());
+    for (LoadedSegment segment : acquired) {
       segment.segment().updateSchema(moment.schema());
-      targets.add(new Target(segment.id(), segment.segment(), at));
+      targets.add(new SegmentTarget(segment.id(), segment.segment(), readPoint));
     }
     return targets;
   }
 
-  private @Nullable SegmentFilter filter(List<LoadedSegment> held, Moment moment, String text) {
-    return held.isEmpty() ? null : filters.get(held.get(0).collection(), moment.schema(), text);
+  private @Nullable SegmentFilter filter(List<LoadedSegment> acquired, Moment moment, String text) {
+    return acquired.isEmpty()
+        ? null
+        : filters.get(acquired.get(0).collection(), moment.schema(), text);
   }
 
-  private static boolean hasTextKeys(Moment moment) {
+  private static boolean hasStringKeys(Moment moment) {
     return moment.schema().primaryKey().type() != DataType.INT64;
   }
 
   /// Runs work over held segments on the pool, with helpers, and lets go of them at the end.
-  private <T> CompletableFuture<T> read(CallContext context, List<LoadedSegment> held, Job<T> job) {
-    Execution execution = execution(context, held);
+  private <T> CompletableFuture<T> read(
+      CallContext context, List<LoadedSegment> acquired, Job<T> job) {
+    Execution execution = execution(context, acquired);
     CompletableFuture<Done> scanned = new CompletableFuture<>();
     CompletableFuture<T> result =
         scanned.thenCompose(_ -> execution.run(job.mergeBytes(), job::result));
-    Consumer<@Nullable Throwable> onEnded =
+    Consumer<@Nullable Throwable> onComplete =
         failure -> {
           if (failure == null) {
             scanned.complete(Done.INSTANCE);
@@ -308,16 +311,18 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           }
         };
     execution.whenReserved(
-        0, false, () -> ParallelRunner.run(execution, job.run(), onEnded), onEnded);
-    return execution.finishAfter(result, job::sizeBytes).whenComplete((_, _) -> releaseAll(held));
+        0, false, () -> ParallelRunner.run(execution, job.work(), onComplete), onComplete);
+    return execution
+        .finishAfter(result, job::sizeBytes)
+        .whenComplete((_, _) -> releaseAll(acquired));
   }
 
-  private Execution execution(CallContext context, List<LoadedSegment> held) {
-    return context.execution(pool, held.isEmpty() ? this : held.getFirst().collection());
+  private Execution execution(CallContext context, List<LoadedSegment> acquired) {
+    return context.execution(pool, acquired.isEmpty() ? this : acquired.getFirst().collection());
   }
 
   private interface Job<T> {
-    SegmentWork run();
+    SegmentWork work();
 
     /// Returns the memory to wait for before [#result].
     long mergeBytes();
@@ -329,42 +334,44 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
   @Override
   public CompletableFuture<SegmentHits> search(CallContext context, SearchSegments request) {
-    List<LoadedSegment> held = List.of();
+    List<LoadedSegment> acquired = List.of();
     try {
       ReadRequest.Search search = request.search();
-      held = holdAll(request.segments(), search.scope().partitions());
-      SearchSpec spec = HitRules.spec(search);
-      List<LoadedSegment> all = held;
-      HitRules rules = HitRules.of(search, text -> filter(all, request.moment(), text));
-      SegmentFilter filter = filter(held, request.moment(), search.filter());
-      held = keepMatching(held, filter);
-      List<Target> targets = targets(held, request.moment());
-      SegmentSearch run =
+      acquired = acquireAll(request.segments(), search.scope().partitions());
+      SearchSpec spec = SearchStrategy.spec(search);
+      List<LoadedSegment> all = acquired;
+      SearchStrategy strategy =
+          SearchStrategy.of(search, text -> filter(all, request.moment(), text));
+      SegmentFilter filter = filter(acquired, request.moment(), search.filter());
+      acquired = keepMatching(acquired, filter);
+      List<SegmentTarget> targets = targets(acquired, request.moment());
+      SegmentSearch work =
           new SegmentSearch(
               spec.withSchema(request.moment().schema()),
-              rules,
+              strategy,
               filter,
               targets,
               pool.threads(),
               context.span());
-      boolean hasTextKeys = hasTextKeys(request.moment());
-      return read(context, held, new SearchJob(run, held, targets, rules, hasTextKeys));
+      boolean hasStringKeys = hasStringKeys(request.moment());
+      return read(
+          context, acquired, new SearchJob(work, acquired, targets, strategy, hasStringKeys));
     } catch (RuntimeException e) {
-      releaseAll(held);
+      releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
   }
 
   private record SearchJob(
-      SegmentSearch run,
-      List<LoadedSegment> held,
-      List<Target> targets,
-      HitRules rules,
-      boolean hasTextKeys)
+      SegmentSearch work,
+      List<LoadedSegment> acquired,
+      List<SegmentTarget> targets,
+      SearchStrategy strategy,
+      boolean hasStringKeys)
       implements Job<SegmentHits> {
     @Override
     public long mergeBytes() {
-      return 2 * run.mergeBytes(run.hits()); // The merged hits and their references.
+      return 2 * work.mergeBytes(work.hits()); // The merged hits and their references.
     }
 
     @Override
@@ -376,55 +383,55 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public SegmentHits result() {
-      MergedHits merged = run.merge(run.hits(), hasTextKeys);
-      run.clear();
+      MergedHits merged = work.merge(work.hits(), hasStringKeys);
+      work.clear();
       return new SegmentHits(
           merged.counts(),
           merged.keys(),
           merged.scores(),
           merged.rowTs(),
-          refs(held, merged.sources(), merged.rows()),
-          merged.withElements(rules.groupsOf(merged, targets)),
-          run.searched());
+          refs(acquired, merged.sources(), merged.rows()),
+          merged.withElements(strategy.groupsOf(merged, targets)),
+          work.searchedRows());
     }
   }
 
-  private static RowRef[] refs(List<LoadedSegment> held, int[] sources, int[] rows) {
+  private static RowRef[] refs(List<LoadedSegment> acquired, int[] sources, int[] rows) {
     WorkScope.reserve(ROW_REF_BYTES * rows.length);
     RowRef[] refs = new RowRef[rows.length];
     for (int i = 0; i < refs.length; i++) {
-      refs[i] = new RowRef(held.get(sources[i]).id(), rows[i]);
+      refs[i] = new RowRef(acquired.get(sources[i]).id(), rows[i]);
     }
     return refs;
   }
 
   @Override
   public CompletableFuture<SegmentRows> query(CallContext context, QuerySegments request) {
-    List<LoadedSegment> held = List.of();
+    List<LoadedSegment> acquired = List.of();
     try {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
-      held = holdAll(request.segments(), partitions);
-      SegmentFilter filter = filter(held, request.moment(), request.filter());
-      held = keepMatching(held, filter);
-      SegmentScan run =
+      acquired = acquireAll(request.segments(), partitions);
+      SegmentFilter filter = filter(acquired, request.moment(), request.filter());
+      acquired = keepMatching(acquired, filter);
+      SegmentScan work =
           new SegmentScan(
               filter,
-              targets(held, request.moment()),
+              targets(acquired, request.moment()),
               request.limit(),
               request.countOnly(),
               context.span());
-      return read(context, held, new ScanJob(run, held, request));
+      return read(context, acquired, new ScanJob(work, acquired, request));
     } catch (RuntimeException e) {
-      releaseAll(held);
+      releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private record ScanJob(SegmentScan run, List<LoadedSegment> held, QuerySegments request)
+  private record ScanJob(SegmentScan work, List<LoadedSegment> acquired, QuerySegments request)
       implements Job<SegmentRows> {
     @Override
     public long mergeBytes() {
-      return request.countOnly() ? 0 : run.mergeBytes(0);
+      return request.countOnly() ? 0 : work.mergeBytes(0);
     }
 
     @Override
@@ -434,17 +441,17 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public SegmentRows result() {
-      boolean textKeys = hasTextKeys(request.moment());
+      boolean stringKeys = hasStringKeys(request.moment());
       if (request.countOnly()) {
-        PrimaryKeys none = textKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
-        return new SegmentRows(none, new long[0], new RowRef[0], run.count());
+        PrimaryKeys none = stringKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
+        return new SegmentRows(none, new long[0], new RowRef[0], work.count());
       }
-      RowMerge.Merged merged = run.merge(List.of(), textKeys);
-      run.clear();
+      RowMerge.Merged merged = work.merge(List.of(), stringKeys);
+      work.clear();
       return new SegmentRows(
           merged.keys(),
           merged.rowTs(),
-          refs(held, merged.sources(), merged.rows()),
+          refs(acquired, merged.sources(), merged.rows()),
           merged.size());
     }
   }
@@ -452,20 +459,20 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   @Override
   public CompletableFuture<SegmentTerms> countTerms(
       CallContext context, CountSegmentTerms request) {
-    List<LoadedSegment> held = List.of();
+    List<LoadedSegment> acquired = List.of();
     try {
-      held = holdAll(request.segments(), request.request().scope().partitions());
+      acquired = acquireAll(request.segments(), request.request().scope().partitions());
       return read(
           context,
-          held,
-          new TermsJob(new TermCount(request.request(), targets(held, request.moment()))));
+          acquired,
+          new TermsJob(new TermStatsScan(request.request(), targets(acquired, request.moment()))));
     } catch (RuntimeException e) {
-      releaseAll(held);
+      releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  private record TermsJob(TermCount run) implements Job<SegmentTerms> {
+  private record TermsJob(TermStatsScan work) implements Job<SegmentTerms> {
     @Override
     public long mergeBytes() {
       return 0;
@@ -478,7 +485,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public SegmentTerms result() {
-      TermStatistics total = run.total();
+      TermStatistics total = work.total();
       return new SegmentTerms(total.rows(), total.length(), total.rowsWithTerm());
     }
   }
@@ -486,41 +493,41 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
   @Override
   public CompletableFuture<FetchedRows> fetch(CallContext context, FetchRows request) {
 
-    Map<SegmentId, Integer> places = new TreeMap<>();
+    Map<SegmentId, Integer> sourceIndexes = new TreeMap<>();
     for (RowRef ref : request.rows()) {
-      places.putIfAbsent(ref.segment(), places.size());
+      sourceIndexes.putIfAbsent(ref.segment(), sourceIndexes.size());
     }
-    List<SegmentId> ids = new ArrayList<>(places.keySet());
-    ids.sort(java.util.Comparator.comparing(places::get));
-    List<LoadedSegment> held;
+    List<SegmentId> ids = new ArrayList<>(sourceIndexes.keySet());
+    ids.sort(java.util.Comparator.comparing(sourceIndexes::get));
+    List<LoadedSegment> acquired;
     try {
-      held = holdAll(ids, List.of());
+      acquired = acquireAll(ids, List.of());
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
-    Execution execution = execution(context, held);
+    Execution execution = execution(context, acquired);
     CompletableFuture<ColumnBatch> fields =
         execution
-            .submit(0, () -> outputs(request, held, places))
+            .submit(0, () -> outputs(request, acquired, sourceIndexes))
             .thenCompose(outputs -> outputs.fetchIn(execution));
     return execution
         .finishAfter(fields, ColumnBatch::sizeBytes)
-        .whenComplete((_, _) -> releaseAll(held))
+        .whenComplete((_, _) -> releaseAll(acquired))
         .thenApply(FetchedRows::new);
   }
 
-  private static Outputs outputs(
-      FetchRows request, List<LoadedSegment> held, Map<SegmentId, Integer> places) {
+  private static OutputMaterializer outputs(
+      FetchRows request, List<LoadedSegment> acquired, Map<SegmentId, Integer> sourceIndexes) {
     int[] sources = new int[request.rows().length];
     int[] rows = new int[sources.length];
     for (int i = 0; i < rows.length; i++) {
-      sources[i] = places.getOrDefault(request.rows()[i].segment(), -1);
+      sources[i] = sourceIndexes.getOrDefault(request.rows()[i].segment(), -1);
       rows[i] = request.rows()[i].offset();
     }
-    List<Outputs.Place> from = new ArrayList<>();
-    held.forEach(segment -> from.add(Outputs.Place.of(segment.segment())));
-    List<FieldSchema> fields = held.isEmpty() ? List.of() : request.fields();
-    return new Outputs(fields, sources, rows, from, request.limit());
+    List<OutputMaterializer.RowSource> rowSources = new ArrayList<>();
+    acquired.forEach(segment -> rowSources.add(OutputMaterializer.RowSource.of(segment.segment())));
+    List<FieldSchema> fields = acquired.isEmpty() ? List.of() : request.fields();
+    return new OutputMaterializer(fields, sources, rows, rowSources, request.limit());
   }
 
   /// Releases every segment and ends the loops. Idempotent.

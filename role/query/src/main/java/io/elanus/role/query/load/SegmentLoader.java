@@ -15,8 +15,8 @@ import io.elanus.engine.segment.LazyIndex;
 import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.segment.StoredFile;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
-import io.elanus.role.query.load.LoadDefaults.Part;
 import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.LoadModes;
@@ -42,10 +42,10 @@ public final class SegmentLoader {
 
   private final ObjectStore store;
   private final LoadDefaults defaults;
-  private final DataMemory memory;
+  private final LoadedDataMemory memory;
   private final Cache<String, DeltaLog> deltas;
 
-  public SegmentLoader(ObjectStore store, LoadDefaults defaults, DataMemory memory) {
+  public SegmentLoader(ObjectStore store, LoadDefaults defaults, LoadedDataMemory memory) {
     this.store = store;
     this.defaults = defaults;
     this.memory = memory;
@@ -81,15 +81,16 @@ public final class SegmentLoader {
     }
   }
 
-  private FileMode modeOf(StoredFile file, LoadModes asked) {
-    Part part = file.kind() == StoredFile.Kind.VECTOR ? Part.VECTOR_FIELD : Part.SCALAR_FIELD;
-    FileMode mode = defaults.decide(part, asked.of(file.field()));
+  private FileMode modeOf(StoredFile file, LoadModes requested) {
+    DataKind kind =
+        file.kind() == StoredFile.Kind.VECTOR ? DataKind.VECTOR_FIELD : DataKind.SCALAR_FIELD;
+    FileMode mode = defaults.resolve(kind, requested.of(file.field()));
     // Deletes look up keys on threads that may not wait for a whole file.
     return file.kind() == StoredFile.Kind.KEY ? new FileMode(mode.isMapped(), Warmup.SYNC) : mode;
   }
 
-  private static void warmUp(LoadedSegment loaded, StoredFile file, Warmup when) {
-    switch (when) {
+  private static void warmUp(LoadedSegment loaded, StoredFile file, Warmup warmup) {
+    switch (warmup) {
       case SYNC -> loaded.segment().verify(file);
       case ASYNC -> loaded.warmUpLater(() -> loaded.segment().verify(file));
       case DISABLE -> {}
@@ -117,9 +118,9 @@ public final class SegmentLoader {
   }
 
   private void update(LoadedSegment loaded, LoadSegment request) {
-    Set<String> wanted = new TreeSet<>();
+    Set<String> requestedPaths = new TreeSet<>();
     for (SegmentIndexMeta index : request.segment().indexes()) {
-      wanted.add(index.path());
+      requestedPaths.add(index.path());
       if (!index.path().isEmpty() && !loaded.indexPaths.contains(index.path())) {
         try {
           attach(loaded, index, request.modes().of(index.indexId()));
@@ -130,8 +131,8 @@ public final class SegmentLoader {
         loaded.indexPaths.add(index.path());
       }
     }
-    loaded.indexPaths.retainAll(wanted);
-    loaded.segment().retainScalarIndexes(wanted);
+    loaded.indexPaths.retainAll(requestedPaths);
+    loaded.segment().retainScalarIndexes(requestedPaths);
     for (DeltaLogMeta delta : request.deltas()) {
       if (!loaded.deltas.contains(delta.id())) {
         apply(loaded, read(delta));
@@ -140,48 +141,51 @@ public final class SegmentLoader {
     }
   }
 
-  private void attach(LoadedSegment loaded, SegmentIndexMeta index, LoadMode asked) {
+  private void attach(LoadedSegment loaded, SegmentIndexMeta index, LoadMode requested) {
     String path = index.path();
     FieldId field = index.fieldId();
     SealedSegment segment = loaded.segment();
     if (segment.isVector(field)) {
-      FileMode mode = defaults.decide(Part.VECTOR_INDEX, asked);
-      MemorySegment file = named(path, () -> loaded.files.openVectorIndex(path, mode));
+      FileMode mode = defaults.resolve(DataKind.VECTOR_INDEX, requested);
+      MemorySegment file = withPathInErrors(path, () -> loaded.files.openVectorIndex(path, mode));
       Supplier<VectorIndex> opener =
           () ->
               segment.openIndex(
-                  field, vectors -> named(path, () -> VectorIndexFormat.open(path, file, vectors)));
-      segment.attachIndex(field, index(loaded, mode.warmup(), opener));
+                  field,
+                  vectors ->
+                      withPathInErrors(path, () -> VectorIndexFormat.open(path, file, vectors)));
+      segment.attachIndex(field, openIndex(loaded, mode.warmup(), opener));
     } else {
-      FileMode mode = defaults.decide(Part.SCALAR_INDEX, asked);
-      MemorySegment file = named(path, () -> loaded.files.openFilterIndex(path, mode));
+      FileMode mode = defaults.resolve(DataKind.SCALAR_INDEX, requested);
+      MemorySegment file = withPathInErrors(path, () -> loaded.files.openScalarIndex(path, mode));
       Supplier<ScalarIndex> opener =
-          () -> named(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
-      segment.attachScalarIndex(path, field, index(loaded, mode.warmup(), opener));
+          () -> withPathInErrors(path, () -> ScalarIndexFormat.open(path, file, segment.rows()));
+      segment.attachScalarIndex(path, field, openIndex(loaded, mode.warmup(), opener));
     }
   }
 
   /// Opening an index reads it.
-  private static <T> LazyIndex<T> index(LoadedSegment loaded, Warmup when, Supplier<T> opener) {
-    if (when == Warmup.SYNC) {
+  private static <T> LazyIndex<T> openIndex(
+      LoadedSegment loaded, Warmup warmup, Supplier<T> opener) {
+    if (warmup == Warmup.SYNC) {
       return LazyIndex.of(opener.get());
     }
     LazyIndex<T> index =
         new LazyIndex<>(
             opener,
-            damage ->
+            error ->
                 LOG.atWarn()
                     .addKeyValue("segment", loaded.id())
-                    .addKeyValue("reason", damage.getMessage())
+                    .addKeyValue("reason", error.getMessage())
                     .log("index file can't be read, reads do without it"));
-    if (when == Warmup.ASYNC) {
+    if (warmup == Warmup.ASYNC) {
       loaded.warmUpLater(index::get);
     }
     return index;
   }
 
   /// The coordinator drops the index that an error names, so each must name this one.
-  private static <T> T named(String path, Supplier<T> open) {
+  private static <T> T withPathInErrors(String path, Supplier<T> open) {
     try {
       return open.get();
     } catch (DbException e) {
@@ -191,33 +195,33 @@ public final class SegmentLoader {
   }
 
   private DeltaLog read(DeltaLogMeta meta) {
-    DeltaLog known = deltas.getIfPresent(meta.path());
-    if (known == null) {
-      known = DeltaLog.read(store, meta.path());
-      deltas.put(meta.path(), known);
+    DeltaLog existing = deltas.getIfPresent(meta.path());
+    if (existing == null) {
+      existing = DeltaLog.read(store, meta.path());
+      deltas.put(meta.path(), existing);
     }
-    return known;
+    return existing;
   }
 
   private static void apply(LoadedSegment loaded, DeltaLog log) {
     long partition = loaded.partition().value();
-    int[] mine = new int[log.ticks().length];
+    int[] matching = new int[log.ticks().length];
     int n = 0;
-    for (int i = 0; i < mine.length; i++) {
-      long where = log.partitions()[i];
-      if (where == DeltaLog.ALL_PARTITIONS || where == partition) {
-        mine[n++] = i;
+    for (int i = 0; i < matching.length; i++) {
+      long deletePartition = log.partitions()[i];
+      if (deletePartition == DeltaLog.ALL_PARTITIONS || deletePartition == partition) {
+        matching[n++] = i;
       }
     }
-    if (n == mine.length) {
+    if (n == matching.length) {
       loaded.segment().applyDeletes(log.keys(), log.ticks());
       return;
     }
-    int[] taken = Arrays.copyOf(mine, n);
+    int[] selected = Arrays.copyOf(matching, n);
     long[] ticks = new long[n];
     for (int i = 0; i < n; i++) {
-      ticks[i] = log.ticks()[taken[i]];
+      ticks[i] = log.ticks()[selected[i]];
     }
-    loaded.segment().applyDeletes(log.keys().take(taken), ticks);
+    loaded.segment().applyDeletes(log.keys().take(selected), ticks);
   }
 }

@@ -8,22 +8,22 @@ import java.util.Map;
 ///
 /// Confined to the caller, for one query.
 public final class GroupQuota {
-  private final int groups;
-  private final int size;
-  private final Map<Object, Integer> taken = new HashMap<>();
+  private final int maxGroups;
+  private final int groupSize;
+  private final Map<Object, Integer> counts = new HashMap<>();
 
-  public GroupQuota(int groups, int size) {
-    this.groups = groups;
-    this.size = size;
+  public GroupQuota(int maxGroups, int groupSize) {
+    this.maxGroups = maxGroups;
+    this.groupSize = groupSize;
   }
 
   /// Whether a hit of the group would be taken.
   public boolean hasRoom(Object group) {
-    Integer count = taken.get(group);
-    return count == null ? taken.size() < groups : count < size;
+    Integer count = counts.get(group);
+    return count == null ? counts.size() < maxGroups : count < groupSize;
   }
 
-  public void take(Object group) {
-    taken.merge(group, 1, Integer::sum);
+  public void add(Object group) {
+    counts.merge(group, 1, Integer::sum);
   }
 }

@@ -20,10 +20,10 @@ public final class HitMerge {
 
   private final HitSource[] sources;
   private final PrimaryKeys[] keys;
-  private final int[] at;
+  private final int[] cursors;
   private final int[] counts;
   private final boolean largerIsBetter;
-  private final boolean textKeys;
+  private final boolean stringKeys;
   private final int k;
   private final int groupSize;
   private final Object[][] groups;
@@ -35,7 +35,7 @@ public final class HitMerge {
   private final int[] elements;
   private final long[] rowTs;
   private final long[] longKeys;
-  private final String[] texts;
+  private final String[] strings;
   private int size;
 
   private HitMerge(
@@ -44,29 +44,33 @@ public final class HitMerge {
       int k,
       int groupSize,
       boolean largerIsBetter,
-      boolean textKeys) {
+      boolean stringKeys) {
     this.groupSize = groupSize;
     this.groups = new Object[sources.length][];
     this.sources = sources;
     this.keys = new PrimaryKeys[sources.length];
-    this.at = new int[sources.length];
+    this.cursors = new int[sources.length];
     this.counts = new int[sources.length];
     this.k = k;
     this.largerIsBetter = largerIsBetter;
-    this.textKeys = textKeys;
+    this.stringKeys = stringKeys;
     this.scores = new float[capacity];
     this.fromSource = new int[capacity];
     this.rows = new int[capacity];
     this.elements = new int[capacity];
     this.rowTs = new long[capacity];
-    this.longKeys = new long[textKeys ? 0 : capacity];
-    this.texts = new String[textKeys ? capacity : 0];
+    this.longKeys = new long[stringKeys ? 0 : capacity];
+    this.strings = new String[stringKeys ? capacity : 0];
   }
 
-  /// The best `k` hits of each of `nq` queries. `textKeys` says which kind the primary keys are.
+  /// The best `k` hits of each of `nq` queries. `stringKeys` says which kind the primary keys are.
   public static MergedHits merge(
-      List<? extends HitSource> sources, int nq, int k, boolean largerIsBetter, boolean textKeys) {
-    return mergeGroups(sources, nq, k, 0, largerIsBetter, textKeys);
+      List<? extends HitSource> sources,
+      int nq,
+      int k,
+      boolean largerIsBetter,
+      boolean stringKeys) {
+    return mergeGroups(sources, nq, k, 0, largerIsBetter, stringKeys);
   }
 
   /// The best `groupSize` hits of each of the best `k` groups, in the order of their scores;
@@ -77,7 +81,7 @@ public final class HitMerge {
       int k,
       int groupSize,
       boolean largerIsBetter,
-      boolean textKeys) {
+      boolean stringKeys) {
     long capacity = maxHits(sources, nq, (long) k * Math.max(1, groupSize));
     WorkScope.reserve(HIT_BYTES * capacity);
     HitMerge merge =
@@ -87,7 +91,7 @@ public final class HitMerge {
             k,
             groupSize,
             largerIsBetter,
-            textKeys);
+            stringKeys);
     int[] perQuery = new int[nq];
     for (int q = 0; q < nq; q++) {
       try (var _ = WorkScope.temporary()) {
@@ -115,7 +119,7 @@ public final class HitMerge {
     Cancellation cancellation = WorkScope.cancellation();
     int available = 0;
     for (int s = 0; s < sources.length; s++) {
-      at[s] = 0;
+      cursors[s] = 0;
       counts[s] = sources[s].count(query);
       available += counts[s];
       if (counts[s] > 0) {
@@ -127,25 +131,26 @@ public final class HitMerge {
       }
     }
     quota = groupSize > 0 ? new GroupQuota(k, groupSize) : null;
-    int wanted = (int) Math.min((long) k * Math.max(1, groupSize), available);
+    int maxCount = (int) Math.min((long) k * Math.max(1, groupSize), available);
 
     int first = size;
-    KeySet seen = new KeySet(first, wanted);
-    while (size - first < wanted) {
+    KeySet seen = new KeySet(first, maxCount);
+    while (size - first < maxCount) {
       cancellation.check();
       int best = bestHead(query);
       if (best < 0) {
         break;
       }
-      take(query, best, seen);
+      collect(query, best, seen);
     }
     return size - first;
   }
 
   /// The strings of the hits that were taken outlive those of the other candidates.
   private void reserveLastKeys(int count) {
-    if (textKeys) {
-      WorkScope.reserve(PrimaryKeys.of(Arrays.copyOfRange(texts, size - count, size)).heapBytes());
+    if (stringKeys) {
+      WorkScope.reserve(
+          PrimaryKeys.of(Arrays.copyOfRange(strings, size - count, size)).heapBytes());
     }
   }
 
@@ -154,10 +159,10 @@ public final class HitMerge {
     int best = -1;
     float bestScore = 0;
     for (int s = 0; s < sources.length; s++) {
-      if (at[s] >= counts[s]) {
+      if (cursors[s] >= counts[s]) {
         continue;
       }
-      float score = sources[s].scoreAt(query, at[s]);
+      float score = sources[s].scoreAt(query, cursors[s]);
       if (best < 0 || isBetter(score, bestScore)) {
         best = s;
         bestScore = score;
@@ -173,34 +178,36 @@ public final class HitMerge {
   }
 
   private int compareHeads(int query, int a, int b) {
-    int byKey = PrimaryKeys.compare(keys[a], at[a], keys[b], at[b]);
+    int byKey = PrimaryKeys.compare(keys[a], cursors[a], keys[b], cursors[b]);
     if (byKey != 0) {
       return byKey;
     }
     int byElement =
-        Integer.compare(sources[a].elementAt(query, at[a]), sources[b].elementAt(query, at[b]));
+        Integer.compare(
+            sources[a].elementAt(query, cursors[a]), sources[b].elementAt(query, cursors[b]));
     if (byElement != 0) {
       return byElement;
     }
-    return Long.compareUnsigned(sources[b].rowTsAt(query, at[b]), sources[a].rowTsAt(query, at[a]));
+    return Long.compareUnsigned(
+        sources[b].rowTsAt(query, cursors[b]), sources[a].rowTsAt(query, cursors[a]));
   }
 
-  private void take(int query, int source, KeySet seen) {
-    int rank = at[source]++;
+  private void collect(int query, int source, KeySet seen) {
+    int rank = cursors[source]++;
     GroupQuota limit = quota;
     if (limit != null && !limit.hasRoom(groups[source][rank])) {
       return;
     }
     switch (keys[source]) {
       case PrimaryKeys.Longs(long[] values) -> longKeys[size] = values[rank];
-      case PrimaryKeys.Texts(String[] values) -> texts[size] = values[rank];
+      case PrimaryKeys.Texts(String[] values) -> strings[size] = values[rank];
     }
     elements[size] = sources[source].elementAt(query, rank);
     if (!seen.addLast()) {
       return;
     }
     if (limit != null) {
-      limit.take(groups[source][rank]);
+      limit.add(groups[source][rank]);
     }
     scores[size] = sources[source].scoreAt(query, rank);
     fromSource[size] = source;
@@ -211,20 +218,20 @@ public final class HitMerge {
 
   /// The keys taken for one query. Few are compared one by one, many are hashed.
   private final class KeySet {
-    private static final int SCAN = 24;
+    private static final int MAX_LINEAR_SCAN = 24;
 
     private final int first;
-    private final int wanted;
+    private final int maxCount;
     private int[] slots = {};
 
-    KeySet(int first, int wanted) {
+    KeySet(int first, int maxCount) {
       this.first = first;
-      this.wanted = wanted;
+      this.maxCount = maxCount;
     }
 
     /// Adds the key that was written at `size`; false when it is there already.
     boolean addLast() {
-      if (wanted <= SCAN) {
+      if (maxCount <= MAX_LINEAR_SCAN) {
         for (int i = first; i < size; i++) {
           if (isSame(i, size)) {
             return false;
@@ -233,7 +240,7 @@ public final class HitMerge {
         return true;
       }
       if (slots.length == 0) {
-        slots = new int[Integer.highestOneBit(4 * wanted)];
+        slots = new int[Integer.highestOneBit(4 * maxCount)];
       }
       int mask = slots.length - 1;
       int slot = hash(size) & mask;
@@ -249,11 +256,11 @@ public final class HitMerge {
 
     private boolean isSame(int a, int b) {
       return elements[a] == elements[b]
-          && (textKeys ? texts[a].equals(texts[b]) : longKeys[a] == longKeys[b]);
+          && (stringKeys ? strings[a].equals(strings[b]) : longKeys[a] == longKeys[b]);
     }
 
     private int hash(int index) {
-      long key = textKeys ? texts[index].hashCode() : longKeys[index];
+      long key = stringKeys ? strings[index].hashCode() : longKeys[index];
       long mixed = (key + 31L * elements[index]) * 0x9E3779B97F4A7C15L;
       return (int) (mixed >>> 32);
     }
@@ -265,8 +272,8 @@ public final class HitMerge {
       WorkScope.reserve((long) HIT_BYTES * size);
     }
     PrimaryKeys merged =
-        textKeys
-            ? new PrimaryKeys.Texts(texts.length == size ? texts : Arrays.copyOf(texts, size))
+        stringKeys
+            ? new PrimaryKeys.Texts(strings.length == size ? strings : Arrays.copyOf(strings, size))
             : new PrimaryKeys.Longs(
                 longKeys.length == size ? longKeys : Arrays.copyOf(longKeys, size));
     return new MergedHits(

@@ -30,54 +30,54 @@ public final class RowMerge {
   }
 
   /// At most `limit` rows with the smallest keys (-1 = all).
-  public static Merged merge(List<Sorted> inputs, long limit, boolean textKeys) {
+  public static Merged merge(List<Sorted> inputs, long limit, boolean stringKeys) {
     int total = 0;
     for (Sorted input : inputs) {
       total = Math.addExact(total, input.size());
     }
-    int wanted = limit < 0 ? total : (int) Math.min(limit, total);
-    WorkScope.reserve(ROW_BYTES * wanted);
+    int capacity = limit < 0 ? total : (int) Math.min(limit, total);
+    WorkScope.reserve(ROW_BYTES * capacity);
     Cancellation cancellation = WorkScope.cancellation();
-    Output out = new Output(wanted, textKeys);
+    Output out = new Output(capacity, stringKeys);
     int[] heap = new int[inputs.size()];
-    int[] at = new int[inputs.size()];
+    int[] cursors = new int[inputs.size()];
     int size = 0;
     for (int s = 0; s < heap.length; s++) {
       if (inputs.get(s).size() > 0) {
         heap[size] = s;
-        siftUp(heap, size++, inputs, at);
+        siftUp(heap, size++, inputs, cursors);
       }
     }
     while (size > 0) {
       cancellation.check();
       int source = heap[0];
-      if (!out.add(inputs.get(source), source, at[source])) {
+      if (!out.add(inputs.get(source), source, cursors[source])) {
         break;
       }
-      if (++at[source] == inputs.get(source).size()) {
+      if (++cursors[source] == inputs.get(source).size()) {
         heap[0] = heap[--size];
       }
-      siftDown(heap, size, inputs, at);
+      siftDown(heap, size, inputs, cursors);
     }
     return out.result();
   }
 
-  private static boolean isLess(List<Sorted> inputs, int[] at, int a, int b) {
-    int order = PrimaryKeys.compare(inputs.get(a).keys, at[a], inputs.get(b).keys, at[b]);
+  private static boolean isLess(List<Sorted> inputs, int[] cursors, int a, int b) {
+    int order = PrimaryKeys.compare(inputs.get(a).keys, cursors[a], inputs.get(b).keys, cursors[b]);
     return order < 0 || (order == 0 && a < b);
   }
 
-  private static void siftUp(int[] heap, int from, List<Sorted> inputs, int[] at) {
+  private static void siftUp(int[] heap, int from, List<Sorted> inputs, int[] cursors) {
     int i = from;
     int moved = heap[i];
-    while (i > 0 && isLess(inputs, at, moved, heap[(i - 1) >> 1])) {
+    while (i > 0 && isLess(inputs, cursors, moved, heap[(i - 1) >> 1])) {
       heap[i] = heap[(i - 1) >> 1];
       i = (i - 1) >> 1;
     }
     heap[i] = moved;
   }
 
-  private static void siftDown(int[] heap, int size, List<Sorted> inputs, int[] at) {
+  private static void siftDown(int[] heap, int size, List<Sorted> inputs, int[] cursors) {
     if (size == 0) {
       return;
     }
@@ -85,10 +85,10 @@ public final class RowMerge {
     int i = 0;
     while (2 * i + 1 < size) {
       int child = 2 * i + 1;
-      if (child + 1 < size && isLess(inputs, at, heap[child + 1], heap[child])) {
+      if (child + 1 < size && isLess(inputs, cursors, heap[child + 1], heap[child])) {
         child++;
       }
-      if (!isLess(inputs, at, heap[child], moved)) {
+      if (!isLess(inputs, cursors, heap[child], moved)) {
         break;
       }
       heap[i] = heap[child];
@@ -102,17 +102,17 @@ public final class RowMerge {
     private final int[] rows;
     private final long[] rowTs;
     private final long[] longs;
-    private final String[] texts;
-    private final boolean textKeys;
+    private final String[] strings;
+    private final boolean stringKeys;
     private int size;
 
-    Output(int wanted, boolean textKeys) {
-      this.textKeys = textKeys;
-      this.sources = new int[wanted];
-      this.rows = new int[wanted];
-      this.rowTs = new long[wanted];
-      this.longs = textKeys ? new long[0] : new long[wanted];
-      this.texts = textKeys ? new String[wanted] : new String[0];
+    Output(int capacity, boolean stringKeys) {
+      this.stringKeys = stringKeys;
+      this.sources = new int[capacity];
+      this.rows = new int[capacity];
+      this.rowTs = new long[capacity];
+      this.longs = stringKeys ? new long[0] : new long[capacity];
+      this.strings = stringKeys ? new String[capacity] : new String[0];
     }
 
     /// False when the row has a new key and there is no room.
@@ -128,7 +128,7 @@ public final class RowMerge {
       }
       switch (from.keys) {
         case PrimaryKeys.Longs(long[] values) -> longs[size] = values[index];
-        case PrimaryKeys.Texts(String[] values) -> texts[size] = values[index];
+        case PrimaryKeys.Texts(String[] values) -> strings[size] = values[index];
       }
       sources[size] = source;
       rows[size] = from.rows[index];
@@ -140,19 +140,19 @@ public final class RowMerge {
     private boolean isLast(PrimaryKeys keys, int index) {
       return switch (keys) {
         case PrimaryKeys.Longs(long[] values) -> values[index] == longs[size - 1];
-        case PrimaryKeys.Texts(String[] values) -> values[index].equals(texts[size - 1]);
+        case PrimaryKeys.Texts(String[] values) -> values[index].equals(strings[size - 1]);
       };
     }
 
     Merged result() {
       if (size == rows.length) {
         return new Merged(
-            textKeys ? PrimaryKeys.of(texts) : PrimaryKeys.of(longs), sources, rows, rowTs);
+            stringKeys ? PrimaryKeys.of(strings) : PrimaryKeys.of(longs), sources, rows, rowTs);
       }
       WorkScope.reserve(ROW_BYTES * size);
       PrimaryKeys keys =
-          textKeys
-              ? new PrimaryKeys.Texts(Arrays.copyOf(texts, size))
+          stringKeys
+              ? new PrimaryKeys.Texts(Arrays.copyOf(strings, size))
               : new PrimaryKeys.Longs(Arrays.copyOf(longs, size));
       return new Merged(
           keys,

@@ -4,7 +4,7 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.engine.expr.parse.FilterWeight;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.engine.segment.SegmentFilter;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: by the cache.
 public final class FilterCache {
-  private static final int SHORT_CHARS = 64;
+  private static final int CHARS_PER_WEIGHT = 64;
 
   private record Key(CollectionId collection, int schemaVersion, String text) {}
 
@@ -27,7 +27,7 @@ public final class FilterCache {
     this.cache =
         Caffeine.newBuilder()
             .maximumWeight(size)
-            .weigher((Key key, Compiled _) -> 1 + key.text.length() / SHORT_CHARS)
+            .weigher((Key key, Compiled _) -> 1 + key.text.length() / CHARS_PER_WEIGHT)
             .executor(Runnable::run)
             .build();
   }
@@ -38,15 +38,15 @@ public final class FilterCache {
     if (text.isEmpty()) {
       return null;
     }
-    if (FilterWeight.mayHaveRegex(text)) {
+    if (FilterSizeEstimator.mayHaveRegex(text)) {
       return SegmentFilter.compile(text, schema);
     }
     Key key = new Key(collection, schema.version(), text);
-    Compiled known = cache.getIfPresent(key);
-    if (known == null) {
-      known = new Compiled(SegmentFilter.compile(text, schema));
-      cache.put(key, known);
+    Compiled cached = cache.getIfPresent(key);
+    if (cached == null) {
+      cached = new Compiled(SegmentFilter.compile(text, schema));
+      cache.put(key, cached);
     }
-    return known.filter;
+    return cached.filter;
   }
 }

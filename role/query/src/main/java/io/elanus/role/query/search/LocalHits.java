@@ -12,25 +12,25 @@ import io.elanus.role.query.reduce.HitSource;
 /// Confined to the caller.
 final class LocalHits implements HitSource {
   private final Segment segment;
-  private final TopK[] outs;
-  private final HitRules rules;
-  private final HitIdMapping places;
+  private final TopK[] topKs;
+  private final SearchStrategy strategy;
+  private final HitIdMapping hitIds;
 
-  LocalHits(Segment segment, SearchSpec spec, TopK[] outs, HitRules rules) {
+  LocalHits(Segment segment, SearchSpec spec, TopK[] topKs, SearchStrategy strategy) {
     this.segment = segment;
-    this.outs = outs;
-    this.rules = rules;
-    this.places = segment.hitMapping(spec);
+    this.topKs = topKs;
+    this.strategy = strategy;
+    this.hitIds = segment.hitMapping(spec);
   }
 
   @Override
   public int count(int query) {
-    return outs[query].size();
+    return topKs[query].size();
   }
 
   @Override
   public float scoreAt(int query, int rank) {
-    return outs[query].scoreAt(rank);
+    return topKs[query].scoreAt(rank);
   }
 
   @Override
@@ -39,17 +39,17 @@ final class LocalHits implements HitSource {
   }
 
   private int[] rowsOf(int query) {
-    TopK out = outs[query];
+    TopK out = topKs[query];
     int[] rows = new int[out.size()];
     for (int i = 0; i < rows.length; i++) {
-      rows[i] = places.rowOf(out.rowAt(i));
+      rows[i] = hitIds.rowOf(out.rowAt(i));
     }
     return rows;
   }
 
   @Override
   public Object[] groupsOf(int query) {
-    return rules.groupsOf(segment, rowsOf(query));
+    return strategy.groupsOf(segment, rowsOf(query));
   }
 
   @Override
@@ -59,11 +59,11 @@ final class LocalHits implements HitSource {
 
   @Override
   public int rowAt(int query, int rank) {
-    return places.rowOf(outs[query].rowAt(rank));
+    return hitIds.rowOf(topKs[query].rowAt(rank));
   }
 
   @Override
   public int elementAt(int query, int rank) {
-    return places.elementOf(outs[query].rowAt(rank));
+    return hitIds.elementOf(topKs[query].rowAt(rank));
   }
 }

@@ -20,35 +20,35 @@ public final class ParallelRunner implements Runnable {
   private final Execution execution;
   private final SegmentWork work;
   private final int units;
-  private final AtomicInteger next = new AtomicInteger();
-  private final AtomicInteger ended = new AtomicInteger();
+  private final AtomicInteger nextUnit = new AtomicInteger();
+  private final AtomicInteger completed = new AtomicInteger();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private final Consumer<@Nullable Throwable> onEnded;
+  private final Consumer<@Nullable Throwable> onComplete;
 
   private ParallelRunner(
-      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
+      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onComplete) {
     this.execution = execution;
     this.work = work;
-    this.units = work.units();
-    this.onEnded = onEnded;
+    this.units = work.unitCount();
+    this.onComplete = onComplete;
   }
 
   /// Runs `work` once its memory is free. To be called on a thread of the execution's pool.
   ///
-  /// @param onEnded is called once, when no unit runs any more, with the first failure or null
+  /// @param onComplete is called once, when no unit runs any more, with the first failure or null
   public static void run(
-      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onEnded) {
-    if (work.units() == 0) {
-      onEnded.accept(null);
+      Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onComplete) {
+    if (work.unitCount() == 0) {
+      onComplete.accept(null);
       return;
     }
-    ParallelRunner spread = new ParallelRunner(execution, work, onEnded);
+    ParallelRunner runner = new ParallelRunner(execution, work, onComplete);
     execution.whenReserved(
-        execution.estimateFromBound(work.maxBytes()), true, spread::start, onEnded);
+        execution.estimateFromBound(work.maxBytes()), true, runner::start, onComplete);
   }
 
   private void start() {
-    int helpers = Math.min(work.helpers(), units - 1);
+    int helpers = Math.min(work.maxExtraThreads(), units - 1);
     while (helpers > 0 && execution.executeIfIdle(this)) {
       helpers--;
     }
@@ -59,12 +59,12 @@ public final class ParallelRunner implements Runnable {
   public void run() {
     Clock clock = execution.pool().clock();
     Deadline slice = Deadline.after(clock, TIME_SLICE);
-    for (int unit = next.getAndIncrement(); unit < units; unit = next.getAndIncrement()) {
+    for (int unit = nextUnit.getAndIncrement(); unit < units; unit = nextUnit.getAndIncrement()) {
       if (failure.get() == null) {
         runUnit(unit);
       }
-      if (ended.incrementAndGet() == units) {
-        onEnded.accept(failure.get());
+      if (completed.incrementAndGet() == units) {
+        onComplete.accept(failure.get());
       } else if (execution.pool().queued() > 0 && slice.hasPassed(clock) && requeue()) {
         return;
       }
@@ -74,14 +74,14 @@ public final class ParallelRunner implements Runnable {
   private void runUnit(int unit) {
     try (var _ = execution.enter()) {
       execution.cancellation().check();
-      work.unit(unit);
+      work.runUnit(unit);
     } catch (Throwable e) {
       failure.compareAndSet(null, e);
     }
   }
 
   private boolean requeue() {
-    if (failure.get() != null || next.get() >= units) {
+    if (failure.get() != null || nextUnit.get() >= units) {
       return false;
     }
     try {

@@ -15,17 +15,17 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: units may run at once; the results are read after all have ended.
 public final class SegmentScan implements SegmentWork {
-  private static final long SPREAD_FROM = 20_000;
+  private static final long MIN_PARALLEL_ROWS = 20_000;
 
   /// A unit that finds more rows leaves them to [#merge], which can wait for their memory.
   private static final int MAX_ROWS_IN_UNIT = 16_384;
 
   private final @Nullable SegmentFilter filter;
-  private final List<Target> targets;
+  private final List<SegmentTarget> targets;
   private final long limit;
   private final boolean countOnly;
   private final Span span;
-  private final RowMerge.Sorted[] found;
+  private final RowMerge.Sorted[] results;
   private final long[] counts;
   private final @Nullable Selection[] deferred;
 
@@ -33,7 +33,7 @@ public final class SegmentScan implements SegmentWork {
   /// within `span`.
   public SegmentScan(
       @Nullable SegmentFilter filter,
-      List<Target> targets,
+      List<SegmentTarget> targets,
       long limit,
       boolean countOnly,
       Span span) {
@@ -42,40 +42,40 @@ public final class SegmentScan implements SegmentWork {
     this.targets = targets;
     this.limit = limit;
     this.countOnly = countOnly;
-    this.found = new RowMerge.Sorted[targets.size()];
+    this.results = new RowMerge.Sorted[targets.size()];
     this.counts = new long[targets.size()];
     this.deferred = new Selection[targets.size()];
   }
 
   @Override
-  public int units() {
+  public int unitCount() {
     return targets.size();
   }
 
   @Override
-  public int helpers() {
+  public int maxExtraThreads() {
     if (targets.size() < 2) {
       return 0;
     }
     long rows = 0;
-    for (Target target : targets) {
+    for (SegmentTarget target : targets) {
       rows += target.segment().rows();
     }
-    return rows < SPREAD_FROM || (filter == null && countOnly) ? 0 : targets.size() - 1;
+    return rows < MIN_PARALLEL_ROWS || (filter == null && countOnly) ? 0 : targets.size() - 1;
   }
 
   @Override
-  public void unit(int unit) {
+  public void runUnit(int unit) {
     Segment segment = targets.get(unit).segment();
-    Span step = targets.get(unit).step(span, "Segment-Query");
+    Span segmentSpan = targets.get(unit).startSpan(span, "Segment-Query");
     try {
       Selection selection;
       try (var _ = WorkScope.temporary()) {
-        selection = segment.select(targets.get(unit).at(), filter);
+        selection = segment.select(targets.get(unit).readPoint(), filter);
       }
       counts[unit] = selection.cardinality();
-      step.with("rows.passed", counts[unit]);
-      targets.get(unit).explain(step, filter);
+      segmentSpan.with("rows.passed", counts[unit]);
+      targets.get(unit).explain(segmentSpan, filter);
       if (countOnly) {
         return;
       }
@@ -83,10 +83,10 @@ public final class SegmentScan implements SegmentWork {
         WorkScope.reserve(selection.bound() / 8);
         deferred[unit] = selection;
       } else {
-        found[unit] = rows(segment, selection);
+        results[unit] = rows(segment, selection);
       }
     } finally {
-      step.end();
+      segmentSpan.end();
     }
   }
 
@@ -117,14 +117,14 @@ public final class SegmentScan implements SegmentWork {
   }
 
   /// Merges the rows by key. The sources are numbered as the targets, followed by `remote`.
-  public RowMerge.Merged merge(List<RowMerge.Sorted> remote, boolean textKeys) {
+  public RowMerge.Merged merge(List<RowMerge.Sorted> remote, boolean stringKeys) {
     List<RowMerge.Sorted> sources = new ArrayList<>();
-    for (int unit = 0; unit < found.length; unit++) {
+    for (int unit = 0; unit < results.length; unit++) {
       Selection selection = deferred[unit];
-      sources.add(selection == null ? found[unit] : rows(targets.get(unit).segment(), selection));
+      sources.add(selection == null ? results[unit] : rows(targets.get(unit).segment(), selection));
     }
     sources.addAll(remote);
-    return RowMerge.merge(sources, limit, textKeys);
+    return RowMerge.merge(sources, limit, stringKeys);
   }
 
   public long count() {
@@ -137,6 +137,6 @@ public final class SegmentScan implements SegmentWork {
 
   /// Drops the rows of the segments.
   public void clear() {
-    Arrays.fill(found, null);
+    Arrays.fill(results, null);
   }
 }

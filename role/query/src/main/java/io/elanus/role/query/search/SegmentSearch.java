@@ -27,48 +27,48 @@ public final class SegmentSearch implements SegmentWork {
   private static final int MAX_QUERIES_IN_UNIT = 64;
 
   /// Scored rows below which a helper costs more than it brings.
-  private static final long SPREAD_FROM = 20_000;
+  private static final long MIN_PARALLEL_ROWS = 20_000;
 
   /// What a walk through an index is taken to score for a query.
-  private static final int WALKED_ROWS = 3_000;
+  private static final int INDEX_VISITED_ROWS = 3_000;
 
   private final SearchSpec spec;
-  private final HitRules rules;
+  private final SearchStrategy strategy;
   private final @Nullable SegmentFilter filter;
   private final Span span;
-  private final Part[] parts;
+  private final SegmentState[] states;
   private final int nq;
-  private final int queriesInUnit;
-  private final int unitsInPart;
+  private final int queriesPerUnit;
+  private final int unitsPerSegment;
 
-  private final class Part {
-    final Target target;
-    TopK[] outs = {};
+  private final class SegmentState {
+    final SegmentTarget target;
+    TopK[] topKs = {};
     int selected;
     private @Nullable Selection selection;
-    private int endedUnits;
+    private int completedUnits;
 
-    Part(Target target) {
+    SegmentState(SegmentTarget target) {
       this.target = target;
     }
 
     synchronized Selection select() {
-      Selection known = selection;
-      if (known == null) {
+      Selection existing = selection;
+      if (existing == null) {
         WorkScope.reserve(4L * nq);
-        outs = new TopK[nq];
+        topKs = new TopK[nq];
         try (var _ = WorkScope.temporary()) {
-          known = target.segment().select(target.at(), filter);
+          existing = target.segment().select(target.readPoint(), filter);
         }
-        selected = known.cardinality();
-        selection = known;
+        selected = existing.cardinality();
+        selection = existing;
       }
-      return known;
+      return existing;
     }
 
     /// Drops the selection after the last unit, so that a search holds only a few at a time.
-    synchronized void unitEnded() {
-      if (++endedUnits == unitsInPart) {
+    synchronized void onUnitComplete() {
+      if (++completedUnits == unitsPerSegment) {
         selection = null;
       }
     }
@@ -78,45 +78,45 @@ public final class SegmentSearch implements SegmentWork {
   /// when there may be more hits than can be answered.
   public SegmentSearch(
       SearchSpec spec,
-      HitRules rules,
+      SearchStrategy strategy,
       @Nullable SegmentFilter filter,
-      List<Target> targets,
+      List<SegmentTarget> targets,
       int threads,
       Span span) {
-    rules.checkHits(spec, targets);
+    strategy.checkResultSize(spec, targets);
     this.span = span;
     this.spec = spec.withElementFilter(filter);
-    this.rules = rules;
+    this.strategy = strategy;
     this.filter = filter;
     this.nq = spec.nq();
-    this.parts = new Part[targets.size()];
-    for (int i = 0; i < parts.length; i++) {
-      parts[i] = new Part(targets.get(i));
+    this.states = new SegmentState[targets.size()];
+    for (int i = 0; i < states.length; i++) {
+      states[i] = new SegmentState(targets.get(i));
     }
-    this.queriesInUnit =
+    this.queriesPerUnit =
         Math.clamp((nq + 2L * threads - 1) / (2L * threads), 1, MAX_QUERIES_IN_UNIT);
-    this.unitsInPart = (nq + queriesInUnit - 1) / queriesInUnit;
+    this.unitsPerSegment = (nq + queriesPerUnit - 1) / queriesPerUnit;
   }
 
-  public HitRules rules() {
-    return rules;
-  }
-
-  @Override
-  public int units() {
-    return parts.length * unitsInPart;
+  public SearchStrategy strategy() {
+    return strategy;
   }
 
   @Override
-  public int helpers() {
-    if (units() < 2) {
+  public int unitCount() {
+    return states.length * unitsPerSegment;
+  }
+
+  @Override
+  public int maxExtraThreads() {
+    if (unitCount() < 2) {
       return 0;
     }
     long work = 0;
-    for (Part part : parts) {
-      work += (long) scoredRows(part.target.segment()) * nq;
+    for (SegmentState state : states) {
+      work += (long) scoredRows(state.target.segment()) * nq;
     }
-    return work < SPREAD_FROM ? 0 : units() - 1;
+    return work < MIN_PARALLEL_ROWS ? 0 : unitCount() - 1;
   }
 
   static boolean isIndexed(Segment segment, FieldId field) {
@@ -125,54 +125,54 @@ public final class SegmentSearch implements SegmentWork {
 
   private int scoredRows(Segment segment) {
     return isIndexed(segment, spec.field())
-        ? Math.min(WALKED_ROWS, segment.rows())
+        ? Math.min(INDEX_VISITED_ROWS, segment.rows())
         : segment.rows();
   }
 
   @Override
-  public void unit(int unit) {
-    Part part = parts[unit / unitsInPart];
-    int from = unit % unitsInPart * queriesInUnit;
-    int to = Math.min(nq, from + queriesInUnit);
-    Segment segment = part.target.segment();
-    Span step = part.target.step(span, "Segment-Search");
+  public void runUnit(int unit) {
+    SegmentState state = states[unit / unitsPerSegment];
+    int from = unit % unitsPerSegment * queriesPerUnit;
+    int to = Math.min(nq, from + queriesPerUnit);
+    Segment segment = state.target.segment();
+    Span segmentSpan = state.target.startSpan(span, "Segment-Search");
     try {
-      Selection selection = part.select();
-      step.with("rows.passed", selection.cardinality());
-      noteIndex(step, segment);
-      part.target.explain(step, filter);
-      search(part, selection, from, to);
-      part.unitEnded();
+      Selection selection = state.select();
+      segmentSpan.with("rows.passed", selection.cardinality());
+      traceIndex(segmentSpan, segment);
+      state.target.explain(segmentSpan, filter);
+      search(state, selection, from, to);
+      state.onUnitComplete();
     } finally {
-      step.end();
+      segmentSpan.end();
     }
   }
 
-  private void search(Part part, Selection selection, int from, int to) {
+  private void search(SegmentState state, Selection selection, int from, int to) {
     for (int q = from; q < to; q++) {
-      part.outs[q] = new TopK();
+      state.topKs[q] = new TopK();
     }
     try (var _ = WorkScope.temporary()) {
-      rules.search(part.target.segment(), spec, selection, from, to, part.outs);
+      strategy.search(state.target.segment(), spec, selection, from, to, state.topKs);
     }
     long retained = 0;
     for (int q = from; q < to; q++) {
-      part.outs[q].trim();
-      retained += part.outs[q].sizeBytes();
+      state.topKs[q].trim();
+      retained += state.topKs[q].sizeBytes();
     }
     WorkScope.reserve(retained);
   }
 
   private long depth() {
-    return (long) spec.k() * Math.max(1, rules.groupSize());
+    return (long) spec.k() * Math.max(1, strategy.groupSize());
   }
 
   @Override
   public long maxBytes() {
     long bytes = 0;
     long rows = 0;
-    for (Part part : parts) {
-      int segmentRows = part.target.segment().rows();
+    for (SegmentState state : states) {
+      int segmentRows = state.target.segment().rows();
       bytes += TopK.sizeBytes(Math.min(depth(), segmentRows));
       rows += segmentRows;
     }
@@ -185,43 +185,44 @@ public final class SegmentSearch implements SegmentWork {
   }
 
   /// Merges [#hits] and any hits of other nodes.
-  public MergedHits merge(List<HitSource> sources, boolean textKeys) {
+  public MergedHits merge(List<HitSource> sources, boolean stringKeys) {
     return HitMerge.mergeGroups(
-        sources, nq, spec.k(), rules.groupSize(), spec.metric().isLargerBetter(), textKeys);
+        sources, nq, spec.k(), strategy.groupSize(), spec.metric().isLargerBetter(), stringKeys);
   }
 
-  private void noteIndex(Span step, Segment segment) {
+  private void traceIndex(Span segmentSpan, Segment segment) {
     switch (segment) {
       case SealedSegment sealed -> {
         VectorIndex index = sealed.index(spec.field());
-        step.with("index", index == null ? "none" : index.type().name());
+        segmentSpan.with("index", index == null ? "none" : index.type().name());
       }
-      case GrowingSegment growing -> step.with("rows.indexed", growing.indexedRows(spec.field()));
+      case GrowingSegment growing ->
+          segmentSpan.with("rows.indexed", growing.indexedRows(spec.field()));
     }
   }
 
   /// What each segment found, in the order of the targets.
   public List<HitSource> hits() {
-    List<HitSource> hits = new ArrayList<>(parts.length);
-    for (Part part : parts) {
-      hits.add(new LocalHits(part.target.segment(), spec, part.outs, rules));
+    List<HitSource> hits = new ArrayList<>(states.length);
+    for (SegmentState state : states) {
+      hits.add(new LocalHits(state.target.segment(), spec, state.topKs, strategy));
     }
     return hits;
   }
 
   /// Visible rows that pass the filter.
-  public long searched() {
+  public long searchedRows() {
     long total = 0;
-    for (Part part : parts) {
-      total += part.selected;
+    for (SegmentState state : states) {
+      total += state.selected;
     }
     return total;
   }
 
   /// Drops the hits of the segments.
   public void clear() {
-    for (Part part : parts) {
-      Arrays.fill(part.outs, null);
+    for (SegmentState state : states) {
+      Arrays.fill(state.topKs, null);
     }
   }
 }

@@ -59,7 +59,7 @@ class DelegatorsTest {
   }
 
   /// Flushes a growing segment, loads it and makes it part of the view.
-  private SegmentMeta handOver(long segment) {
+  private SegmentMeta handOff(long segment) {
     SegmentMeta meta = shard.flush(segment);
     threads.await(shard.load(TestShard.NODE, meta));
     shard.viewSegments.add(new ViewSegment(meta.id(), TestShard.NODE));
@@ -68,13 +68,13 @@ class DelegatorsTest {
   }
 
   private static ErrorCode codeOf(Throwable e) {
-    return e instanceof DbException known
-        ? known.code()
+    return e instanceof DbException error
+        ? error.code()
         : ((DbException) Objects.requireNonNull(e.getCause())).code();
   }
 
   @Test
-  void readWaitsForItsGuaranteeAndAsksForATickAtOnce() {
+  void waitsForGuaranteeAndRequestsTimeTick() {
     watch();
     shard.tail.holdTicks(true);
     HybridTs future = shard.tail.lastTick().plus(50);
@@ -93,7 +93,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void aTraceShowsHowLongAReadWaitedForWhichTickOfWhichChannel() {
+  void tracesGuaranteeWait() {
     watch();
     shard.tail.holdTicks(true);
     HybridTs reached = shard.tail.lastTick();
@@ -118,7 +118,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void aReadThatWaitsInVainSaysSoInItsTrace() {
+  void tracesGuaranteeTimeout() {
     watch();
     shard.tail.holdTicks(true);
     RecordedTraces traces = new RecordedTraces();
@@ -139,7 +139,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void theLagOfAChannelIsShownWhileItsShardsAreServed() {
+  void exportsLagGaugeWhileChannelIsWatched() {
     assertThat(shard.meters.find("milvus_querynode_consume_tt_lag_ms").gauge()).isNull();
     watch();
     shard.tail.holdTicks(true);
@@ -170,7 +170,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void waitersAreServedInTheOrderOfTheirGuarantees() {
+  void wakesReadsInGuaranteeOrder() {
     watch();
     shard.tail.holdTicks(true);
     HybridTs base = shard.tail.lastTick();
@@ -185,7 +185,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void readPastItsDeadlineIsRefusedNotAnsweredInPart() {
+  void failsWaitingReadAtDeadline() {
     watch();
     shard.tail.holdTicks(true);
     Deadline deadline = Deadline.after(threads.clock(), Duration.ofSeconds(2));
@@ -202,7 +202,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void guaranteeADayAheadIsRefusedAtOnce() {
+  void rejectsGuaranteeBeyondMaxLag() {
     watch();
     HybridTs far =
         HybridTs.of(shard.tail.lastTick().physicalMs() + Duration.ofDays(2).toMillis(), 0);
@@ -223,14 +223,14 @@ class DelegatorsTest {
   }
 
   @Test
-  void rowsAreSeenOnceBeforeAndAfterTheHandOver() {
+  void returnsRowsOnceAcrossHandoff() {
     watch();
     shard.insert(1, new Row(3, 1, 0), new Row(1, 1, 0));
     shard.insert(2, new Row(2, 1, 0));
     shard.delete(1);
 
     assertThat(rows()).containsExactly("2:1", "3:1");
-    handOver(1);
+    handOff(1);
 
     assertThat(rows()).containsExactly("2:1", "3:1");
     assertThat(status().growing()).extracting(g -> g.segment().value()).containsExactly(2L);
@@ -247,7 +247,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void deletesBetweenFlushAndHandOverAreNotLost() {
+  void appliesDeletesBetweenFlushAndHandoff() {
     watch();
     shard.insert(1, new Row(1, 1, 0), new Row(2, 1, 0), new Row(3, 1, 0));
     SegmentMeta meta = shard.flush(1);
@@ -265,12 +265,12 @@ class DelegatorsTest {
   }
 
   @Test
-  void compactedSegmentReplacesItsInputsInOneStep() {
+  void replacesCompactionInputsAtomically() {
     watch();
     shard.insert(1, new Row(1, 1, 0), new Row(2, 1, 0));
     shard.insert(2, new Row(3, 1, 0));
-    handOver(1);
-    handOver(2);
+    handOff(1);
+    handOff(2);
     shard.delete(2);
     shard.storeDeletes();
     HybridTs ts = shard.tail.lastTick();
@@ -290,13 +290,13 @@ class DelegatorsTest {
   }
 
   @Test
-  void watchingAgainFromTheCheckpointSkipsRowsOfTheViewAndReplaysTheRest() {
+  void rewatchReplaysOnlyRowsOutsideView() {
     watch();
     shard.insert(1, new Row(1, 1, 0), new Row(2, 1, 0));
     MessageId checkpoint = shard.tail.end();
     shard.insert(2, new Row(3, 1, 0));
     shard.delete(1);
-    handOver(1);
+    handOff(1);
     shard.append(List.of(2L), 2, new Row(2, 2, 0));
     List<String> before = rows();
 
@@ -318,7 +318,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void watchOfAServedShardOnlyMovesItsView() {
+  void repeatedWatchOnlyUpdatesView() {
     watch();
     shard.insert(1, new Row(1, 1, 0));
     SegmentMeta meta = shard.flush(1);
@@ -333,7 +333,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void viewWithASegmentThatIsNotLoadedIsRefusedAndTheOldOneStays() {
+  void rejectsViewWithUnloadedSegment() {
     watch();
     shard.insert(1, new Row(1, 1, 0));
     shard.viewSegments.add(new ViewSegment(new SegmentId(1), TestShard.NODE));
@@ -344,11 +344,11 @@ class DelegatorsTest {
   }
 
   @Test
-  void droppedPartitionIsGoneFromGrowingAndSealedSegments() {
+  void hidesDroppedPartitionInAllSegments() {
     watch();
     shard.insert(1, new Row(1, 1, 0));
     shard.insert(2, new Row(2, 1, 0));
-    handOver(1);
+    handOff(1);
 
     shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, TestShard.PARTITION));
 
@@ -375,11 +375,11 @@ class DelegatorsTest {
   }
 
   @Test
-  void searchMergesSegmentsByScoreAndKeyAndFetchesWinners() {
+  void mergesHitsByScoreAndKeyThenFetchesOutputs() {
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5), new Row(14, 1, 2));
     shard.insert(2, new Row(12, 2, 3), new Row(13, 2, 1));
-    handOver(1);
+    handOff(1);
 
     ReadReply.Hits hits =
         (ReadReply.Hits) threads.await(shard.search(shard.tail.lastTick(), 3, Map.of(), 0f, 4f));
@@ -399,17 +399,17 @@ class DelegatorsTest {
   }
 
   @Test
-  void manyQueriesInOneSearchAnswerAsEachAlone() {
+  void batchSearchEqualsSingleSearches() {
     watch();
     io.elanus.base.random.Rng rng = new io.elanus.base.random.Rng(5);
     for (int segment = 1; segment <= 3; segment++) {
-      Row[] some = new Row[3000];
-      for (int i = 0; i < some.length; i++) {
-        some[i] = new Row(10_000L * segment + i, 1, rng.nextInt(100_000) / 10f);
+      Row[] batch = new Row[3000];
+      for (int i = 0; i < batch.length; i++) {
+        batch[i] = new Row(10_000L * segment + i, 1, rng.nextInt(100_000) / 10f);
       }
-      shard.insert(segment, some);
+      shard.insert(segment, batch);
     }
-    handOver(1);
+    handOff(1);
     float[] queries = new float[150];
     for (int i = 0; i < queries.length; i++) {
       queries[i] = rng.nextInt(10_000);
@@ -419,24 +419,24 @@ class DelegatorsTest {
         (ReadReply.Hits) threads.await(shard.search(new HybridTs(1), 7, Map.of(), queries));
 
     for (int q = 0; q < queries.length; q += 10) {
-      ReadReply.Hits one =
+      ReadReply.Hits single =
           (ReadReply.Hits) threads.await(shard.search(new HybridTs(1), 7, Map.of(), queries[q]));
       for (int i = 0; i < 7; i++) {
-        assertThat(all.keys().keyAt(7 * q + i)).isEqualTo(one.keys().keyAt(i));
-        assertThat(all.scores()[7 * q + i]).isEqualTo(one.scores()[i]);
+        assertThat(all.keys().keyAt(7 * q + i)).isEqualTo(single.keys().keyAt(i));
+        assertThat(all.scores()[7 * q + i]).isEqualTo(single.scores()[i]);
       }
     }
   }
 
   @Test
-  void loadingAgainWithAnIndexSwapsItInAndChecksItsParameters() throws Exception {
+  void reloadAttachesIndexAndValidatesSearchParams() throws Exception {
     watch();
-    Row[] many = new Row[2000];
-    for (int i = 0; i < many.length; i++) {
-      many[i] = new Row(i, 1, i);
+    Row[] batch = new Row[2000];
+    for (int i = 0; i < batch.length; i++) {
+      batch[i] = new Row(i, 1, i);
     }
-    shard.insert(1, many);
-    SegmentMeta meta = handOver(1);
+    shard.insert(1, batch);
+    SegmentMeta meta = handOff(1);
     SealedSegment stored = SealedSegment.open(shard.store, meta.path());
     VectorIndex index =
         VectorIndexBuilder.build(
@@ -453,7 +453,7 @@ class DelegatorsTest {
     threads.await(shard.load(TestShard.NODE, indexed));
     threads.await(shard.updateView());
 
-    LoadedSegment held = java.util.Objects.requireNonNull(shard.node.hold(meta.id()));
+    LoadedSegment held = java.util.Objects.requireNonNull(shard.node.acquire(meta.id()));
     VectorIndex used = held.segment().index(TestShard.VECTOR);
     held.segment().release();
     assertThat(used).isNotNull();
@@ -468,14 +468,14 @@ class DelegatorsTest {
   }
 
   @Test
-  void rowsThatAreSearchedALotGetAnIndexWhileTheyGrow() {
+  void buildsInterimIndexForHotGrowingSegment() {
     shard.indexes = List.of(index());
     watch();
-    Row[] many = new Row[40_000];
-    for (int i = 0; i < many.length; i++) {
-      many[i] = new Row(i, 1, i);
+    Row[] batch = new Row[40_000];
+    for (int i = 0; i < batch.length; i++) {
+      batch[i] = new Row(i, 1, i);
     }
-    shard.insert(1, many);
+    shard.insert(1, batch);
     assertThat(indexedRows()).isZero();
     for (int i = 0; i < 4; i++) {
       threads.await(shard.search(shard.tail.lastTick(), 5, Map.of(), new float[500]));
@@ -510,11 +510,11 @@ class DelegatorsTest {
   }
 
   @Test
-  void outOfDateRowsExpire() {
+  void hidesRowsPastCollectionTtl() {
     shard.properties = Map.of("collection.ttl.seconds", "4");
     watch();
     shard.insert(1, new Row(1, 1, 0));
-    handOver(1);
+    handOff(1);
     HybridTs later = HybridTs.of(shard.tail.lastTick().physicalMs() + 5000, 0);
     shard.tail.demandTick(TestShard.VCHANNEL, later);
     shard.insert(2, new Row(2, 1, 0));
@@ -523,7 +523,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void partitionsThatAreAskedForAreReadAlone() {
+  void readsOnlyRequestedPartitions() {
     watch();
     shard.insert(1, new Row(1, 1, 0));
     shard.tail.append(
@@ -553,16 +553,16 @@ class DelegatorsTest {
   }
 
   @Test
-  void segmentsWithoutAValueThatPassesAreNotRead() {
+  void prunesSegmentsThatCannotMatch() {
     NodeId other = new NodeId(2);
-    shard.nodes.put(other, new LinkedNode(shard.node));
+    shard.nodes.put(other, new InterceptedQueryNode(shard.node));
     watch();
     for (int i = 1; i <= 6; i++) {
       shard.insert(i, new Row(10L * i, i, i), new Row(10L * i + 1, i, i));
       SegmentMeta meta = shard.flush(i);
-      NodeId place = i % 2 == 0 ? TestShard.NODE : other;
-      threads.await(shard.load(place, meta));
-      shard.viewSegments.add(new ViewSegment(meta.id(), place));
+      NodeId node = i % 2 == 0 ? TestShard.NODE : other;
+      threads.await(shard.load(node, meta));
+      shard.viewSegments.add(new ViewSegment(meta.id(), node));
     }
     threads.await(shard.updateView());
     RecordedTraces traces = new RecordedTraces();
@@ -581,7 +581,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void aReadThatMeetsItsFieldDroppedIsToldSo() {
+  void rejectsReadOfDroppedField() {
     watch();
     shard.insert(1, new Row(10, 1, 1));
     shard.dropFields(TestShard.VECTOR, TestShard.TERMS);
@@ -596,7 +596,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void aReadOlderThanACompactionOfItsSegmentsIsRefusedAndALaterOneIsNot() {
+  void rejectsOnlyReadsOlderThanCompaction() {
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     HybridTs before = shard.tail.lastTick();
@@ -618,7 +618,7 @@ class DelegatorsTest {
   }
 
   @Test
-  void unknownOutputFieldIsAnError() {
+  void rejectsUnknownOutputField() {
     watch();
     CompletableFuture<ReadReply> read =
         shard.delegators.read(

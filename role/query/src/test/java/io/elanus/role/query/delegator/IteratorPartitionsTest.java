@@ -42,18 +42,22 @@ class IteratorPartitionsTest {
             new UpdateView(TestShard.VCHANNEL, load, List.of(), shard.view())));
   }
 
-  private List<String> read(HybridTs at, boolean iterating, PartitionId... partitions) {
+  private List<String> read(HybridTs readTs, boolean iterating, PartitionId... partitions) {
     var scope =
         new ReadRequest.Scope(TestShard.VCHANNEL, TestShard.COLLECTION, List.of(partitions), false);
     var query =
         new ReadRequest.Query(
-            scope, new ReadRequest.Guarantee(at, at, iterating), "", List.of(TestShard.TAG), -1);
+            scope,
+            new ReadRequest.Guarantee(readTs, readTs, iterating),
+            "",
+            List.of(TestShard.TAG),
+            -1);
     return TestShard.rowsOf(
         threads.await(shard.delegators.read(CallContext.background("read"), query)));
   }
 
   @Test
-  void releaseEndsOnlyOlderIteratorsOverAllPartitions() {
+  void releaseInvalidatesOnlyOlderCollectionWideIterators() {
     load(TestShard.PARTITION, OTHER);
     HybridTs snapshot = insert(1);
     assertThat(read(snapshot, true)).hasSize(1);
@@ -66,7 +70,7 @@ class IteratorPartitionsTest {
   }
 
   @Test
-  void onlyTheDropOfALoadedPartitionEndsAnIterator() {
+  void dropInvalidatesIteratorOnlyIfPartitionIsLoaded() {
     load(TestShard.PARTITION);
     HybridTs snapshot = insert(1);
     shard.tail.append(new Message.DropPartition(TestShard.COLLECTION, OTHER));

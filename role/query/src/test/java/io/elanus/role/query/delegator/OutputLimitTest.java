@@ -27,7 +27,7 @@ class OutputLimitTest {
 
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
-  private final LinkedNode other = new LinkedNode(shard.node);
+  private final InterceptedQueryNode other = new InterceptedQueryNode(shard.node);
 
   /// Two rows on another node, and two that grow here.
   @BeforeEach
@@ -70,7 +70,7 @@ class OutputLimitTest {
   }
 
   @Test
-  void rowsOfKnownWidthAreRefusedBeforeAnyIsFetched() {
+  void rejectsOversizedFixedWidthOutputBeforeFetch() {
     ReadRequest.Query query = query(TestShard.KEY, TestShard.TAG);
 
     assertThatThrownBy(() -> read(query.within(63)))
@@ -83,7 +83,7 @@ class OutputLimitTest {
   }
 
   @Test
-  void rowsOfUnknownWidthAreRefusedWhereTheyAre() {
+  void rejectsOversizedVariableWidthOutput() {
     // Two rows are 2 × 8 bytes and 3 offsets, four are 4 × 8 and 5.
     ReadRequest.Query query = query(TestShard.TERMS);
 
@@ -94,7 +94,7 @@ class OutputLimitTest {
   }
 
   @Test
-  void rowsWithoutOutputsCountByTheirKeys() {
+  void countsKeysWhenNoOutputFields() {
     assertThatThrownBy(() -> read(query().within(31)))
         .hasMessage("query results exceed the maxOutputSize Limit 31: invalid parameter");
 
@@ -102,7 +102,7 @@ class OutputLimitTest {
   }
 
   @Test
-  void aSearchIsRefusedBeforeItBeginsWhenItMayHaveTooManyHits() {
+  void rejectsOversizedSearchBeforeExecution() {
     assertThatThrownBy(() -> read(search(100, 2).within(6399)))
         .isInstanceOf(DbException.class)
         .hasMessage(
@@ -114,7 +114,7 @@ class OutputLimitTest {
   }
 
   @Test
-  void aLimitAboveTheNumberOfRowsCountsAsThatNumber() {
+  void capsHitEstimateAtRowCount() {
     ReadReply.Hits hits = (ReadReply.Hits) read(search(100, 16_384).within(12_800));
 
     assertThat(hits.counts()).containsOnly(4);

@@ -42,7 +42,7 @@ class RemoteSegmentsTest {
   }
 
   /// A shard whose only segment is sealed and held by `node` alone, under the id [#OTHER].
-  private SegmentMeta serveFrom(LinkedNode node, Row... rows) {
+  private SegmentMeta serveFrom(InterceptedQueryNode node, Row... rows) {
     shard.nodes.put(OTHER, node);
     watch();
     shard.insert(1, rows);
@@ -60,8 +60,8 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void segmentsOnAnotherNodeAnswerAsThoseHereDo() {
-    LinkedNode remote = new LinkedNode(shard.node);
+  void remoteSegmentsBehaveLikeLocalSegments() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     shard.nodes.put(OTHER, remote);
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
@@ -98,8 +98,8 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void aFieldAddedAfterTheLoadIsReadOnAnotherNodeToo() {
-    serveFrom(new LinkedNode(shard.node), new Row(10, 1, 1));
+  void readsAddedFieldFromRemoteSegment() {
+    serveFrom(new InterceptedQueryNode(shard.node), new Row(10, 1, 1));
 
     FieldId added = new FieldId(103);
     HybridTs tick = shard.addField(added, "later");
@@ -120,11 +120,11 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void serviceTimeWaitsUntilAnotherNodeHasTheDeletes() {
-    LinkedNode remote = new LinkedNode(shard.node);
+  void serviceTimeWaitsForDeleteAcks() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     serveFrom(remote, new Row(10, 1, 1), new Row(11, 1, 5));
 
-    remote.hold("applyDeletes");
+    remote.pause("applyDeletes");
     HybridTs tick = shard.delete(10);
     threads.pump();
 
@@ -132,24 +132,24 @@ class RemoteSegmentsTest {
     CompletableFuture<ReadReply> read = shard.query(tick);
     threads.pump();
     assertThat(read).isNotDone();
-    remote.failHeld();
+    remote.failPaused();
     threads.advance(Duration.ofMillis(150));
     assertThat(TestShard.rowsOf(threads.await(read))).containsExactly("11:1");
   }
 
   @Test
-  void copiesOfASegmentAreReadInTurnAndGetEveryDelete() {
-    List<NodeId> places = List.of(new NodeId(2), new NodeId(3));
-    List<LinkedNode> copies = new ArrayList<>();
+  void balancesReadsAndForwardsDeletesToAllCopies() {
+    List<NodeId> nodes = List.of(new NodeId(2), new NodeId(3));
+    List<InterceptedQueryNode> copies = new ArrayList<>();
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     SegmentMeta meta = shard.flush(1);
-    for (NodeId place : places) {
-      LinkedNode copy = new LinkedNode(shard.anotherNode());
+    for (NodeId node : nodes) {
+      InterceptedQueryNode copy = new InterceptedQueryNode(shard.newQueryNode());
       copies.add(copy);
-      shard.nodes.put(place, copy);
-      threads.await(shard.load(place, meta));
-      shard.viewSegments.add(new ViewSegment(meta.id(), place));
+      shard.nodes.put(node, copy);
+      threads.await(shard.load(node, meta));
+      shard.viewSegments.add(new ViewSegment(meta.id(), node));
     }
     threads.await(shard.updateView());
     shard.delete(10);
@@ -159,14 +159,14 @@ class RemoteSegmentsTest {
     assertThat(copies)
         .allSatisfy(copy -> assertThat(copy.calls()).containsOnlyOnce("applyDeletes", "query"));
 
-    shard.nodes.remove(places.getFirst());
+    shard.nodes.remove(nodes.getFirst());
     assertThat(rows()).containsExactly("11:1");
     assertThat(rows()).containsExactly("11:1");
   }
 
   @Test
-  void copiesInOneProcessGetEveryDelete() {
-    shard.nodes.put(OTHER, shard.anotherNode());
+  void appliesDeletesToAllLocalCopies() {
+    shard.nodes.put(OTHER, shard.newQueryNode());
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5), new Row(12, 1, 6));
     SegmentMeta meta = shard.flush(1);
@@ -190,11 +190,11 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void aViewMayNameANodeThatIsGoneBesideAnother() {
+  void routesAroundDeadNodeInView() {
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     SegmentMeta meta = shard.flush(1);
-    shard.nodes.put(OTHER, new LinkedNode(shard.anotherNode()));
+    shard.nodes.put(OTHER, new InterceptedQueryNode(shard.newQueryNode()));
     threads.await(shard.load(OTHER, meta));
     shard.viewSegments.add(new ViewSegment(meta.id(), new NodeId(3)));
     shard.viewSegments.add(new ViewSegment(meta.id(), OTHER));
@@ -208,8 +208,8 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void aNodeThatCameJustNowGetsTheDeletes() {
-    LinkedNode remote = new LinkedNode(shard.anotherNode());
+  void forwardsDeletesToNewlyJoinedNode() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.newQueryNode());
     watch();
     shard.insert(1, new Row(10, 1, 1), new Row(11, 1, 5));
     SegmentMeta meta = shard.flush(1);
@@ -226,15 +226,15 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void serviceTimeDoesNotWaitForANodeThatIsGone() {
-    LinkedNode remote = new LinkedNode(shard.node);
+  void serviceTimeDoesNotWaitForDeadNode() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     serveFrom(remote, new Row(10, 1, 1), new Row(11, 1, 5));
 
-    remote.hold("applyDeletes");
+    remote.pause("applyDeletes");
     HybridTs tick = shard.delete(10);
     threads.pump();
     shard.nodes.remove(OTHER);
-    remote.failHeld();
+    remote.failPaused();
     threads.advance(Duration.ofMillis(150));
 
     assertThat(status().serviceTime()).isGreaterThanOrEqualTo(tick);
@@ -245,10 +245,10 @@ class RemoteSegmentsTest {
   }
 
   @Test
-  void updateOfTheViewAnswersOnlyWhenNoReadUsesAnOlderOne() {
-    LinkedNode remote = new LinkedNode(shard.node);
+  void viewUpdateCompletesAfterOlderViewsDrain() {
+    InterceptedQueryNode remote = new InterceptedQueryNode(shard.node);
     SegmentMeta meta = serveFrom(remote, new Row(10, 1, 1));
-    remote.hold("query");
+    remote.pause("query");
     CompletableFuture<ReadReply> slow = shard.query(shard.tail.lastTick());
     threads.pump();
 
@@ -259,15 +259,15 @@ class RemoteSegmentsTest {
 
     assertThat(update).isNotDone();
     assertThat(rows()).containsExactly("10:1");
-    remote.releaseHeld();
+    remote.resumeAll();
     assertThat(TestShard.rowsOf(threads.await(slow))).containsExactly("10:1");
     threads.pump();
     assertThat(update).isDone();
   }
 
   @Test
-  void aDeleteInOnePartitionLeavesTheKeyInOthers() {
-    serveFrom(new LinkedNode(shard.anotherNode()), new Row(10, 1, 1), new Row(11, 1, 5));
+  void scopesForwardedDeleteToItsPartition() {
+    serveFrom(new InterceptedQueryNode(shard.newQueryNode()), new Row(10, 1, 1), new Row(11, 1, 5));
 
     deleteIn(new PartitionId(71), 10);
     assertThat(rows()).containsExactly("10:1", "11:1");

@@ -6,7 +6,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.expr.parse.Filters;
+import io.elanus.engine.expr.parse.FilterExpressions;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -22,36 +22,41 @@ class RowExpiryTest {
               FieldSchema.of(100, "n", DataType.INT64),
               FieldSchema.of(101, "end", DataType.TIMESTAMPTZ)));
   private static final HybridTs NOW = HybridTs.of(1_000_999, 7);
-  private static final String ALIVE = "(end is null) or (end > ISO '1970-01-01T00:16:40.000000Z')";
+  private static final String UNEXPIRED =
+      "(end is null) or (end > ISO '1970-01-01T00:16:40.000000Z')";
 
-  private static String alive(String filter) {
-    return RowExpiry.alive(filter, SCHEMA, "end", NOW).replace('"', '\'');
+  private static String excludeExpired(String filter) {
+    return RowExpiry.excludeExpired(filter, SCHEMA, "end", NOW).replace('"', '\'');
   }
 
   @Test
-  void filtersStayWithoutSuchAField() {
-    assertThat(RowExpiry.alive("n > 1", SCHEMA, null, NOW)).isEqualTo("n > 1");
-    assertThat(RowExpiry.alive("", SCHEMA, null, NOW)).isEmpty();
+  void keepsFilterWithoutTtlField() {
+    assertThat(RowExpiry.excludeExpired("n > 1", SCHEMA, null, NOW)).isEqualTo("n > 1");
+    assertThat(RowExpiry.excludeExpired("", SCHEMA, null, NOW)).isEmpty();
   }
 
   @Test
-  void rowsWhoseTimeHasComeAreFilteredOut() {
-    assertThat(alive("")).isEqualTo(ALIVE);
-    assertThat(alive("n > 1 or n < 0")).isEqualTo("(" + ALIVE + ") and (n > 1 or n < 0)");
+  void addsExpiryPredicate() {
+    assertThat(excludeExpired("")).isEqualTo(UNEXPIRED);
+    assertThat(excludeExpired("n > 1 or n < 0"))
+        .isEqualTo("(" + UNEXPIRED + ") and (n > 1 or n < 0)");
   }
 
   @Test
-  void nestedFiltersStayWithinTheLimitOfLevels() {
+  void staysWithinNestingLimit() {
     String nested = "not ".repeat(290) + "(n > 1)";
 
-    assertThat(Filters.parseForQuery(alive(nested).replace('\'', '"'), SCHEMA, Map.of()))
+    assertThat(
+            FilterExpressions.parseForQuery(
+                excludeExpired(nested).replace('\'', '"'), SCHEMA, Map.of()))
         .isNotNull();
   }
 
   @Test
-  void samplesAreOfRowsThatAreThere() {
-    assertThat(alive("n > 1 and random_sample(0.5)"))
-        .isEqualTo("((" + ALIVE + ") and (n > 1)) and random_sample(0.5)");
-    assertThat(alive("random_sample(0.5)")).isEqualTo("(" + ALIVE + ") and random_sample(0.5)");
+  void samplesOnlyUnexpiredRows() {
+    assertThat(excludeExpired("n > 1 and random_sample(0.5)"))
+        .isEqualTo("((" + UNEXPIRED + ") and (n > 1)) and random_sample(0.5)");
+    assertThat(excludeExpired("random_sample(0.5)"))
+        .isEqualTo("(" + UNEXPIRED + ") and random_sample(0.5)");
   }
 }

@@ -41,7 +41,7 @@ final class ScriptedTail implements WalTail {
 
   @Override
   public synchronized Subscription subscribe(
-      VChannel of, MessageId from, Loop loop, Listener listener) {
+      VChannel channel, MessageId from, Loop loop, Listener listener) {
     Reader reader = new Reader(loop, listener);
     for (int i = (int) Math.max(0, from.value()); i < log.size(); i++) {
       deliver(reader, log.get(i));
@@ -64,7 +64,7 @@ final class ScriptedTail implements WalTail {
   }
 
   @Override
-  public synchronized void demandTick(VChannel of, HybridTs atLeast) {
+  public synchronized void demandTick(VChannel channel, HybridTs atLeast) {
     demanded.add(atLeast);
     if (!holdsTicks && atLeast.isAfter(lastTick)) {
       lastTick = atLeast;

@@ -32,8 +32,8 @@ import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
-import io.elanus.role.query.load.DataMemory;
 import io.elanus.role.query.load.LoadDefaults;
+import io.elanus.role.query.load.LoadedDataMemory;
 import io.elanus.role.query.load.QueryNode;
 import io.elanus.role.query.load.SegmentLoader;
 import io.elanus.role.query.search.FilterCache;
@@ -96,7 +96,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   final ScriptedTail tail;
   final MemoryBudget memory = MemoryBudget.unlimited();
   final MemoryObjectStore store = new MemoryObjectStore();
-  private final Supplier<QueryNode> nodeMaker;
+  private final Supplier<QueryNode> nodeFactory;
   final QueryNode node;
   final Delegators delegators;
   final Map<NodeId, QueryNodeService> nodes = new TreeMap<>();
@@ -131,9 +131,9 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     FilterCache filters = new FilterCache(100);
     SegmentLoader loader =
         new SegmentLoader(
-            store, LoadDefaults.bind(Settings.EMPTY), new DataMemory(memory, metrics));
-    this.nodeMaker = () -> new QueryNode(loader, threads, pool, filters, metrics);
-    this.node = nodeMaker.get();
+            store, LoadDefaults.bind(Settings.EMPTY), new LoadedDataMemory(memory, metrics));
+    this.nodeFactory = () -> new QueryNode(loader, threads, pool, filters, metrics);
+    this.node = nodeFactory.get();
     nodes.put(NODE, node);
     this.delegators =
         new Delegators(
@@ -141,8 +141,8 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   }
 
   /// One with its own copies of segments.
-  QueryNode anotherNode() {
-    return nodeMaker.get();
+  QueryNode newQueryNode() {
+    return nodeFactory.get();
   }
 
   @Override
@@ -158,11 +158,11 @@ final class TestShard implements NodeLinks<QueryNodeService> {
 
   @Override
   public QueryNodeService node(NodeId id) {
-    QueryNodeService known = nodes.get(id);
-    if (known == null) {
+    QueryNodeService existing = nodes.get(id);
+    if (existing == null) {
       throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
     }
-    return known;
+    return existing;
   }
 
   static CollectionSchema schema() {
@@ -271,10 +271,11 @@ final class TestShard implements NodeLinks<QueryNodeService> {
       unstoredDeletes.add(new Deleted(key, tick.value()));
     }
     if (rows.length > 0) {
-      List<Row> to = growing.computeIfAbsent(new SegmentId(segment), id -> new ArrayList<>());
+      List<Row> segmentRows =
+          growing.computeIfAbsent(new SegmentId(segment), id -> new ArrayList<>());
       List<Long> ts = growingTs.computeIfAbsent(new SegmentId(segment), id -> new ArrayList<>());
       for (Row row : rows) {
-        to.add(row);
+        segmentRows.add(row);
         ts.add(tick.value());
       }
     }
@@ -326,8 +327,8 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     unstoredDeletes.clear();
   }
 
-  CompletableFuture<SegmentLoaded> load(NodeId on, SegmentMeta segment) {
-    return node(on).load(CallContext.background("load"), new LoadSegment(segment, deltas));
+  CompletableFuture<SegmentLoaded> load(NodeId nodeId, SegmentMeta segment) {
+    return node(nodeId).load(CallContext.background("load"), new LoadSegment(segment, deltas));
   }
 
   SegmentMeta withIndex(SegmentMeta segment, SegmentIndexMeta index) {

@@ -28,16 +28,16 @@ class TruncationTest {
   /// A sealed segment here, one on another node, and a growing one.
   @BeforeEach
   void fill() {
-    shard.nodes.put(OTHER, new LinkedNode(shard.node));
+    shard.nodes.put(OTHER, new InterceptedQueryNode(shard.node));
     threads.await(shard.watch(new MessageId(0)));
     shard.insert(1, new Row(1, 1, 0));
     shard.insert(2, new Row(2, 1, 0));
     shard.insert(3, new Row(3, 1, 0));
-    handOver(1, TestShard.NODE);
-    handOver(2, OTHER);
+    handOff(1, TestShard.NODE);
+    handOff(2, OTHER);
   }
 
-  private void handOver(long segment, NodeId node) {
+  private void handOff(long segment, NodeId node) {
     SegmentMeta meta = shard.flush(segment);
     threads.await(shard.load(node, meta));
     shard.viewSegments.add(new ViewSegment(meta.id(), node));
@@ -61,7 +61,7 @@ class TruncationTest {
   }
 
   @Test
-  void rowsUpToItsTickVanishAtOnceAndLaterOnesStay() {
+  void hidesRowsUpToTruncationTick() {
     assertThat(rows()).containsExactly("1:1", "2:1", "3:1");
 
     HybridTs truncated = truncate();
@@ -76,7 +76,7 @@ class TruncationTest {
   }
 
   @Test
-  void readsBetweenTwoTruncationsSeeWhatWasThereThen() {
+  void readsSnapshotBetweenTruncations() {
     truncate();
     HybridTs between = shard.insert(4, new Row(4, 1, 0));
     truncate();
@@ -86,7 +86,7 @@ class TruncationTest {
   }
 
   @Test
-  void aShardThatIsWatchedAnewBehindTheTruncationDoesNotShowItsRowsAgain() {
+  void rewatchKeepsTruncatedRowsHidden() {
     shard.truncatedTo = truncate();
     MessageId checkpoint = shard.tail.end();
     shard.insert(4, new Row(4, 1, 0));
@@ -100,7 +100,7 @@ class TruncationTest {
   }
 
   @Test
-  void growingCopiesAreFreedOnceNoReadCanLookForThem() {
+  void freesTruncatedGrowingSegmentsOnceUnreadable() {
     HybridTs truncated = truncate();
     shard.insert(4, new Row(4, 1, 0));
     threads.pump();

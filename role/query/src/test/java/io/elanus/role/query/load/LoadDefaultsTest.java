@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.config.Settings;
+import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
-import io.elanus.role.query.load.LoadDefaults.Part;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.Warmup;
 import java.util.Map;
@@ -13,38 +13,39 @@ import org.junit.jupiter.api.Test;
 
 class LoadDefaultsTest {
   @Test
-  void everythingIsMappedAndReadByTheLoad() {
+  void defaultsToMmapWithSyncWarmup() {
     LoadDefaults defaults = LoadDefaults.bind(Settings.EMPTY);
-    for (Part part : Part.values()) {
-      assertThat(defaults.decide(part, LoadMode.UNSAID))
-          .as(part.name())
+    for (DataKind kind : DataKind.values()) {
+      assertThat(defaults.resolve(kind, LoadMode.UNSAID))
+          .as(kind.name())
           .isEqualTo(new FileMode(true, Warmup.SYNC));
     }
   }
 
   @Test
-  void eachPartHasItsSettings() {
-    Map<Part, String> names =
+  void bindsSettingsPerDataKind() {
+    Map<DataKind, String> names =
         Map.of(
-            Part.SCALAR_FIELD, "scalarField",
-            Part.SCALAR_INDEX, "scalarIndex",
-            Part.VECTOR_FIELD, "vectorField",
-            Part.VECTOR_INDEX, "vectorIndex");
-    names.forEach((part, name) -> {
-      LoadDefaults held = LoadDefaults.bind(Settings.of(Map.of("queryNode.mmap." + name, "false")));
-      LoadDefaults late =
+            DataKind.SCALAR_FIELD, "scalarField",
+            DataKind.SCALAR_INDEX, "scalarIndex",
+            DataKind.VECTOR_FIELD, "vectorField",
+            DataKind.VECTOR_INDEX, "vectorIndex");
+    names.forEach((kind, name) -> {
+      LoadDefaults resident =
+          LoadDefaults.bind(Settings.of(Map.of("queryNode.mmap." + name, "false")));
+      LoadDefaults lazy =
           LoadDefaults.bind(
               Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup." + name, "disable")));
-      for (Part other : Part.values()) {
-        assertThat(held.decide(other, LoadMode.UNSAID).isMapped()).isEqualTo(other != part);
-        assertThat(late.decide(other, LoadMode.UNSAID).warmup())
-            .isEqualTo(other == part ? Warmup.DISABLE : Warmup.SYNC);
+      for (DataKind other : DataKind.values()) {
+        assertThat(resident.resolve(other, LoadMode.UNSAID).isMapped()).isEqualTo(other != kind);
+        assertThat(lazy.resolve(other, LoadMode.UNSAID).warmup())
+            .isEqualTo(other == kind ? Warmup.DISABLE : Warmup.SYNC);
       }
     });
   }
 
   @Test
-  void whatACollectionSaysComesFirst() {
+  void collectionSettingsOverrideNodeDefaults() {
     LoadDefaults defaults =
         LoadDefaults.bind(
             Settings.of(
@@ -52,22 +53,22 @@ class LoadDefaultsTest {
                     "queryNode.mmap.vectorField", "false",
                     "queryNode.segcore.tieredStorage.warmup.vectorField", "disable")));
 
-    assertThat(defaults.decide(Part.VECTOR_FIELD, new LoadMode(true, null)))
+    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, null)))
         .isEqualTo(new FileMode(true, Warmup.DISABLE));
-    assertThat(defaults.decide(Part.VECTOR_FIELD, new LoadMode(true, Warmup.ASYNC)))
+    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, Warmup.ASYNC)))
         .isEqualTo(new FileMode(true, Warmup.ASYNC));
   }
 
   @Test
-  void whatIsHeldInMemoryIsReadByTheLoad() {
+  void residentDataImpliesSyncWarmup() {
     assertThat(
             LoadDefaults.bind(Settings.EMPTY)
-                .decide(Part.VECTOR_INDEX, new LoadMode(false, Warmup.DISABLE)))
+                .resolve(DataKind.VECTOR_INDEX, new LoadMode(false, Warmup.DISABLE)))
         .isEqualTo(new FileMode(false, Warmup.SYNC));
   }
 
   @Test
-  void otherWarmupsAreRefused() {
+  void rejectsUnknownWarmupPolicy() {
     assertThatThrownBy(() ->
             LoadDefaults.bind(
                 Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup.vectorIndex", "later"))))

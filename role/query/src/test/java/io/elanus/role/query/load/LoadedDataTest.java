@@ -1,12 +1,12 @@
 package io.elanus.role.query.load;
 
-import static io.elanus.role.query.load.TwoIndexes.CALL;
-import static io.elanus.role.query.load.TwoIndexes.DOWN;
-import static io.elanus.role.query.load.TwoIndexes.DOWN_INDEX;
-import static io.elanus.role.query.load.TwoIndexes.PATH;
-import static io.elanus.role.query.load.TwoIndexes.SEGMENT;
-import static io.elanus.role.query.load.TwoIndexes.UP;
-import static io.elanus.role.query.load.TwoIndexes.UP_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.CALL;
+import static io.elanus.role.query.load.QueryNodeFixture.DOWN;
+import static io.elanus.role.query.load.QueryNodeFixture.DOWN_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.PATH;
+import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
+import static io.elanus.role.query.load.QueryNodeFixture.UP;
+import static io.elanus.role.query.load.QueryNodeFixture.UP_INDEX;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,7 +34,7 @@ class LoadedDataTest {
   private static final long PLENTY = 1L << 30;
 
   /// Both vector fields and their indexes alike.
-  private static LoadModes all(boolean isMapped, Warmup warmup) {
+  private static LoadModes uniformModes(boolean isMapped, Warmup warmup) {
     LoadMode mode = new LoadMode(isMapped, warmup);
     Map<Long, LoadMode> fields = new TreeMap<>();
     for (long field = 0; field <= DOWN.value(); field++) {
@@ -45,135 +45,138 @@ class LoadedDataTest {
   }
 
   private static CompletableFuture<SegmentLoaded> load(
-      TwoIndexes world, SegmentMeta segment, LoadModes modes, SegmentIndexMeta... indexes) {
-    return world.node.load(
+      QueryNodeFixture fixture, SegmentMeta segment, LoadModes modes, SegmentIndexMeta... indexes) {
+    return fixture.node.load(
         CALL, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of(), modes));
   }
 
-  private static void release(TwoIndexes world) {
-    world.threads.await(world.node.release(CALL, new ReleaseSegments(List.of(SEGMENT))));
+  private static void release(QueryNodeFixture fixture) {
+    fixture.threads.await(fixture.node.release(CALL, new ReleaseSegments(List.of(SEGMENT))));
   }
 
-  private static long held(TwoIndexes world) {
-    return (long) world.meters.get("milvus_querynode_loaded_held_bytes").gauge().value();
+  private static long residentBytes(QueryNodeFixture fixture) {
+    return (long) fixture.meters.get("milvus_querynode_loaded_held_bytes").gauge().value();
   }
 
-  private static long mapped(TwoIndexes world) {
-    return (long) world.meters.get("milvus_querynode_loaded_mapped_bytes").gauge().value();
+  private static long mappedBytes(QueryNodeFixture fixture) {
+    return (long) fixture.meters.get("milvus_querynode_loaded_mapped_bytes").gauge().value();
   }
 
-  private static long storedBytes(TwoIndexes world) {
+  private static long storedBytes(QueryNodeFixture fixture) {
     long bytes = 0;
-    for (ObjectStat file : world.store.list(PATH)) {
+    for (ObjectStat file : fixture.store.list(PATH)) {
       bytes += file.key().endsWith("manifest") ? 0 : file.sizeBytes();
     }
     return bytes
-        + world.store.size(UP_INDEX.path()).orElseThrow()
-        + world.store.size(DOWN_INDEX.path()).orElseThrow();
+        + fixture.store.size(UP_INDEX.path()).orElseThrow()
+        + fixture.store.size(DOWN_INDEX.path()).orElseThrow();
   }
 
   @Test
-  void everyWayAnswersRightAndGivesItsMemoryBack() {
-    TwoIndexes world = new TwoIndexes(PLENTY);
-    SegmentMeta segment = world.write();
+  void searchesAndReleasesMemoryInEveryLoadMode() {
+    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    SegmentMeta segment = fixture.write();
     for (Warmup warmup : Warmup.values()) {
       for (boolean isMapped : new boolean[] {true, false}) {
-        world.threads.await(load(world, segment, all(isMapped, warmup), UP_INDEX, DOWN_INDEX));
+        fixture.threads.await(
+            load(fixture, segment, uniformModes(isMapped, warmup), UP_INDEX, DOWN_INDEX));
 
-        assertThat(held(world)).isEqualTo(isMapped ? 0 : storedBytes(world));
-        assertThat(mapped(world)).isEqualTo(isMapped ? storedBytes(world) : 0);
-        world.answersBothFields();
-        assertThat(world.indexOf(UP)).isNotNull();
-        release(world);
-        assertThat(held(world)).isZero();
-        assertThat(mapped(world)).isZero();
+        assertThat(residentBytes(fixture)).isEqualTo(isMapped ? 0 : storedBytes(fixture));
+        assertThat(mappedBytes(fixture)).isEqualTo(isMapped ? storedBytes(fixture) : 0);
+        fixture.assertBothFieldsSearchable();
+        assertThat(fixture.indexOf(UP)).isNotNull();
+        release(fixture);
+        assertThat(residentBytes(fixture)).isZero();
+        assertThat(mappedBytes(fixture)).isZero();
       }
     }
   }
 
   @Test
-  void aLoadThatDoesNotFitIsRefusedAndTakesNothing() {
-    TwoIndexes world = new TwoIndexes(20_000);
-    SegmentMeta segment = world.write();
+  void rejectsLoadOverBudgetWithoutLeak() {
+    QueryNodeFixture fixture = new QueryNodeFixture(20_000);
+    SegmentMeta segment = fixture.write();
 
-    assertThatThrownBy(
-            () -> world.threads.await(load(world, segment, all(false, Warmup.SYNC), UP_INDEX)))
+    assertThatThrownBy(() ->
+            fixture.threads.await(
+                load(fixture, segment, uniformModes(false, Warmup.SYNC), UP_INDEX)))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED))
         .hasMessageContaining("limit(MB)");
 
-    assertThat(held(world)).isZero();
-    world.threads.await(load(world, segment, all(true, Warmup.SYNC), UP_INDEX));
-    assertThat(world.nearest(UP, 7)).isEqualTo(7);
+    assertThat(residentBytes(fixture)).isZero();
+    fixture.threads.await(load(fixture, segment, uniformModes(true, Warmup.SYNC), UP_INDEX));
+    assertThat(fixture.nearest(UP, 7)).isEqualTo(7);
   }
 
   @Test
-  void anIndexThatDoesNotFitLeavesTheLoadedSegmentAsItWas() {
-    TwoIndexes world = new TwoIndexes(100);
-    SegmentMeta segment = world.write();
+  void indexOverBudgetLeavesSegmentUnchanged() {
+    QueryNodeFixture fixture = new QueryNodeFixture(100);
+    SegmentMeta segment = fixture.write();
     LoadModes modes =
         new LoadModes(
             Map.of(), Map.of(UP_INDEX.indexId().value(), new LoadMode(false, Warmup.SYNC)));
-    world.threads.await(load(world, segment, modes));
+    fixture.threads.await(load(fixture, segment, modes));
 
-    assertThatThrownBy(() -> world.threads.await(load(world, segment, modes, UP_INDEX)))
+    assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, UP_INDEX)))
         .isInstanceOfSatisfying(
             DbException.class,
             e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED));
 
-    assertThat(world.indexOf(UP)).isNull();
-    assertThat(world.nearest(UP, 7)).isEqualTo(7);
+    assertThat(fixture.indexOf(UP)).isNull();
+    assertThat(fixture.nearest(UP, 7)).isEqualTo(7);
   }
 
   @Test
-  void anIndexThatCannotBeOpenedTakesNoMemory() {
-    TwoIndexes world = new TwoIndexes(PLENTY);
-    SegmentMeta segment = world.write();
-    LoadModes modes = all(false, Warmup.SYNC);
-    world.threads.await(load(world, segment, modes, UP_INDEX));
-    long before = held(world);
-    world.store.put(DOWN_INDEX.path(), new byte[1000]);
+  void releasesMemoryOfUnreadableIndex() {
+    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    SegmentMeta segment = fixture.write();
+    LoadModes modes = uniformModes(false, Warmup.SYNC);
+    fixture.threads.await(load(fixture, segment, modes, UP_INDEX));
+    long before = residentBytes(fixture);
+    fixture.store.put(DOWN_INDEX.path(), new byte[1000]);
 
-    assertThatThrownBy(() -> world.threads.await(load(world, segment, modes, UP_INDEX, DOWN_INDEX)))
+    assertThatThrownBy(
+            () -> fixture.threads.await(load(fixture, segment, modes, UP_INDEX, DOWN_INDEX)))
         .hasMessageContaining(DOWN_INDEX.path());
 
-    assertThat(held(world)).isEqualTo(before);
+    assertThat(residentBytes(fixture)).isEqualTo(before);
   }
 
   /// Flips a byte of the vectors of `UP`.
-  private static void damageVectors(TwoIndexes world) {
+  private static void corruptVectors(QueryNodeFixture fixture) {
     String key = PATH + "/f" + UP.value() + ".col";
-    byte[] bytes = world.store.get(key);
+    byte[] bytes = fixture.store.get(key);
     bytes[bytes.length / 2] ^= 1;
-    world.store.put(key, bytes);
+    fixture.store.put(key, bytes);
   }
 
   @Test
-  void whatIsReadByTheLoadIsFoundDamagedByTheLoad() {
-    TwoIndexes world = new TwoIndexes(PLENTY);
-    SegmentMeta segment = world.write();
-    damageVectors(world);
+  void eagerLoadDetectsCorruption() {
+    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    SegmentMeta segment = fixture.write();
+    corruptVectors(fixture);
 
     for (boolean isMapped : new boolean[] {true, false}) {
-      LoadModes modes = all(isMapped, isMapped ? Warmup.SYNC : Warmup.DISABLE);
-      assertThatThrownBy(() -> world.threads.await(load(world, segment, modes)))
+      LoadModes modes = uniformModes(isMapped, isMapped ? Warmup.SYNC : Warmup.DISABLE);
+      assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes)))
           .hasMessageContaining("checksum")
           .hasMessageContaining(PATH);
     }
-    assertThat(held(world) + mapped(world)).isZero();
+    assertThat(residentBytes(fixture) + mappedBytes(fixture)).isZero();
   }
 
   @Test
-  void whatIsNotReadByTheLoadIsReadByItsFirstUse() {
+  void lazyLoadDetectsCorruptionOnFirstUse() {
     for (Warmup warmup : List.of(Warmup.ASYNC, Warmup.DISABLE)) {
-      TwoIndexes world = new TwoIndexes(PLENTY);
-      SegmentMeta segment = world.write();
-      damageVectors(world);
+      QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+      SegmentMeta segment = fixture.write();
+      corruptVectors(fixture);
 
-      world.threads.await(load(world, segment, all(true, warmup)));
+      fixture.threads.await(load(fixture, segment, uniformModes(true, warmup)));
 
-      assertThat(world.nearest(DOWN, 7)).isEqualTo(TwoIndexes.ROWS - 7);
-      assertThatThrownBy(() -> world.nearest(UP, 7))
+      assertThat(fixture.nearest(DOWN, 7)).isEqualTo(QueryNodeFixture.ROWS - 7);
+      assertThatThrownBy(() -> fixture.nearest(UP, 7))
           .isInstanceOfSatisfying(
               DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
           .hasMessageContaining(PATH);
@@ -181,33 +184,34 @@ class LoadedDataTest {
   }
 
   @Test
-  void indexesAreOpenedByTheLoadAfterItOrByTheirFirstUse() {
+  void opensIndexAccordingToWarmupPolicy() {
     assertThat(indexOpenedAt(Warmup.SYNC)).isEqualTo("load");
     assertThat(indexOpenedAt(Warmup.ASYNC)).isEqualTo("background");
     assertThat(indexOpenedAt(Warmup.DISABLE)).isEqualTo("first use");
   }
 
   private static String indexOpenedAt(Warmup warmup) {
-    TwoIndexes world = new TwoIndexes(PLENTY);
-    SegmentMeta segment = world.write();
-    CompletableFuture<SegmentLoaded> load = load(world, segment, all(true, warmup), UP_INDEX);
+    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    SegmentMeta segment = fixture.write();
+    CompletableFuture<SegmentLoaded> load =
+        load(fixture, segment, uniformModes(true, warmup), UP_INDEX);
     while (!load.isDone()) {
-      world.threads.step();
+      fixture.threads.step();
     }
-    if (isIndexOpen(world)) {
+    if (isIndexOpen(fixture)) {
       return "load";
     }
-    world.threads.pump();
-    if (isIndexOpen(world)) {
+    fixture.threads.pump();
+    if (isIndexOpen(fixture)) {
       return "background";
     }
-    world.nearest(UP, 7);
-    return isIndexOpen(world) ? "first use" : "never";
+    fixture.nearest(UP, 7);
+    return isIndexOpen(fixture) ? "first use" : "never";
   }
 
   /// An open index counts as memory.
-  private static boolean isIndexOpen(TwoIndexes world) {
-    LoadedSegment held = Objects.requireNonNull(world.node.hold(SEGMENT));
+  private static boolean isIndexOpen(QueryNodeFixture fixture) {
+    LoadedSegment held = Objects.requireNonNull(fixture.node.acquire(SEGMENT));
     long files = held.segment().files().stream().mapToLong(StoredFile::sizeBytes).sum();
     long memory = held.segment().memoryBytes();
     held.segment().release();
@@ -215,29 +219,30 @@ class LoadedDataTest {
   }
 
   @Test
-  void aWarmupIsNoLongerMadeAfterTheRelease() {
-    TwoIndexes world = new TwoIndexes(PLENTY);
-    SegmentMeta segment = world.write();
+  void skipsWarmupAfterRelease() {
+    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    SegmentMeta segment = fixture.write();
 
-    var load = load(world, segment, all(true, Warmup.ASYNC), UP_INDEX);
-    release(world); // Runs right after the load, before what that leaves for the background.
+    var load = load(fixture, segment, uniformModes(true, Warmup.ASYNC), UP_INDEX);
+    release(fixture); // Runs right after the load, before what that leaves for the background.
 
     assertThat(load).isCompleted();
-    assertThat(mapped(world)).isZero();
+    assertThat(mappedBytes(fixture)).isZero();
   }
 
   @Test
-  void anIndexThatIsFoundDamagedLateIsDoneWithout() {
-    TwoIndexes world = new TwoIndexes(PLENTY);
-    SegmentMeta segment = world.write();
-    byte[] bytes = world.store.get(UP_INDEX.path());
+  void fallsBackToScanWhenLazyIndexIsCorrupt() {
+    QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
+    SegmentMeta segment = fixture.write();
+    byte[] bytes = fixture.store.get(UP_INDEX.path());
     bytes[bytes.length / 2] ^= 1;
-    world.store.put(UP_INDEX.path(), bytes);
+    fixture.store.put(UP_INDEX.path(), bytes);
 
-    world.threads.await(load(world, segment, all(true, Warmup.DISABLE), UP_INDEX, DOWN_INDEX));
+    fixture.threads.await(
+        load(fixture, segment, uniformModes(true, Warmup.DISABLE), UP_INDEX, DOWN_INDEX));
 
-    world.answersBothFields();
-    assertThat(world.indexOf(UP)).isNull();
-    assertThat(world.indexOf(DOWN)).isNotNull();
+    fixture.assertBothFieldsSearchable();
+    assertThat(fixture.indexOf(UP)).isNull();
+    assertThat(fixture.indexOf(DOWN)).isNotNull();
   }
 }

@@ -20,7 +20,7 @@ class MergeProperties {
   private record Hit(long key, float score, long ts) {}
 
   /// A source whose hits for each query are given, best first.
-  private record Hits(List<List<Hit>> queries, boolean textKeys) implements HitSource {
+  private record Hits(List<List<Hit>> queries, boolean stringKeys) implements HitSource {
     @Override
     public int count(int query) {
       return queries.get(query).size();
@@ -33,7 +33,7 @@ class MergeProperties {
 
     @Override
     public PrimaryKeys keysOf(int query) {
-      return keys(queries.get(query).stream().map(Hit::key).toList(), textKeys);
+      return keys(queries.get(query).stream().map(Hit::key).toList(), stringKeys);
     }
 
     @Override
@@ -52,8 +52,8 @@ class MergeProperties {
     }
   }
 
-  private static PrimaryKeys keys(List<Long> keys, boolean textKeys) {
-    return textKeys
+  private static PrimaryKeys keys(List<Long> keys, boolean stringKeys) {
+    return stringKeys
         ? PrimaryKeys.of(keys.stream().map(MergeProperties::text).toArray(String[]::new))
         : PrimaryKeys.of(keys.stream().mapToLong(Long::longValue).toArray());
   }
@@ -68,12 +68,12 @@ class MergeProperties {
   }
 
   @Test
-  void hitsComeByScoreThenKeyAndEachKeyOnce() {
+  void ordersHitsByScoreThenKeyWithoutDuplicates() {
     Seeds.forEach("hit-merge", 300, MergeProperties::mergeHits);
   }
 
   private static void mergeHits(Rng rng) {
-    boolean textKeys = rng.nextInt(2) == 0;
+    boolean stringKeys = rng.nextInt(2) == 0;
     boolean largerIsBetter = rng.nextInt(2) == 0;
     int nq = 1 + rng.nextInt(4);
     int k = 1 + rng.nextInt(rng.nextInt(3) == 0 ? 200 : 10);
@@ -101,12 +101,12 @@ class MergeProperties {
         hits.sort(byScore.thenComparingLong(Hit::key));
         queries.add(hits);
       }
-      sources.add(new Hits(queries, textKeys));
+      sources.add(new Hits(queries, stringKeys));
     }
 
-    MergedHits merged = HitMerge.merge(sources, nq, k, largerIsBetter, textKeys);
+    MergedHits merged = HitMerge.merge(sources, nq, k, largerIsBetter, stringKeys);
 
-    int at = 0;
+    int offset = 0;
     for (int q = 0; q < nq; q++) {
       Map<Long, Hit> best = new LinkedHashMap<>();
       List<Hit> all = new ArrayList<>();
@@ -117,23 +117,27 @@ class MergeProperties {
       all.forEach(hit -> best.putIfAbsent(hit.key, hit));
       List<Hit> expected = new ArrayList<>(best.values());
       expected.sort(byScore.thenComparingLong(Hit::key));
-      int wanted = Math.min(k, expected.size());
-      assertThat(merged.counts()[q]).isEqualTo(wanted);
-      for (int i = 0; i < wanted; i++, at++) {
-        assertThat(merged.scores()[at]).isEqualTo(expected.get(i).score);
-        Object key = merged.keys().keyAt(at);
+      int expectedCount = Math.min(k, expected.size());
+      assertThat(merged.counts()[q]).isEqualTo(expectedCount);
+      for (int i = 0; i < expectedCount; i++, offset++) {
+        assertThat(merged.scores()[offset]).isEqualTo(expected.get(i).score);
+        Object key = merged.keys().keyAt(offset);
         Hit found =
-            sources.get(merged.sources()[at]).queries.get(q).get(merged.rows()[at] - 1000 * q);
-        assertThat(key).isEqualTo(textKeys ? text(found.key) : (Object) found.key);
-        assertThat(merged.rowTs()[at]).isEqualTo(found.ts);
+            sources
+                .get(merged.sources()[offset])
+                .queries
+                .get(q)
+                .get(merged.rows()[offset] - 1000 * q);
+        assertThat(key).isEqualTo(stringKeys ? text(found.key) : (Object) found.key);
+        assertThat(merged.rowTs()[offset]).isEqualTo(found.ts);
         assertThat(found.key).isEqualTo(expected.get(i).key);
       }
     }
-    assertThat(merged.size()).isEqualTo(at);
+    assertThat(merged.size()).isEqualTo(offset);
   }
 
   @Test
-  void theFirstGroupsGetTheirBestHitsAndNoMore() {
+  void keepsBestHitsOfTopGroups() {
     Seeds.forEach("group-merge", 300, MergeProperties::mergeGroups);
   }
 
@@ -156,13 +160,13 @@ class MergeProperties {
 
     MergedHits merged = HitMerge.mergeGroups(sources, 1, groups, size, false, false);
 
-    Map<Long, Integer> taken = new LinkedHashMap<>();
+    Map<Long, Integer> groupCounts = new LinkedHashMap<>();
     List<Float> expected = new ArrayList<>();
     for (Hit hit : all) {
       long group = groupOf(hit.key);
-      int count = taken.getOrDefault(group, 0);
-      if (count < size && (count > 0 || taken.size() < groups)) {
-        taken.put(group, count + 1);
+      int count = groupCounts.getOrDefault(group, 0);
+      if (count < size && (count > 0 || groupCounts.size() < groups)) {
+        groupCounts.put(group, count + 1);
         expected.add(hit.score);
       }
     }
@@ -174,12 +178,12 @@ class MergeProperties {
   }
 
   @Test
-  void rowsComeByKeyAndTheNewestOfEach() {
+  void ordersRowsByKeyAndKeepsNewest() {
     Seeds.forEach("row-merge", 300, MergeProperties::mergeRows);
   }
 
   private static void mergeRows(Rng rng) {
-    boolean textKeys = rng.nextInt(2) == 0;
+    boolean stringKeys = rng.nextInt(2) == 0;
     List<RowMerge.Sorted> inputs = new ArrayList<>();
     TreeMap<Long, Long> newest = new TreeMap<>();
     int count = rng.nextInt(6);
@@ -196,17 +200,17 @@ class MergeProperties {
       }
       inputs.add(
           new RowMerge.Sorted(
-              keys(new ArrayList<>(rows.keySet()), textKeys),
+              keys(new ArrayList<>(rows.keySet()), stringKeys),
               rows.values().stream().mapToLong(Long::longValue).toArray(),
               offsets));
     }
     long limit = rng.nextInt(3) == 0 ? -1 : rng.nextInt(70);
 
-    RowMerge.Merged merged = RowMerge.merge(inputs, limit, textKeys);
+    RowMerge.Merged merged = RowMerge.merge(inputs, limit, stringKeys);
 
     List<Long> expected =
         newest.keySet().stream().limit(limit < 0 ? Long.MAX_VALUE : limit).toList();
-    assertThat(merged.keys()).isEqualTo(keys(expected, textKeys));
+    assertThat(merged.keys()).isEqualTo(keys(expected, stringKeys));
     for (int i = 0; i < merged.size(); i++) {
       assertThat(merged.rowTs()[i]).isEqualTo(newest.get(expected.get(i)));
       RowMerge.Sorted source = inputs.get(merged.sources()[i]);

@@ -33,12 +33,12 @@ class FilterCacheTest {
   }
 
   @Test
-  void aFilterIsCompiledOnce() {
+  void compilesFilterOnce() {
     assertThat(get("number > 1")).isSameAs(get("number > 1"));
   }
 
   @Test
-  void longFiltersAreFewerThanShortOnes() {
+  void weighsFiltersByLength() {
     List<SegmentFilter> compiled = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       compiled.add(get(list(i)));
@@ -53,7 +53,7 @@ class FilterCacheTest {
   }
 
   @Test
-  void shortFiltersInUseOutlastLongOnesThatAreAskedForOnce() {
+  void oneOffFiltersDoNotEvictHotFilters() {
     for (int i = 0; i < 100; i++) {
       get(list(i));
       get("number > " + i % 10);

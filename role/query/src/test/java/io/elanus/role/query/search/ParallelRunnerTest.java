@@ -20,27 +20,27 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ParallelRunnerTest {
-  private static final class Counting implements SegmentWork {
-    final AtomicIntegerArray ran;
-    final CompletableFuture<@Nullable Throwable> end = new CompletableFuture<>();
-    final AtomicInteger ends = new AtomicInteger();
+  private static final class CountingWork implements SegmentWork {
+    final AtomicIntegerArray runCounts;
+    final CompletableFuture<@Nullable Throwable> completion = new CompletableFuture<>();
+    final AtomicInteger completions = new AtomicInteger();
     int failAt = -1;
     int helpers;
     Runnable inUnit = () -> {};
     final Cancellation cancellation = new Cancellation();
 
-    Counting(int units) {
-      ran = new AtomicIntegerArray(units);
+    CountingWork(int units) {
+      runCounts = new AtomicIntegerArray(units);
     }
 
     @Override
-    public int units() {
-      return ran.length();
+    public int unitCount() {
+      return runCounts.length();
     }
 
     @Override
-    public void unit(int unit) {
-      ran.incrementAndGet(unit);
+    public void runUnit(int unit) {
+      runCounts.incrementAndGet(unit);
       inUnit.run();
       if (unit == failAt) {
         throw new IllegalStateException("unit " + unit);
@@ -48,72 +48,72 @@ class ParallelRunnerTest {
     }
 
     @Override
-    public int helpers() {
+    public int maxExtraThreads() {
       return helpers;
     }
 
-    void runOn(FairPool pool, int wantedHelpers) {
-      helpers = wantedHelpers;
+    void runOn(FairPool pool, int extraThreads) {
+      helpers = extraThreads;
       ParallelRunner.run(
-          new Execution(pool, "c", cancellation, Reservation.UNTRACKED), this, this::ended);
+          new Execution(pool, "c", cancellation, Reservation.UNTRACKED), this, this::onComplete);
     }
 
-    void ended(@Nullable Throwable failure) {
-      ends.incrementAndGet();
-      end.complete(failure);
+    void onComplete(@Nullable Throwable failure) {
+      completions.incrementAndGet();
+      completion.complete(failure);
     }
   }
 
   @Test
-  void everyUnitRunsOnceAndTheEndComesOnce() throws Exception {
+  void runsEachUnitOnceAndCompletesOnce() throws Exception {
     try (SystemThreads threads = new SystemThreads("t", (c, e) -> {})) {
       FairPool pool = new FairPool(threads, "p", 3, 100);
       for (int i = 0; i < 500; i++) {
-        Counting work = new Counting(1 + i % 7);
+        CountingWork work = new CountingWork(1 + i % 7);
         pool.execute("c", Cancellation.NONE, () -> work.runOn(pool, 5));
-        assertThat(work.end.get(10, TimeUnit.SECONDS)).isNull();
-        for (int unit = 0; unit < work.units(); unit++) {
-          assertThat(work.ran.get(unit)).isEqualTo(1);
+        assertThat(work.completion.get(10, TimeUnit.SECONDS)).isNull();
+        for (int unit = 0; unit < work.unitCount(); unit++) {
+          assertThat(work.runCounts.get(unit)).isEqualTo(1);
         }
-        assertThat(work.ends).hasValue(1);
+        assertThat(work.completions).hasValue(1);
       }
     }
   }
 
   @Test
-  void firstFailureEndsTheWork() {
+  void stopsAtFirstFailure() {
     TestThreads threads = new TestThreads();
     FairPool pool = new FairPool(threads, "p", 2, 100);
-    Counting work = new Counting(5);
+    CountingWork work = new CountingWork(5);
     work.failAt = 1;
 
     work.runOn(pool, 0);
 
-    assertThat(work.end.join()).hasMessage("unit 1");
-    assertThat(work.ran.get(0)).isEqualTo(1);
-    assertThat(work.ran.get(2)).isZero();
+    assertThat(work.completion.join()).hasMessage("unit 1");
+    assertThat(work.runCounts.get(0)).isEqualTo(1);
+    assertThat(work.runCounts.get(2)).isZero();
   }
 
   @Test
-  void helpersComeOnlyFromIdleThreads() {
+  void usesOnlyIdleThreads() {
     TestThreads threads = new TestThreads();
     FairPool pool = new FairPool(threads, "p", 2, 100);
     pool.execute("c", Cancellation.NONE, () -> {});
     pool.execute("c", Cancellation.NONE, () -> {});
 
-    new Counting(5).runOn(pool, 4);
+    new CountingWork(5).runOn(pool, 4);
 
     assertThat(pool.taken()).isEqualTo(2);
   }
 
   @Test
-  void workWithoutUnitsEndsAtOnce() {
+  void completesEmptyWorkImmediately() {
     TestThreads threads = new TestThreads();
-    Counting work = new Counting(0);
+    CountingWork work = new CountingWork(0);
 
     work.runOn(new FairPool(threads, "p", 2, 100), 4);
 
-    assertThat(work.ends).hasValue(1);
+    assertThat(work.completions).hasValue(1);
   }
 
   @Test
@@ -121,7 +121,7 @@ class ParallelRunnerTest {
     TestThreads threads = new TestThreads();
     FairPool pool = new FairPool(threads, "p", 1, 100);
     List<String> order = new ArrayList<>();
-    Counting work = new Counting(3);
+    CountingWork work = new CountingWork(3);
     work.inUnit =
         () -> {
           order.add("unit");
@@ -133,18 +133,18 @@ class ParallelRunnerTest {
     threads.pump();
 
     assertThat(order).containsExactly("unit", "other", "unit", "unit");
-    assertThat(work.ends).hasValue(1);
+    assertThat(work.completions).hasValue(1);
   }
 
   @Test
   void cancellationSkipsTheRemainingUnits() {
-    Counting work = new Counting(3);
+    CountingWork work = new CountingWork(3);
     DbException reason = DbException.of(ErrorCode.CANCELED);
     work.inUnit = () -> work.cancellation.cancel(reason);
 
     work.runOn(new FairPool(new TestThreads(), "p", 1, 100), 0);
 
-    assertThat(work.end.join()).isSameAs(reason);
-    assertThat(work.ran.get(1)).isZero();
+    assertThat(work.completion.join()).isSameAs(reason);
+    assertThat(work.runCounts.get(1)).isZero();
   }
 }

@@ -1,0 +1,47 @@
+package io.elanus.engine.expr.eval;
+
+/// Runs of bits in a bit set; `from .. to` is half-open.
+///
+/// Thread-safe: stateless.
+final class BitRanges {
+  private BitRanges() {}
+
+  /// The bits of word `w` that lie in the run.
+  private static long mask(int w, int from, int to) {
+    long mask = -1L;
+    if (w == from >> 6) {
+      mask &= -1L << from;
+    }
+    if (w == (to - 1) >> 6) {
+      mask &= -1L >>> -to;
+    }
+    return mask;
+  }
+
+  static void set(long[] bits, int from, int to) {
+    for (int w = from >> 6; from < to && w <= (to - 1) >> 6; w++) {
+      bits[w] |= mask(w, from, to);
+    }
+  }
+
+  /// Ands `count` bits from `offset` on with the first ones of `other`.
+  static void and(long[] bits, int offset, long[] other, int count) {
+    for (int i = 0; i < count; i += 64) {
+      int to = offset + Math.min(count, i + 64);
+      int w = (offset + i) >> 6;
+      int shift = (offset + i) & 63;
+      bits[w] &= other[i >> 6] << shift | ~mask(w, offset + i, to);
+      if (w != (to - 1) >> 6) {
+        bits[w + 1] &= other[i >> 6] >>> -shift | ~mask(w + 1, offset + i, to);
+      }
+    }
+  }
+
+  static int count(long[] bits, int from, int to) {
+    int count = 0;
+    for (int w = from >> 6; from < to && w <= (to - 1) >> 6; w++) {
+      count += Long.bitCount(bits[w] & mask(w, from, to));
+    }
+    return count;
+  }
+}

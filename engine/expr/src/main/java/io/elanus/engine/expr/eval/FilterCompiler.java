@@ -1,0 +1,183 @@
+package io.elanus.engine.expr.eval;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.json.JsonPathReader;
+import io.elanus.engine.expr.json.JsonPredicates;
+import io.elanus.engine.expr.node.ArrayNodes;
+import io.elanus.engine.expr.node.CompareFieldsNode;
+import io.elanus.engine.expr.node.FilterNode;
+import io.elanus.engine.expr.node.FuzzyMatchNode;
+import io.elanus.engine.expr.node.IsNullNode;
+import io.elanus.engine.expr.node.JsonPathNode;
+import io.elanus.engine.expr.node.LogicNodes;
+import io.elanus.engine.expr.node.ScalarNodes;
+import io.elanus.engine.expr.node.SpatialNode;
+import io.elanus.engine.expr.node.StringNodes;
+import io.elanus.engine.expr.node.TextMatchNode;
+import io.elanus.engine.expr.node.TimestampNode;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.expr.tree.FieldRef;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Turns a typed tree into a [CompiledFilter].
+///
+/// Confined to the caller.
+public final class FilterCompiler {
+  private final Map<FieldId, Integer> slots = new TreeMap<>();
+  private final List<FieldSchema> fields = new ArrayList<>();
+
+  private FilterCompiler() {}
+
+  /// Throws [ErrorCode#UNIMPLEMENTED] for kinds of tests that can't be evaluated yet.
+  public static CompiledFilter compile(Expr expr) {
+    String unsupported = ExprAnalysis.unsupported(expr);
+    if (unsupported != null) {
+      throw DbException.of(ErrorCode.UNIMPLEMENTED, unsupported + " is not supported yet");
+    }
+    FilterCompiler compiler = new FilterCompiler();
+    if (expr instanceof Expr.RandomSample(Expr predicate, double factor)) {
+      FilterNode root = compiler.node(predicate == null ? Expr.TRUE : predicate);
+      return new CompiledFilter(root, compiler.fields, factor);
+    }
+    FilterNode root = compiler.node(expr);
+    return new CompiledFilter(root, compiler.fields, 1);
+  }
+
+  private int slot(FieldRef field) {
+    Integer existing = slots.get(field.id());
+    if (existing != null) {
+      return existing;
+    }
+    int slot = fields.size();
+    slots.put(field.id(), slot);
+    fields.add(field.field());
+    return slot;
+  }
+
+  private FilterNode node(Expr expr) {
+    return switch (expr) {
+      case Expr.Constant(boolean value) -> new LogicNodes.Constant(value);
+      case Expr.And(List<Expr> operands) -> new LogicNodes.And(nodes(operands));
+      case Expr.Or(List<Expr> operands) -> or(operands);
+      case Expr.Not(Expr operand) -> new LogicNodes.Not(node(operand));
+      case Expr.Compare e ->
+          e.field().isJson()
+              ? json(e.field(), new JsonPredicates.Compare(e.op(), e.value()))
+              : ScalarNodes.compare(slot(e.field()), e.field().type(), e.op(), e.value());
+      case Expr.CompareFields e -> new CompareFieldsNode(slot(e.left()), e.op(), slot(e.right()));
+      case Expr.Arithmetic e ->
+          e.field().isJson()
+              ? json(
+                  e.field(),
+                  new JsonPredicates.Arithmetic(e.arith(), e.operand(), e.op(), e.value()))
+              : ScalarNodes.arithmetic(slot(e.field()), e);
+      case Expr.ArrayLength e ->
+          json(e.field(), new JsonPredicates.Length(e.op(), ScalarNodes.longValue(e.value())));
+      case Expr.Range e ->
+          e.field().isJson()
+              ? json(
+                  e.field(),
+                  new JsonPredicates.Range(
+                      e.lower(), e.lowerIncluded(), e.upper(), e.upperIncluded()))
+              : ScalarNodes.range(slot(e.field()), e);
+      case Expr.In e ->
+          e.field().isJson()
+              ? json(e.field(), new JsonPredicates.In(e.values()))
+              : ScalarNodes.in(slot(e.field()), e.field().type(), e.values());
+      case Expr.Like e ->
+          e.field().isJson()
+              ? json(e.field(), new JsonPredicates.Matches(e.pattern()))
+              : new StringNodes.Matches(slot(e.field()), e.pattern());
+      case Expr.Regex e ->
+          e.field().isJson()
+              ? json(e.field(), new JsonPredicates.Matches(e.pattern()))
+              : new StringNodes.Matches(slot(e.field()), e.pattern());
+      case Expr.IsNull e -> new IsNullNode(slot(e.field()), e.negated());
+      case Expr.Exists e -> json(e.field(), new JsonPredicates.Exists());
+      case Expr.Contains e -> json(e.field(), new JsonPredicates.Contains(e.mode(), e.values()));
+      case Expr.Match e -> new StructMatchNode(e.mode(), e.threshold(), elements(e));
+      case Expr.ArrayPredicate(Expr inner) -> ArrayNodes.of(slot(arrayOf(inner)), inner);
+      case Expr.TimestampCompare e ->
+          new TimestampNode(slot(e.field()), e.shift(), e.op(), e.instantMicros());
+      case Expr.Spatial e -> new SpatialNode(slot(e.field()), e);
+      case Expr.TextMatch e ->
+          TextMatchNode.textMatch(
+              slot(e.field()), e.field().field(), e.query(), e.minimumShouldMatch());
+      case Expr.FuzzyMatch e ->
+          new FuzzyMatchNode(slot(e.field()), e.field().field(), e.query(), e.maxEdits());
+      case Expr.PhraseMatch e ->
+          TextMatchNode.phraseMatch(slot(e.field()), e.field().field(), e.query(), e.slop());
+      case Expr.RandomSample _ -> throw new IllegalStateException("refused before");
+    };
+  }
+
+  /// The test of single elements that an `element_filter` makes.
+  public static ElementFilter compileElements(Expr.Match filter) {
+    return new FilterCompiler().elements(filter);
+  }
+
+  private ElementFilter elements(Expr.Match e) {
+    CompiledFilter predicate = compile(e.predicate());
+    int[] memberSlots = new int[predicate.fields().size()];
+    for (int i = 0; i < memberSlots.length; i++) {
+      memberSlots[i] = slot(new FieldRef(arrayFieldOf(e.struct(), predicate.fields().get(i))));
+    }
+    return new ElementFilter(predicate, memberSlots, fields);
+  }
+
+  /// The field that holds an element's field for all elements.
+  private static FieldSchema arrayFieldOf(String struct, FieldSchema element) {
+    String name = struct + element.name().substring(1);
+    return new FieldSchema(
+        element.id(),
+        name,
+        "",
+        DataType.ARRAY,
+        element.type(),
+        FieldSchema.Flags.NONE,
+        element.typeParams(),
+        null);
+  }
+
+  private static FieldRef arrayOf(Expr inner) {
+    return switch (inner) {
+      case Expr.Compare e -> e.field();
+      case Expr.Arithmetic e -> e.field();
+      case Expr.ArrayLength e -> e.field();
+      case Expr.Range e -> e.field();
+      case Expr.In e -> e.field();
+      case Expr.Like e -> e.field();
+      case Expr.Regex e -> e.field();
+      case Expr.Contains e -> e.field();
+      default -> throw new IllegalStateException("no test of arrays: " + inner);
+    };
+  }
+
+  private FilterNode json(FieldRef field, JsonPathReader.ValuePredicate predicate) {
+    return new JsonPathNode(slot(field), field.path(), predicate);
+  }
+
+  /// Cheap operands first; a stable sort, so that equal filters compile alike.
+  private List<FilterNode> nodes(List<Expr> operands) {
+    List<FilterNode> nodes = new ArrayList<>(operands.size());
+    for (Expr operand : operands) {
+      nodes.add(node(operand));
+    }
+    nodes.sort(Comparator.comparingInt(FilterNode::cost));
+    return nodes;
+  }
+
+  private FilterNode or(List<Expr> operands) {
+    List<Expr> merged = ScalarNodes.mergeEqualities(operands);
+    return merged.size() == 1 ? node(merged.get(0)) : new LogicNodes.Or(nodes(merged));
+  }
+}

@@ -1,0 +1,123 @@
+package io.elanus.engine.expr.index;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.expr.index.ScalarIndex.Kind;
+import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
+import io.elanus.engine.expr.tree.Geometries;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.List;
+import org.locationtech.jts.geom.Envelope;
+
+/// Squares of the plane that shapes touch. The extent of a column is halved both ways level by
+/// level; a shape lies in the cells of the finest level at which it touches no more than two each
+/// way. A key is a cell's level, row and column.
+///
+/// Immutable.
+public final class SpatialGrid {
+  private static final int MAX_LEVEL = 12;
+  private static final int KEY_BYTES = 5;
+
+  /// Rows that a cell of the finest level has on average.
+  private static final int ROWS_PER_CELL = 16;
+
+  private final List<Double> extent;
+  private final int maxLevel;
+
+  private SpatialGrid(List<Double> extent, int maxLevel) {
+    this.extent = extent;
+    this.maxLevel = maxLevel;
+  }
+
+  public static ScalarIndex buildIndex(Column column, Workspace workspace) {
+    MemorySegment bounds = workspace.allocate(32L * column.rows());
+    Envelope columnBounds = new Envelope();
+    for (int row = 0; row < column.rows(); row++) {
+      workspace.check();
+      Envelope box =
+          column.isNull(row)
+              ? new Envelope()
+              : Geometries.readWkb(column.bytesAt(row)).getEnvelopeInternal();
+      columnBounds.expandToInclude(box);
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row, box.getMinX());
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 1, box.getMaxX());
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 2, box.getMinY());
+      bounds.setAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 3, box.getMaxY());
+    }
+    int maxLevel = 0;
+    while (maxLevel < MAX_LEVEL && ((column.rows() / ROWS_PER_CELL) >> (2 * (maxLevel + 1))) > 0) {
+      maxLevel++;
+    }
+    List<Double> extent =
+        List.of(
+            columnBounds.getMinX(),
+            columnBounds.getMaxX(),
+            columnBounds.getMinY(),
+            columnBounds.getMaxY());
+    SpatialGrid cells = new SpatialGrid(extent, maxLevel);
+    return new ScalarIndex(
+        Kind.CELLS,
+        List.of(),
+        maxLevel,
+        extent,
+        ValueIndexBuilder.build(column.rows(), sink -> cells.add(bounds, sink), workspace));
+  }
+
+  private void add(MemorySegment bounds, KeySink sink) {
+    for (int row = 0; row < bounds.byteSize() / 32; row++) {
+      double minX = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row);
+      double maxX = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 1);
+      double minY = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 2);
+      double maxY = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 3);
+      if (!(minX <= maxX)) {
+        continue; // It is null or empty: no shape touches it.
+      }
+      int level = maxLevel;
+      while (level > 0
+          && (column(maxX, level) - column(minX, level) > 1
+              || row(maxY, level) - row(minY, level) > 1)) {
+        level--;
+      }
+      for (int y = row(minY, level); y <= row(maxY, level); y++) {
+        for (int x = column(minX, level); x <= column(maxX, level); x++) {
+          sink.add(row, key(level, y, x), 0, KEY_BYTES);
+        }
+      }
+    }
+  }
+
+  /// The keys of all shapes that may touch a box.
+  public static List<KeyRange> intersectingRanges(ScalarIndex index, Envelope box) {
+    SpatialGrid cells = new SpatialGrid(index.extent(), index.detail());
+    List<KeyRange> keys = new ArrayList<>();
+    for (int level = 0; level <= cells.maxLevel; level++) {
+      int from = cells.column(box.getMinX(), level);
+      int to = cells.column(box.getMaxX(), level);
+      for (int y = cells.row(box.getMinY(), level); y <= cells.row(box.getMaxY(), level); y++) {
+        keys.add(KeyRange.between(key(level, y, from), key(level, y, to)));
+      }
+    }
+    return keys;
+  }
+
+  private int column(double x, int level) {
+    return cell(x, extent.get(0), extent.get(1), level);
+  }
+
+  private int row(double y, int level) {
+    return cell(y, extent.get(2), extent.get(3), level);
+  }
+
+  /// Never smaller for a larger value; what lies outside belongs to the cells at the edge.
+  private static int cell(double value, double min, double max, int level) {
+    int cells = 1 << level;
+    double cell = max > min ? Math.floor((value - min) / (max - min) * cells) : 0;
+    return (int) Math.max(0, Math.min(cells - 1, cell));
+  }
+
+  private static byte[] key(int level, int y, int x) {
+    return new byte[] {(byte) level, (byte) (y >> 8), (byte) y, (byte) (x >> 8), (byte) x};
+  }
+}

@@ -1,0 +1,239 @@
+package io.elanus.engine.expr.json;
+
+import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.SortableKeys;
+import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
+import io.elanus.engine.expr.tree.CompareOp;
+import io.elanus.engine.expr.tree.Value;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+
+/// Keys of JSON values: the steps from the index's path to the value, each with its length before
+/// it in two bytes; then the type of the value, then the value.
+///
+/// Confined to the caller.
+public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
+  /// Types of values, as bits; those of elements of an array are [#ELEMENT] times as much.
+  public static final int BOOL = 1;
+
+  public static final int NUMBER = 2;
+  public static final int TEXT = 4;
+  public static final int ELEMENT = 8;
+
+  /// All types, also below the path.
+  public static final int ALL = 127;
+
+  private static final int NESTED = 64;
+  private static final int TYPE_MARK = 0x80;
+
+  /// Whole numbers up to this one are what they are as doubles.
+  private static final long MAX_EXACT_INTEGER = 1L << 53;
+
+  private final int types;
+  private final KeySink sink;
+  private byte[] key = new byte[256];
+  private int row;
+
+  public JsonIndexKeys(int types, KeySink sink) {
+    this.types = types;
+    this.sink = sink;
+  }
+
+  /// Adds the keys of one document.
+  public void add(int newRow, byte[] json, List<String> path) {
+    row = newRow;
+    JsonPathReader.evaluate(json, 0, json.length, path, this);
+  }
+
+  @Override
+  public boolean whenMissing() {
+    return false;
+  }
+
+  @Override
+  public boolean test(JsonParser parser, JsonToken token) {
+    visit(parser, token, 0);
+    return true;
+  }
+
+  /// The value that starts with `token`, `length` bytes of steps below the path.
+  private void visit(JsonParser parser, JsonToken token, int length) {
+    if (token == JsonToken.START_ARRAY) {
+      for (JsonToken next = parser.nextToken();
+          next != null && next != JsonToken.END_ARRAY;
+          next = parser.nextToken()) {
+        addScalar(parser, next, ELEMENT, length);
+        parser.skipChildren();
+      }
+    } else if (token == JsonToken.START_OBJECT && (types & NESTED) != 0) {
+      Set<String> seen = new HashSet<>();
+      for (String name = parser.nextName(); name != null; name = parser.nextName()) {
+        JsonToken value = parser.nextToken();
+        if (seen.add(name)) {
+          visit(parser, value, putStep(name, length));
+        } else {
+          parser.skipChildren(); // Of equal names the first one counts.
+        }
+      }
+    } else {
+      addScalar(parser, token, 1, length);
+      parser.skipChildren();
+    }
+  }
+
+  private void addScalar(JsonParser parser, JsonToken token, int typeMultiplier, int length) {
+    if (JsonPredicates.isBool(token) && (types & BOOL * typeMultiplier) != 0) {
+      put(
+          BOOL * typeMultiplier,
+          new byte[] {(byte) (token == JsonToken.VALUE_TRUE ? 1 : 0)},
+          length);
+    } else if (JsonPredicates.isNumber(token) && (types & NUMBER * typeMultiplier) != 0) {
+      double number =
+          JsonPredicates.isLong(parser, token) ? parser.getLongValue() : parser.getDoubleValue();
+      put(NUMBER * typeMultiplier, SortableKeys.ofReal(number), length);
+    } else if (token == JsonToken.VALUE_STRING && (types & TEXT * typeMultiplier) != 0) {
+      put(TEXT * typeMultiplier, textKey(parser.getString()), length);
+    }
+  }
+
+  private void put(int type, byte[] value, int length) {
+    ensureCapacity(length + 1 + value.length);
+    key[length] = (byte) (TYPE_MARK | type);
+    System.arraycopy(value, 0, key, length + 1, value.length);
+    sink.add(row, key, 0, length + 1 + value.length);
+  }
+
+  private int putStep(String name, int length) {
+    byte[] step = encodeStep(name);
+    ensureCapacity(length + step.length);
+    System.arraycopy(step, 0, key, length, step.length);
+    return length + step.length;
+  }
+
+  private void ensureCapacity(int length) {
+    if (length > key.length) {
+      key = java.util.Arrays.copyOf(key, 2 * length);
+    }
+  }
+
+  /// Names beyond the length of a key are cut anyway.
+  private static byte[] encodeStep(String name) {
+    byte[] text = textKey(name);
+    byte[] step = new byte[2 + text.length];
+    int length = Math.min(text.length, 0x7fff);
+    step[0] = (byte) (length >> 8);
+    step[1] = (byte) length;
+    System.arraycopy(text, 0, step, 2, text.length);
+    return step;
+  }
+
+  /// UTF-8, in which halves of surrogate pairs count as characters.
+  private static byte[] textKey(String text) {
+    byte[] plain = text.getBytes(StandardCharsets.UTF_8);
+    if (text.codePoints().noneMatch(c -> c >= Character.MIN_SURROGATE && c <= 0xdfff)) {
+      return plain;
+    }
+    java.io.ByteArrayOutputStream out = new java.io.ByteArrayOutputStream();
+    text.codePoints()
+        .forEach(c -> {
+          if (c >= Character.MIN_SURROGATE && c <= 0xdfff) {
+            out.write(0xe0 | c >> 12);
+            out.write(0x80 | (c >> 6 & 0x3f));
+            out.write(0x80 | (c & 0x3f));
+          } else {
+            out.writeBytes(Character.toString(c).getBytes(StandardCharsets.UTF_8));
+          }
+        });
+    return out.toByteArray();
+  }
+
+  /// The steps from an index's path to `path`; null when the index has no such values.
+  public static byte @Nullable [] encodeRelativePath(
+      List<String> indexPath, int types, int type, List<String> path) {
+    boolean isNested = path.size() > indexPath.size();
+    if ((types & type) == 0
+        || (isNested && (types & NESTED) == 0)
+        || path.size() < indexPath.size()
+        || !path.subList(0, indexPath.size()).equals(indexPath)) {
+      return null;
+    }
+    java.io.ByteArrayOutputStream out = new java.io.ByteArrayOutputStream();
+    for (String step : path.subList(indexPath.size(), path.size())) {
+      if (Character.isDigit(step.isEmpty() ? ' ' : step.charAt(0))) {
+        return null; // It may be a place in an array.
+      }
+      out.writeBytes(encodeStep(step));
+    }
+    return out.toByteArray();
+  }
+
+  /// Values of one type that a test looks for.
+  public record TypedRange(int type, KeyRange range, boolean isExact) {
+    /// The type's keys behind the steps to the value.
+    public KeyRange withPrefix(byte[] steps) {
+      byte[] prefix = java.util.Arrays.copyOf(steps, steps.length + 1);
+      prefix[steps.length] = (byte) (TYPE_MARK | type);
+      return range.withPrefix(prefix);
+    }
+
+    TypedRange ofElements() {
+      return new TypedRange(type * ELEMENT, range, isExact);
+    }
+  }
+
+  /// Values for which `value op constant` holds; null when keys don't tell.
+  static @Nullable TypedRange rangeFor(CompareOp op, Value constant) {
+    return switch (constant) {
+      case Value.Bool(boolean truth) -> range(BOOL, op, new byte[] {(byte) (truth ? 1 : 0)}, true);
+      case Value.Text(String text) -> range(TEXT, op, textKey(text), true);
+      case Value.Int(long integer) ->
+          range(
+              NUMBER,
+              op,
+              SortableKeys.ofReal((double) integer),
+              integer > -MAX_EXACT_INTEGER && integer < MAX_EXACT_INTEGER);
+      case Value.Real(double real) ->
+          Double.isNaN(real)
+              ? null
+              : range(NUMBER, op, SortableKeys.ofReal(real), Math.abs(real) < MAX_EXACT_INTEGER);
+      case Value.ListOf _ -> null;
+    };
+  }
+
+  private static @Nullable TypedRange range(int type, CompareOp op, byte[] key, boolean isExact) {
+    boolean included = op.holds(0) || !isExact;
+    KeyRange range =
+        switch (op) {
+          case LT, LE -> new KeyRange(null, true, key, included);
+          case GT, GE -> new KeyRange(key, included, null, true);
+          case EQ -> KeyRange.of(key);
+          case NE -> null;
+        };
+    return range == null ? null : new TypedRange(type, range, isExact);
+  }
+
+  /// Values between two constants; null when they are of different types.
+  static @Nullable TypedRange between(@Nullable TypedRange lower, @Nullable TypedRange upper) {
+    if (lower == null || upper == null || lower.type != upper.type) {
+      return null;
+    }
+    KeyRange low = lower.range;
+    KeyRange high = upper.range;
+    return new TypedRange(
+        lower.type,
+        new KeyRange(low.low(), low.lowIncluded(), high.high(), high.highIncluded()),
+        lower.isExact && upper.isExact);
+  }
+
+  static TypedRange startingWith(byte[] prefix, boolean isExact) {
+    return new TypedRange(
+        TEXT,
+        prefix.length == 0 ? new KeyRange(null, true, null, true) : KeyRange.startingWith(prefix),
+        isExact);
+  }
+}

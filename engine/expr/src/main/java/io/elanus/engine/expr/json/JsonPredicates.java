@@ -1,0 +1,340 @@
+package io.elanus.engine.expr.json;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.engine.expr.tree.ArithOp;
+import io.elanus.engine.expr.tree.CompareOp;
+import io.elanus.engine.expr.tree.ContainsMode;
+import io.elanus.engine.expr.tree.LikePattern;
+import io.elanus.engine.expr.tree.NumericOps;
+import io.elanus.engine.expr.tree.TextPattern;
+import io.elanus.engine.expr.tree.Value;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+
+/// Tests of JSON values. Values of another family than the constant answer false, and true for
+/// `!=`.
+///
+/// Thread-safe: stateless.
+public final class JsonPredicates {
+  private JsonPredicates() {}
+
+  /// A test whose answer for missing and unfit values is the same.
+  abstract static class WithDefault implements JsonPathReader.ValuePredicate {
+    private final boolean defaultResult;
+
+    WithDefault(boolean defaultResult) {
+      this.defaultResult = defaultResult;
+    }
+
+    @Override
+    public boolean whenMissing() {
+      return defaultResult;
+    }
+  }
+
+  public static final class Compare extends WithDefault {
+    private final CompareOp op;
+    private final Value constant;
+
+    public Compare(CompareOp op, Value constant) {
+      super(op == CompareOp.NE);
+      this.op = op;
+      this.constant = constant;
+    }
+
+    @Override
+    public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
+      JsonIndexKeys.TypedRange range = JsonIndexKeys.rangeFor(op, constant);
+      return range == null ? null : List.of(range);
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      return switch (constant) {
+        case Value.Bool(boolean expected) ->
+            isBool(token)
+                ? op.holds(Boolean.compare(token == JsonToken.VALUE_TRUE, expected))
+                : whenMissing();
+        case Value.Text(String expected) ->
+            token == JsonToken.VALUE_STRING
+                ? op.holds(PrimaryKeys.compareUtf8(parser.getString(), expected))
+                : whenMissing();
+        case Value.Int _, Value.Real _ ->
+            isNumber(token) ? holds(parser, token, op, constant) : whenMissing();
+        case Value.ListOf _ ->
+            switch (op) {
+              case EQ -> JsonEquality.isEqual(parser, token, constant);
+              case NE -> !JsonEquality.isEqual(parser, token, constant);
+              case LT, LE, GT, GE -> false;
+            };
+      };
+    }
+  }
+
+  static boolean isBool(JsonToken token) {
+    return token == JsonToken.VALUE_TRUE || token == JsonToken.VALUE_FALSE;
+  }
+
+  static boolean isNumber(JsonToken token) {
+    return token == JsonToken.VALUE_NUMBER_INT || token == JsonToken.VALUE_NUMBER_FLOAT;
+  }
+
+  static boolean isLong(JsonParser parser, JsonToken token) {
+    return token == JsonToken.VALUE_NUMBER_INT
+        && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER;
+  }
+
+  /// `number op constant` by value; the parser stands on the number.
+  static boolean holds(JsonParser parser, JsonToken token, CompareOp op, Value constant) {
+    if (isLong(parser, token)) {
+      long x = parser.getLongValue();
+      return constant instanceof Value.Int(long expected)
+          ? op.holds(Long.compare(x, expected))
+          : NumericOps.holds(op, x, constant.asDouble());
+    }
+    double x = parser.getDoubleValue();
+    return constant instanceof Value.Int(long expected)
+        ? NumericOps.holds(op.swapped(), expected, x)
+        : NumericOps.holds(op, x, constant.asDouble());
+  }
+
+  public static final class Range extends WithDefault {
+    private final Compare lower;
+    private final Compare upper;
+
+    public Range(Value low, boolean lowIncluded, Value high, boolean highIncluded) {
+      super(false);
+      lower = new Compare(lowIncluded ? CompareOp.GE : CompareOp.GT, low);
+      upper = new Compare(highIncluded ? CompareOp.LE : CompareOp.LT, high);
+    }
+
+    @Override
+    public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
+      JsonIndexKeys.TypedRange range =
+          JsonIndexKeys.between(
+              JsonIndexKeys.rangeFor(lower.op, lower.constant),
+              JsonIndexKeys.rangeFor(upper.op, upper.constant));
+      return range == null ? null : List.of(range);
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      return lower.test(parser, token) && upper.test(parser, token);
+    }
+  }
+
+  /// Values that equal one of the constants; null when one is an array.
+  private static @Nullable List<JsonIndexKeys.TypedRange> equalTo(List<Value> constants) {
+    List<JsonIndexKeys.TypedRange> ranges = new ArrayList<>();
+    for (Value constant : constants) {
+      JsonIndexKeys.TypedRange range = JsonIndexKeys.rangeFor(CompareOp.EQ, constant);
+      if (range == null) {
+        return null;
+      }
+      ranges.add(range);
+    }
+    return ranges;
+  }
+
+  public static final class In extends WithDefault {
+    private final List<Value> values;
+    private final JsonEquality.ConstantSet set;
+
+    public In(List<Value> values) {
+      super(false);
+      this.values = values;
+      set = new JsonEquality.ConstantSet(values);
+    }
+
+    @Override
+    public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
+      return equalTo(values);
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      return set.find(parser, token) >= 0;
+    }
+  }
+
+  public static final class Matches extends WithDefault {
+    public final TextPattern pattern;
+
+    public Matches(TextPattern pattern) {
+      super(false);
+      this.pattern = pattern;
+    }
+
+    @Override
+    public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
+      byte[] prefix = pattern instanceof LikePattern like ? like.prefix() : new byte[0];
+      return prefix.length == 0 ? null : List.of(JsonIndexKeys.startingWith(prefix, false));
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      if (token != JsonToken.VALUE_STRING) {
+        return false;
+      }
+      byte[] bytes = parser.getString().getBytes(StandardCharsets.UTF_8);
+      return pattern.matches(bytes, 0, bytes.length);
+    }
+  }
+
+  /// Present, and neither null nor made of empty objects and arrays only.
+  public static final class Exists extends WithDefault {
+    public Exists() {
+      super(false);
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      int depth = 0;
+      JsonToken current = token;
+      while (true) {
+        switch (current) {
+          case START_OBJECT, START_ARRAY -> depth++;
+          case END_OBJECT, END_ARRAY -> depth--;
+          case PROPERTY_NAME, VALUE_NULL -> {}
+          default -> {
+            return true;
+          }
+        }
+        if (depth == 0) {
+          return false;
+        }
+        JsonToken next = parser.nextToken();
+        if (next == null) {
+          return false;
+        }
+        current = next;
+      }
+    }
+  }
+
+  public static final class Contains extends WithDefault {
+    private final ContainsMode mode;
+    private final List<Value> values;
+    private final JsonEquality.ConstantSet expected;
+
+    public Contains(ContainsMode mode, List<Value> values) {
+      super(false);
+      this.mode = mode;
+      this.values = values;
+      this.expected = new JsonEquality.ConstantSet(values);
+    }
+
+    @Override
+    public @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
+      List<JsonIndexKeys.TypedRange> ranges = equalTo(values);
+      return ranges == null
+          ? null
+          : ranges.stream().map(JsonIndexKeys.TypedRange::ofElements).toList();
+    }
+
+    @Override
+    public boolean requiresAllRanges() {
+      return mode == ContainsMode.ALL;
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      if (token != JsonToken.START_ARRAY) {
+        return false;
+      }
+      boolean all = mode == ContainsMode.ALL;
+      boolean[] seen = new boolean[all ? expected.size() : 0];
+      int missing = expected.size();
+      if (missing == 0) {
+        return all;
+      }
+      while (true) {
+        JsonToken element = parser.nextToken();
+        if (element == null || element == JsonToken.END_ARRAY) {
+          return false;
+        }
+        int found = expected.find(parser, element);
+        if (found < 0) {
+          continue;
+        }
+        if (!all) {
+          return true;
+        }
+        if (!seen[found]) {
+          seen[found] = true;
+          if (--missing == 0) {
+            return true;
+          }
+        }
+      }
+    }
+  }
+
+  /// Length of an array; everything else, also nothing, has length 0.
+  public static final class Length implements JsonPathReader.ValuePredicate {
+    private final CompareOp op;
+    private final long expected;
+
+    public Length(CompareOp op, long expected) {
+      this.op = op;
+      this.expected = expected;
+    }
+
+    @Override
+    public boolean whenMissing() {
+      return op.holds(Long.compare(0, expected));
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      if (token != JsonToken.START_ARRAY) {
+        return whenMissing();
+      }
+      long length = 0;
+      while (true) {
+        JsonToken element = parser.nextToken();
+        if (element == null || element == JsonToken.END_ARRAY) {
+          return op.holds(Long.compare(length, expected));
+        }
+        length++;
+        parser.skipChildren();
+      }
+    }
+  }
+
+  public static final class Arithmetic extends WithDefault {
+    private final ArithOp arith;
+    private final Value operand;
+    private final CompareOp op;
+    private final Value value;
+
+    public Arithmetic(ArithOp arith, Value operand, CompareOp op, Value value) {
+      super(op == CompareOp.NE);
+      this.arith = arith;
+      this.operand = operand;
+      this.op = op;
+      this.value = value;
+    }
+
+    @Override
+    public boolean test(JsonParser parser, JsonToken token) {
+      if (!isNumber(token)) {
+        return whenMissing();
+      }
+      if (isLong(parser, token)
+          && operand instanceof Value.Int(long k)
+          && value instanceof Value.Int(long v)) {
+        return op.holds(NumericOps.compareResult(arith, parser.getLongValue(), k, v));
+      }
+      if (arith.isBitwise()) {
+        return whenMissing();
+      }
+      double x = parser.getDoubleValue();
+      return NumericOps.holds(op, NumericOps.apply(arith, x, operand.asDouble()), value.asDouble());
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.expr.json;
+
+import org.jspecify.annotations.NullMarked;

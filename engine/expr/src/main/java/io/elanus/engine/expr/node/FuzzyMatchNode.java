@@ -1,0 +1,88 @@
+package io.elanus.engine.expr.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.text.analyzer.Analyzer;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.token.Token;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/// `text_match_fuzzy`: some term of a text is at most so many edits from one of the query's. An
+/// edit adds, drops or replaces a character, or swaps two neighbours; no character is edited twice.
+///
+/// What is kept of the terms of a column are hashes, which tell nothing of likeness, so texts are
+/// cut into terms anew.
+///
+/// Immutable.
+public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
+  private final Analyzer analyzer;
+  private final List<int[]> terms;
+  private final int maxEdits;
+
+  public FuzzyMatchNode(int slot, FieldSchema field, String query, int maxEdits) {
+    super(slot);
+    this.analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
+    this.terms =
+        analyzer.tokens(query).stream().map(Token::term).map(FuzzyMatchNode::codePoints).toList();
+    this.maxEdits = maxEdits;
+  }
+
+  private static int[] codePoints(String term) {
+    return term.codePoints().toArray();
+  }
+
+  @Override
+  boolean test(byte[] bytes, int from, int to) {
+    Set<String> stored = new LinkedHashSet<>();
+    analyzer.tokenizeStored(
+        new String(bytes, from, to - from, UTF_8), token -> stored.add(token.term()));
+    for (String token : stored) {
+      int[] term = codePoints(token);
+      WorkScope.checkCancelled();
+      for (int[] queryTerm : terms) {
+        if (Math.abs(term.length - queryTerm.length) <= maxEdits
+            && editDistance(term, queryTerm) <= maxEdits) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /// The distance of optimal string alignment, row by row of its table.
+  static int editDistance(int[] a, int[] b) {
+    int[] twoAbove = new int[b.length + 1];
+    int[] above = new int[b.length + 1];
+    int[] row = new int[b.length + 1];
+    for (int j = 0; j <= b.length; j++) {
+      row[j] = j;
+    }
+    Cancellation cancellation = WorkScope.cancellation();
+    for (int i = 1; i <= a.length; i++) {
+      cancellation.check();
+      int[] recycled = twoAbove;
+      twoAbove = above;
+      above = row;
+      row = recycled;
+      row[0] = i;
+      for (int j = 1; j <= b.length; j++) {
+        int substitution = above[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1);
+        row[j] = Math.min(substitution, 1 + Math.min(above[j], row[j - 1]));
+        if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
+          row[j] = Math.min(row[j], 1 + twoAbove[j - 2]);
+        }
+      }
+    }
+    return row[b.length];
+  }
+
+  @Override
+  public int cost() {
+    return 100;
+  }
+}

@@ -1,0 +1,91 @@
+package io.elanus.engine.expr.node;
+
+import io.elanus.engine.expr.json.JsonIndexKeys;
+import io.elanus.engine.expr.json.JsonPathReader;
+import io.elanus.engine.expr.json.JsonPredicates;
+import io.elanus.engine.expr.plan.AccessPath;
+import io.elanus.engine.expr.plan.IndexPlanner;
+import io.elanus.engine.expr.source.ChunkCursor;
+import io.elanus.engine.expr.tree.LikePattern;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// A test of one place in a JSON column. Inside a document the answer is true or false; it is
+/// unknown for a null row, except for `exists`, which is false there.
+///
+/// Immutable.
+public final class JsonPathNode extends FilterNode {
+  private final Rows documents;
+  private final boolean knownWhenNull;
+
+  public JsonPathNode(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
+    this.documents = new Rows(slot, path, test);
+    this.knownWhenNull = test instanceof JsonPredicates.Exists;
+  }
+
+  @Override
+  public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
+    documents.eval(chunk, mask, trueRows, trueOrUnknown);
+    if (knownWhenNull) {
+      System.arraycopy(trueRows, 0, trueOrUnknown, 0, chunk.words());
+    }
+  }
+
+  /// Rows where it is true only: what it is for missing values is the tests' own matter.
+  @Override
+  public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
+    return truth ? documents.find(planner) : null;
+  }
+
+  @Override
+  public int cost() {
+    return documents.cost();
+  }
+
+  private static final class Rows extends StringNodes.VariableWidthNode {
+    private final List<String> path;
+    private final JsonPathReader.ValuePredicate test;
+
+    Rows(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
+      super(slot);
+      this.path = path;
+      this.test = test;
+    }
+
+    @Nullable AccessPath find(IndexPlanner planner) {
+      if (test instanceof JsonPredicates.Matches matches
+          && matches.pattern instanceof LikePattern like) {
+        AccessPath paths = planner.planNGrams(slot, path, like);
+        if (paths != null) {
+          return paths;
+        }
+      }
+      List<JsonIndexKeys.TypedRange> ranges = test.indexRanges();
+      if (ranges == null || ranges.isEmpty()) {
+        return null;
+      }
+      List<AccessPath> paths = new ArrayList<>();
+      for (JsonIndexKeys.TypedRange range : ranges) {
+        AccessPath access = planner.planJson(slot, path, range);
+        if (access == null) {
+          return null;
+        }
+        paths.add(access);
+      }
+      return test.requiresAllRanges()
+          ? AccessPath.Intersection.of(paths, true)
+          : AccessPath.Union.of(paths);
+    }
+
+    @Override
+    boolean test(byte[] bytes, int from, int to) {
+      return JsonPathReader.evaluate(bytes, from, to, path, test);
+    }
+
+    @Override
+    public int cost() {
+      return 40;
+    }
+  }
+}

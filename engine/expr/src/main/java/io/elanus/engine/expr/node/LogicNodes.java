@@ -1,0 +1,195 @@
+package io.elanus.engine.expr.node;
+
+import io.elanus.engine.expr.plan.AccessPath;
+import io.elanus.engine.expr.plan.IndexPlanner;
+import io.elanus.engine.expr.source.ChunkCursor;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Constants, `and`, `or`, `not`.
+///
+/// Thread-safe: stateless.
+public final class LogicNodes {
+  private LogicNodes() {}
+
+  private static int totalCost(List<FilterNode> operands) {
+    int total = 0;
+    for (FilterNode operand : operands) {
+      total += operand.cost();
+    }
+    return total;
+  }
+
+  /// Rows where all operands are `truth`.
+  private static @Nullable AccessPath intersection(
+      List<FilterNode> operands, IndexPlanner planner, boolean truth) {
+    List<AccessPath> paths = new ArrayList<>();
+    for (FilterNode operand : operands) {
+      AccessPath access = operand.plan(planner, truth);
+      if (access != null) {
+        paths.add(access);
+      }
+    }
+    return paths.isEmpty()
+        ? null
+        : AccessPath.Intersection.of(paths, paths.size() == operands.size());
+  }
+
+  /// Rows where any operand is `truth`.
+  private static @Nullable AccessPath union(
+      List<FilterNode> operands, IndexPlanner planner, boolean truth) {
+    List<AccessPath> paths = new ArrayList<>();
+    for (FilterNode operand : operands) {
+      AccessPath access = operand.plan(planner, truth);
+      if (access == null) {
+        return null;
+      }
+      paths.add(access);
+    }
+    return AccessPath.Union.of(paths);
+  }
+
+  public static final class Constant extends FilterNode {
+    private final long word;
+
+    public Constant(boolean value) {
+      this.word = value ? -1L : 0L;
+    }
+
+    @Override
+    public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
+      for (int w = 0; w < chunk.words(); w++) {
+        trueRows[w] = word;
+        trueOrUnknown[w] = word;
+      }
+    }
+
+    @Override
+    public int cost() {
+      return 0;
+    }
+  }
+
+  public static final class Not extends FilterNode {
+    private final FilterNode operand;
+
+    public Not(FilterNode operand) {
+      this.operand = operand;
+    }
+
+    @Override
+    public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
+      operand.eval(chunk, mask, trueRows, trueOrUnknown);
+      for (int w = 0; w < chunk.words(); w++) {
+        long wasTrue = trueRows[w];
+        trueRows[w] = ~trueOrUnknown[w];
+        trueOrUnknown[w] = ~wasTrue;
+      }
+    }
+
+    @Override
+    public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
+      return operand.plan(planner, !truth);
+    }
+
+    @Override
+    public int cost() {
+      return operand.cost();
+    }
+  }
+
+  public static final class And extends FilterNode {
+    private final List<FilterNode> operands;
+
+    public And(List<FilterNode> operands) {
+      this.operands = operands;
+    }
+
+    @Override
+    public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
+      int words = chunk.words();
+      operands.get(0).eval(chunk, mask, trueRows, trueOrUnknown);
+      long[] nextMask = chunk.borrow();
+      long[] operandTrue = chunk.borrow();
+      long[] operandTrueOrUnknown = chunk.borrow();
+      for (int i = 1; i < operands.size(); i++) {
+        long undecided = 0;
+        for (int w = 0; w < words; w++) {
+          nextMask[w] = mask[w] & trueOrUnknown[w];
+          undecided |= nextMask[w];
+        }
+        if (undecided == 0) {
+          break;
+        }
+        chunk.checkCancelled();
+        operands.get(i).eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
+        for (int w = 0; w < words; w++) {
+          trueRows[w] &= operandTrue[w];
+          trueOrUnknown[w] &= operandTrueOrUnknown[w];
+        }
+      }
+      chunk.recycle(nextMask);
+      chunk.recycle(operandTrue);
+      chunk.recycle(operandTrueOrUnknown);
+    }
+
+    @Override
+    public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
+      return truth ? intersection(operands, planner, true) : union(operands, planner, false);
+    }
+
+    @Override
+    public int cost() {
+      return totalCost(operands);
+    }
+  }
+
+  public static final class Or extends FilterNode {
+    private final List<FilterNode> operands;
+
+    public Or(List<FilterNode> operands) {
+      this.operands = operands;
+    }
+
+    @Override
+    public void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown) {
+      int words = chunk.words();
+      operands.get(0).eval(chunk, mask, trueRows, trueOrUnknown);
+      long[] nextMask = chunk.borrow();
+      long[] operandTrue = chunk.borrow();
+      long[] operandTrueOrUnknown = chunk.borrow();
+      for (int i = 1; i < operands.size(); i++) {
+        long undecided = 0;
+        for (int w = 0; w < words; w++) {
+          nextMask[w] = mask[w] & ~trueRows[w];
+          undecided |= nextMask[w];
+        }
+        if (undecided == 0) {
+          break;
+        }
+        chunk.checkCancelled();
+        operands.get(i).eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
+        for (int w = 0; w < words; w++) {
+          // Rows outside the narrowed mask hold anything; they are true already, so this is
+          // harmless.
+          trueRows[w] |= operandTrue[w];
+          trueOrUnknown[w] |= operandTrueOrUnknown[w];
+        }
+      }
+      chunk.recycle(nextMask);
+      chunk.recycle(operandTrue);
+      chunk.recycle(operandTrueOrUnknown);
+    }
+
+    @Override
+    public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
+      return truth ? union(operands, planner, true) : intersection(operands, planner, false);
+    }
+
+    @Override
+    public int cost() {
+      return totalCost(operands);
+    }
+  }
+}

@@ -1,0 +1,98 @@
+package io.elanus.engine.expr.node;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/// A set of longs for membership tests: a bitmap when the values lie close together, else a hash
+/// table with open addressing, at most half full.
+///
+/// Immutable.
+final class LongSet {
+  private final long min;
+  private final long max;
+  private final long @Nullable [] bitmap;
+  private final long[] table;
+  private final int shift;
+  private final boolean empty;
+
+  private LongSet(long[] sorted) {
+    empty = sorted.length == 0;
+    min = empty ? 0 : sorted[0];
+    max = empty ? 0 : sorted[sorted.length - 1];
+    long span = max - min;
+    boolean dense = span >= 0 && span < Math.max(4096L, 64L * sorted.length);
+    if (dense) {
+      long[] bits = new long[(int) (span >>> 6) + 1];
+      for (long value : sorted) {
+        long index = value - min;
+        bits[(int) (index >>> 6)] |= 1L << (index & 63);
+      }
+      bitmap = bits;
+      table = new long[0];
+      shift = 0;
+      return;
+    }
+    bitmap = null;
+    int bits = 33 - Integer.numberOfLeadingZeros(sorted.length);
+    shift = 64 - bits;
+    table = new long[1 << bits];
+    // An absent value marks free cells: the smallest value is never absent, so it is left out.
+    Arrays.fill(table, min);
+    for (long value : sorted) {
+      int index = slotOf(value);
+      while (table[index] != min && table[index] != value) {
+        index = (index + 1) & (table.length - 1);
+      }
+      table[index] = value;
+    }
+  }
+
+  static LongSet of(long[] values) {
+    long[] sorted = values.clone();
+    Arrays.sort(sorted);
+    return new LongSet(sorted);
+  }
+
+  private int slotOf(long value) {
+    return (int) ((value * 0x9e3779b97f4a7c15L) >>> shift);
+  }
+
+  boolean isEmpty() {
+    return empty;
+  }
+
+  /// Each value once.
+  LongStream values() {
+    if (empty) {
+      return LongStream.empty();
+    }
+    if (bitmap != null) {
+      return BitSet.valueOf(bitmap).stream().mapToLong(index -> min + index);
+    }
+    return LongStream.concat(
+        LongStream.of(min), Arrays.stream(table).filter(value -> value != min));
+  }
+
+  boolean contains(long value) {
+    if (empty || value < min || value > max) {
+      return false;
+    }
+    if (bitmap != null) {
+      long index = value - min;
+      return (bitmap[(int) (index >>> 6)] >>> (index & 63) & 1) != 0;
+    }
+    if (value == min) {
+      return true;
+    }
+    int index = slotOf(value);
+    while (table[index] != min) {
+      if (table[index] == value) {
+        return true;
+      }
+      index = (index + 1) & (table.length - 1);
+    }
+    return false;
+  }
+}

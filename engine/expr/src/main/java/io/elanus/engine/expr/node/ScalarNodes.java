@@ -1,0 +1,221 @@
+package io.elanus.engine.expr.node;
+
+import io.elanus.base.error.Invariant;
+import io.elanus.base.schema.DataType;
+import io.elanus.engine.expr.tree.ArithOp;
+import io.elanus.engine.expr.tree.CompareOp;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.engine.expr.tree.Value;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+
+/// Chooses the node for a test of a bool, number or text column.
+///
+/// Thread-safe: stateless.
+public final class ScalarNodes {
+  private ScalarNodes() {}
+
+  public static long longValue(Value value) {
+    Invariant.check(value instanceof Value.Int, "%s is no integer", value);
+    return ((Value.Int) value).value();
+  }
+
+  static byte[] utf8(Value value) {
+    Invariant.check(value instanceof Value.Text, "%s is no text", value);
+    return ((Value.Text) value).value().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static boolean booleanValue(Value value) {
+    Invariant.check(value instanceof Value.Bool, "%s is no bool", value);
+    return ((Value.Bool) value).value();
+  }
+
+  public static FilterNode compare(int slot, DataType type, CompareOp op, Value value) {
+    return switch (type) {
+      case BOOL -> {
+        boolean expected = booleanValue(value);
+        yield new NumberNodes.BoolIn(
+            slot,
+            op.holds(Boolean.compare(false, expected)),
+            op.holds(Boolean.compare(true, expected)));
+      }
+      case INT8, INT16, INT32, INT64, TIMESTAMPTZ -> compareLong(slot, op, longValue(value));
+      case FLOAT -> compareFloat(slot, op, (float) value.asDouble());
+      case DOUBLE -> compareDouble(slot, op, value.asDouble());
+      default -> compareString(slot, op, utf8(value));
+    };
+  }
+
+  private static FilterNode compareLong(int slot, CompareOp op, long value) {
+    boolean isEmpty =
+        (op == CompareOp.LT && value == Long.MIN_VALUE)
+            || (op == CompareOp.GT && value == Long.MAX_VALUE);
+    if (isEmpty) {
+      return longInterval(slot, 1, 0, false);
+    }
+    return switch (op) {
+      case LT -> longInterval(slot, Long.MIN_VALUE, value - 1, false);
+      case LE -> longInterval(slot, Long.MIN_VALUE, value, false);
+      case GT -> longInterval(slot, value + 1, Long.MAX_VALUE, false);
+      case GE -> longInterval(slot, value, Long.MAX_VALUE, false);
+      case EQ -> longInterval(slot, value, value, false);
+      case NE -> longInterval(slot, value, value, true);
+    };
+  }
+
+  private static FilterNode longInterval(int slot, long low, long high, boolean inverted) {
+    return new NumberNodes.LongInterval(slot, low, high, inverted);
+  }
+
+  private static FilterNode compareDouble(int slot, CompareOp op, double value) {
+    double infinity = Double.POSITIVE_INFINITY;
+    if ((op == CompareOp.LT && value == -infinity) || (op == CompareOp.GT && value == infinity)) {
+      return new NumberNodes.RealInterval(slot, infinity, -infinity, false);
+    }
+    return switch (op) {
+      case LT -> new NumberNodes.RealInterval(slot, -infinity, Math.nextDown(value), false);
+      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, false);
+      case GT -> new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, false);
+      case GE -> new NumberNodes.RealInterval(slot, value, infinity, false);
+      case EQ -> new NumberNodes.RealInterval(slot, value, value, false);
+      case NE -> new NumberNodes.RealInterval(slot, value, value, true);
+    };
+  }
+
+  private static FilterNode compareFloat(int slot, CompareOp op, float value) {
+    double infinity = Double.POSITIVE_INFINITY;
+    if ((op == CompareOp.LT && value == -infinity) || (op == CompareOp.GT && value == infinity)) {
+      return new NumberNodes.RealInterval(slot, infinity, -infinity, false);
+    }
+    return switch (op) {
+      case LT -> new NumberNodes.RealInterval(slot, -infinity, Math.nextDown(value), false);
+      case LE -> new NumberNodes.RealInterval(slot, -infinity, value, false);
+      case GT -> new NumberNodes.RealInterval(slot, Math.nextUp(value), infinity, false);
+      case GE -> new NumberNodes.RealInterval(slot, value, infinity, false);
+      case EQ -> new NumberNodes.RealInterval(slot, value, value, false);
+      case NE -> new NumberNodes.RealInterval(slot, value, value, true);
+    };
+  }
+
+  private static FilterNode compareString(int slot, CompareOp op, byte[] value) {
+    return switch (op) {
+      case LT -> new StringNodes.Interval(slot, null, false, value, false);
+      case LE -> new StringNodes.Interval(slot, null, false, value, true);
+      case GT -> new StringNodes.Interval(slot, value, false, null, false);
+      case GE -> new StringNodes.Interval(slot, value, true, null, false);
+      case EQ -> new StringNodes.Equal(slot, value, false);
+      case NE -> new StringNodes.Equal(slot, value, true);
+    };
+  }
+
+  public static FilterNode range(int slot, Expr.Range e) {
+    DataType type = e.field().type();
+    if (type.isInteger()) {
+      long low = longValue(e.lower());
+      long high = longValue(e.upper());
+      boolean isEmpty =
+          (!e.lowerIncluded() && low == Long.MAX_VALUE)
+              || (!e.upperIncluded() && high == Long.MIN_VALUE);
+      return isEmpty
+          ? longInterval(slot, 1, 0, false)
+          : longInterval(
+              slot, e.lowerIncluded() ? low : low + 1, e.upperIncluded() ? high : high - 1, false);
+    }
+    if (type.isFloating()) {
+      return new LogicNodes.And(
+          List.of(
+              compare(slot, type, e.lowerIncluded() ? CompareOp.GE : CompareOp.GT, e.lower()),
+              compare(slot, type, e.upperIncluded() ? CompareOp.LE : CompareOp.LT, e.upper())));
+    }
+    return new StringNodes.Interval(
+        slot, utf8(e.lower()), e.lowerIncluded(), utf8(e.upper()), e.upperIncluded());
+  }
+
+  public static FilterNode in(int slot, DataType type, List<Value> values) {
+    if (type == DataType.BOOL) {
+      return new NumberNodes.BoolIn(
+          slot, values.contains(Value.of(false)), values.contains(Value.of(true)));
+    }
+    if (type.isInteger() || type == DataType.TIMESTAMPTZ) {
+      long[] expected = new long[values.size()];
+      for (int i = 0; i < expected.length; i++) {
+        expected[i] = longValue(values.get(i));
+      }
+      return new NumberNodes.LongIn(slot, LongSet.of(expected));
+    }
+    if (type.isFloating()) {
+      long[] keys = new long[values.size()];
+      int n = 0;
+      for (Value value : values) {
+        double expected = value.asDouble();
+        if (!Double.isNaN(expected)) {
+          keys[n++] = NumberNodes.realKey(type == DataType.FLOAT ? (float) expected : expected);
+        }
+      }
+      return new NumberNodes.RealIn(slot, LongSet.of(java.util.Arrays.copyOf(keys, n)));
+    }
+    List<byte[]> expected = new ArrayList<>(values.size());
+    for (Value value : values) {
+      expected.add(utf8(value));
+    }
+    return new StringNodes.In(slot, new BytesSet(expected));
+  }
+
+  /// Sums and differences of integers become plain comparisons: `x + k op v` is `x op v - k` unless
+  /// that leaves int64, where the answer is the same for every x.
+  public static FilterNode arithmetic(int slot, Expr.Arithmetic e) {
+    if (e.field().type().isFloating()) {
+      return new NumberNodes.RealArithmetic(
+          slot, e.arith(), e.operand().asDouble(), e.op(), e.value().asDouble());
+    }
+    long k = longValue(e.operand());
+    long v = longValue(e.value());
+    if (e.arith() == ArithOp.ADD || e.arith() == ArithOp.SUB) {
+      boolean add = e.arith() == ArithOp.ADD;
+      long bound = add ? v - k : v + k;
+      boolean overflows = ((add ? v ^ k : ~(v ^ k)) & (v ^ bound)) < 0;
+      if (!overflows) {
+        return compareLong(slot, e.op(), bound);
+      }
+      int order = v < 0 ? 1 : -1;
+      return e.op().holds(order)
+          ? longInterval(slot, Long.MIN_VALUE, Long.MAX_VALUE, false)
+          : longInterval(slot, 1, 0, false);
+    }
+    return new NumberNodes.LongArithmetic(slot, e.arith(), k, e.op(), v);
+  }
+
+  /// Joins equalities and `in` lists on one plain field under an `or` into one `in`.
+  public static List<Expr> mergeEqualities(List<Expr> operands) {
+    Map<FieldRef, List<Value>> groups = new LinkedHashMap<>();
+    List<Expr> rest = new ArrayList<>();
+    int joined = 0;
+    for (Expr operand : operands) {
+      FieldRef field = null;
+      List<Value> values = List.of();
+      if (operand instanceof Expr.Compare(FieldRef f, CompareOp op, Value value)
+          && op == CompareOp.EQ) {
+        field = f;
+        values = List.of(value);
+      } else if (operand instanceof Expr.In(FieldRef f, List<Value> expected)) {
+        field = f;
+        values = expected;
+      }
+      if (field == null || field.isJson()) {
+        rest.add(operand);
+      } else {
+        groups.computeIfAbsent(field, _ -> new ArrayList<>()).addAll(values);
+        joined++;
+      }
+    }
+    if (joined == groups.size()) {
+      return operands;
+    }
+    groups.forEach((field, values) -> rest.add(new Expr.In(field, values)));
+    return rest;
+  }
+}

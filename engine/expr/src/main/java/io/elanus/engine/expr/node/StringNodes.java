@@ -1,0 +1,190 @@
+package io.elanus.engine.expr.node;
+
+import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.plan.AccessPath;
+import io.elanus.engine.expr.plan.IndexPlanner;
+import io.elanus.engine.expr.source.ChunkCursor;
+import io.elanus.engine.expr.source.VariableWidthReader;
+import io.elanus.engine.expr.tree.TextPattern;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Tests of VARCHAR columns on the values' UTF-8 bytes.
+///
+/// Thread-safe: stateless.
+public final class StringNodes {
+  private StringNodes() {}
+
+  /// A test of one value at a time, run for the wanted rows only.
+  abstract static class VariableWidthNode extends FieldNode {
+    VariableWidthNode(int slot) {
+      super(slot);
+    }
+
+    /// Whether a value of this many bytes may pass; a cheap first look.
+    boolean acceptsLength(int lengthBytes) {
+      return true;
+    }
+
+    abstract boolean test(byte[] bytes, int from, int to);
+
+    @Override
+    public void fill(ChunkCursor chunk, long[] mask, long[] out) {
+      VariableWidthReader reader = chunk.reader(slot);
+      for (int w = 0; w < chunk.words(); w++) {
+        long bits = 0;
+        for (long remaining = mask[w]; remaining != 0; remaining &= remaining - 1) {
+          int bit = Long.numberOfTrailingZeros(remaining);
+          int row = (w << 6) + bit;
+          int length = reader.length(row);
+          if (acceptsLength(length)) {
+            chunk.checkCancelled();
+            int offset = reader.locate(row);
+            if (test(reader.window(), offset, offset + length)) {
+              bits |= 1L << bit;
+            }
+          }
+        }
+        out[w] = bits;
+      }
+    }
+  }
+
+  /// `value == constant`, or `!=` when negated.
+  static final class Equal extends VariableWidthNode {
+    private final byte[] constant;
+    private final boolean negated;
+
+    Equal(int slot, byte[] constant, boolean negated) {
+      super(slot);
+      this.constant = constant;
+      this.negated = negated;
+    }
+
+    @Override
+    boolean acceptsLength(int lengthBytes) {
+      return negated || lengthBytes == constant.length;
+    }
+
+    @Override
+    boolean test(byte[] bytes, int from, int to) {
+      return Arrays.equals(constant, 0, constant.length, bytes, from, to) != negated;
+    }
+
+    @Override
+    List<KeyRange> keyRanges() {
+      return List.of(KeyRange.of(constant));
+    }
+
+    @Override
+    boolean isInverted() {
+      return negated;
+    }
+
+    @Override
+    public int cost() {
+      return 4;
+    }
+  }
+
+  /// Between two bounds, each of which may be absent, by unsigned byte order.
+  static final class Interval extends VariableWidthNode {
+    private final byte @Nullable [] low;
+    private final boolean lowIncluded;
+    private final byte @Nullable [] high;
+    private final boolean highIncluded;
+
+    Interval(
+        int slot,
+        byte @Nullable [] low,
+        boolean lowIncluded,
+        byte @Nullable [] high,
+        boolean highIncluded) {
+      super(slot);
+      this.low = low;
+      this.lowIncluded = lowIncluded;
+      this.high = high;
+      this.highIncluded = highIncluded;
+    }
+
+    @Override
+    boolean test(byte[] bytes, int from, int to) {
+      if (low != null) {
+        int order = Arrays.compareUnsigned(bytes, from, to, low, 0, low.length);
+        if (lowIncluded ? order < 0 : order <= 0) {
+          return false;
+        }
+      }
+      if (high == null) {
+        return true;
+      }
+      int order = Arrays.compareUnsigned(bytes, from, to, high, 0, high.length);
+      return highIncluded ? order <= 0 : order < 0;
+    }
+
+    @Override
+    List<KeyRange> keyRanges() {
+      return List.of(new KeyRange(low, lowIncluded, high, highIncluded));
+    }
+
+    @Override
+    public int cost() {
+      return 4;
+    }
+  }
+
+  static final class In extends VariableWidthNode {
+    private final BytesSet set;
+
+    In(int slot, BytesSet set) {
+      super(slot);
+      this.set = set;
+    }
+
+    @Override
+    boolean acceptsLength(int lengthBytes) {
+      return set.mayContainLength(lengthBytes);
+    }
+
+    @Override
+    boolean test(byte[] bytes, int from, int to) {
+      return set.contains(bytes, from, to);
+    }
+
+    @Override
+    List<KeyRange> keyRanges() {
+      return set.values().map(KeyRange::of).toList();
+    }
+
+    @Override
+    public int cost() {
+      return 5;
+    }
+  }
+
+  public static final class Matches extends VariableWidthNode {
+    private final TextPattern pattern;
+
+    public Matches(int slot, TextPattern pattern) {
+      super(slot);
+      this.pattern = pattern;
+    }
+
+    @Override
+    boolean test(byte[] bytes, int from, int to) {
+      return pattern.matches(bytes, from, to);
+    }
+
+    @Override
+    public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
+      AccessPath path = planner.planPattern(slot, pattern);
+      return path == null || truth ? path : planner.complement(slot, path);
+    }
+
+    @Override
+    public int cost() {
+      return 6;
+    }
+  }
+}

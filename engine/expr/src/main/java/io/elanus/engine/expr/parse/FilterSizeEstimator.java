@@ -1,0 +1,49 @@
+package io.elanus.engine.expr.parse;
+
+import io.elanus.engine.expr.tree.Value;
+import java.util.List;
+
+/// Estimates the heap that parsing and compiling a filter takes.
+///
+/// Thread-safe: stateless.
+public final class FilterSizeEstimator {
+  private static final int CHAR_BYTES = 6;
+
+  /// A token and the literal or node that it becomes.
+  private static final int TOKEN_BYTES = 80;
+
+  private FilterSizeEstimator() {}
+
+  /// Returns the bytes for `text`, without its regular expressions and template values.
+  public static long of(String text) {
+    long tokens = 0;
+    boolean inWord = false;
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      boolean isWord = Character.isLetterOrDigit(c) || c == '"' || c == '\'' || c == '_';
+      if (isWord ? !inWord : c != ' ' && c != ',') {
+        tokens++;
+      }
+      inWord = isWord;
+    }
+    return tokens * TOKEN_BYTES + (long) text.length() * CHAR_BYTES;
+  }
+
+  /// Returns the bytes for one use of a template value, which is also written into the filter's
+  /// text.
+  static long of(Value value) {
+    return TOKEN_BYTES
+        + switch (value) {
+          case Value.Text(String text) -> (long) text.length() * CHAR_BYTES;
+          case Value.ListOf(List<Value> elements) ->
+              elements.stream().mapToLong(FilterSizeEstimator::of).sum();
+          case Value.Bool _, Value.Int _, Value.Real _ -> 0;
+        };
+  }
+
+  /// Returns whether the filter may hold a regular expression, whose cost its length does not
+  /// bound.
+  public static boolean mayHaveRegex(String text) {
+    return text.indexOf('~') >= 0;
+  }
+}

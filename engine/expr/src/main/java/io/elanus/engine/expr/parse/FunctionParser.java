@@ -1,0 +1,478 @@
+package io.elanus.engine.expr.parse;
+
+import static java.util.stream.Collectors.joining;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.schema.DataType;
+import io.elanus.engine.expr.tree.CompareOp;
+import io.elanus.engine.expr.tree.ContainsMode;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.engine.expr.tree.Geometries;
+import io.elanus.engine.expr.tree.LikePattern;
+import io.elanus.engine.expr.tree.MatchMode;
+import io.elanus.engine.expr.tree.TimeShift;
+import io.elanus.engine.expr.tree.Value;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import org.locationtech.jts.geom.Geometry;
+import org.locationtech.jts.geom.Point;
+
+/// The function-like forms of the grammar, parsed with and for a [Parser].
+///
+/// Confined to the caller.
+final class FunctionParser {
+  private static final double SAMPLE_MARGIN = 1e-10;
+  private static final long MAX_SLOP = 0xffff_ffffL;
+  private static final int MAX_EDITS = 2;
+
+  private final Parser parser;
+  private final ZoneId zone;
+
+  FunctionParser(Parser parser, ZoneId zone) {
+    this.parser = parser;
+    this.zone = zone;
+  }
+
+  /// `exists x`, operand parsed already.
+  Operand exists(Operand operand, int from) {
+    if (!(operand instanceof Operand.Column(FieldRef field))) {
+      throw ParseFailure.parameter(
+          "exists operations are only supported on single fields now, got: "
+              + parser.textSince(from));
+    }
+    if (!field.isJson()) {
+      throw ParseFailure.parameter(
+          "exists operations are only supportted on json field, got:" + field.type().wireName());
+    }
+    if (field.path().isEmpty()) {
+      throw ParseFailure.parameter("exists operations are only supportted on json key");
+    }
+    return new Operand.Condition(new Expr.Exists(field));
+  }
+
+  /// `x is null`; a JSON path asks for its existence instead.
+  Operand isNull(FieldRef field, boolean negated, int from) {
+    if (field.type().isVector() && field.type() != DataType.ARRAY_OF_VECTOR) {
+      throw ParseFailure.parameter(
+          "IsNull/IsNotNull operations are not supported on vector fields");
+    }
+    if (field.path().isEmpty()) {
+      return new Operand.Condition(new Expr.IsNull(field, negated));
+    }
+    if (field.isArray()) {
+      throw ParseFailure.parameter(
+          "IsNull/IsNotNull operations are not supported on array element access, got: "
+              + parser.textSince(from));
+    }
+    Expr exists = new Expr.Exists(field);
+    return new Operand.Condition(negated ? exists : new Expr.Not(exists));
+  }
+
+  /// A function whose name is a keyword.
+  Operand call() {
+    TokenKind kind = parser.peek();
+    int from = parser.position();
+    String name = parser.expect(kind, "a function").toLowerCase(Locale.ROOT);
+    parser.expect(TokenKind.LPAREN, "'('");
+    return switch (kind) {
+      case CONTAINS -> contains(ContainsMode.ONE, "contains");
+      case CONTAINS_ALL -> contains(ContainsMode.ALL, "contains_all");
+      case CONTAINS_ANY -> contains(ContainsMode.ANY, "contains_any");
+      case ARRAY_LENGTH -> arrayLength(from);
+      case TEXT_MATCH -> textMatch();
+      case FUZZY_MATCH -> fuzzyMatch();
+      case PHRASE_MATCH -> phraseMatch();
+      case RANDOM_SAMPLE -> randomSample();
+      default -> spatial(name, from);
+    };
+  }
+
+  private void expectClose() {
+    parser.expect(TokenKind.RPAREN, "')'");
+  }
+
+  private void expectComma() {
+    parser.expect(TokenKind.COMMA, "','");
+  }
+
+  private Operand contains(ContainsMode mode, String displayName) {
+    int from = parser.position();
+    Operand target = parser.parseOperand();
+    String targetText = parser.textSince(from);
+    expectComma();
+    int elementFrom = parser.position();
+    Operand element = parser.parseOperand();
+    String elementText = parser.textSince(elementFrom);
+    expectClose();
+    if (!(target instanceof Operand.Column(FieldRef field))
+        || (!field.isJson() && !field.isArray())) {
+      throw ParseFailure.parameter(
+          displayName
+              + " operation are only supported on json or array fields now, got: "
+              + targetText);
+    }
+    if (!(element instanceof Operand.Constant(Value value, boolean _))) {
+      throw ParseFailure.parameter(
+          displayName
+              + " operation are only supported explicitly specified element, got: "
+              + elementText);
+    }
+    return new Operand.Condition(TypeChecker.contains(field, mode, value));
+  }
+
+  private Operand arrayLength(int from) {
+    FieldRef field = parser.parseNameOrStruct();
+    expectClose();
+    if (!field.isJson() && !field.isArray() && field.type() != DataType.ARRAY_OF_VECTOR) {
+      throw ParseFailure.parameter(
+          "array_length operation are only supported on json or array fields now, got: "
+              + parser.textSince(from));
+    }
+    return new Operand.Length(field);
+  }
+
+  private FieldRef matchedField(String matchKind) {
+    int from = parser.position();
+    FieldRef field = parser.parseName();
+    if (field.type() != DataType.VARCHAR && field.type() != DataType.STRING) {
+      throw ParseFailure.plan(matchKind + " match operation on non-string is unsupported");
+    }
+    String enabled = field.field().typeParams().getOrDefault(FieldAnalyzer.ENABLE_MATCH, "false");
+    if (!Booleans.isTrue(enabled)) {
+      throw ParseFailure.parameter(
+          "field \"" + parser.textSince(from) + "\" does not enable match");
+    }
+    expectComma();
+    return field;
+  }
+
+  private Operand textMatch() {
+    FieldRef field = matchedField("text");
+    int from = parser.position();
+    String query =
+        parser.requireString(
+            parser.parseOperand(), "text_match query", "text_match expression", from);
+    int minimum = 1;
+    if (parser.accept(TokenKind.COMMA)) {
+      parser.expect(TokenKind.MINIMUM_SHOULD_MATCH, "minimum_should_match");
+      parser.expect(TokenKind.ASSIGN, "'='");
+      minimum = minimumShouldMatch(parser.expect(TokenKind.INTEGER, "IntegerConstant"));
+    }
+    expectClose();
+    return new Operand.Condition(new Expr.TextMatch(field, query, minimum));
+  }
+
+  private static int minimumShouldMatch(String literal) {
+    long value;
+    try {
+      value = Literals.integer(literal, false);
+    } catch (ParseFailure e) {
+      throw ParseFailure.parameter("invalid minimum_should_match value: " + literal);
+    }
+    if (value < 1) {
+      throw ParseFailure.parameter("minimum_should_match should be >= 1, got: " + value);
+    }
+    if (value > 1000) {
+      throw ParseFailure.parameter("minimum_should_match should be <= 1000, got: " + value);
+    }
+    return (int) value;
+  }
+
+  private Operand fuzzyMatch() {
+    FieldRef field = matchedField("fuzzy");
+    int from = parser.position();
+    Operand operand = parser.parseOperand();
+    String query =
+        parser.requireString(operand, "text_match_fuzzy query", "text_match_fuzzy", from);
+    expectComma();
+    String option = parser.expect(TokenKind.IDENTIFIER, "max_edit_distance");
+    if (!option.equalsIgnoreCase("max_edit_distance")) {
+      throw ParseFailure.parameter(
+          "invalid option \"" + option + "\" for text_match_fuzzy, expected max_edit_distance");
+    }
+    parser.expect(TokenKind.ASSIGN, "'='");
+    long edits = Literals.integer(parser.expect(TokenKind.INTEGER, "IntegerConstant"), false);
+    if (edits > MAX_EDITS) {
+      throw ParseFailure.parameter("max_edit_distance should be in [0, 2], got " + edits);
+    }
+    expectClose();
+    return new Operand.Condition(
+        edits == 0
+            ? new Expr.TextMatch(field, query, 1)
+            : new Expr.FuzzyMatch(field, query, (int) edits));
+  }
+
+  private Operand phraseMatch() {
+    FieldRef field = matchedField("phrase");
+    int from = parser.position();
+    String query =
+        parser.requireString(
+            parser.parseOperand(), "phrase_match query", "phrase_match expression", from);
+    long slop = 0;
+    if (parser.accept(TokenKind.COMMA)) {
+      int slopFrom = parser.position();
+      Operand operand = parser.parseOperand();
+      String text = parser.textSince(slopFrom);
+      if (!(operand instanceof Operand.Constant(Value.Int(long value), boolean _))) {
+        throw ParseFailure.parameter(
+            "\"slop\" should be a const integer expression with \"uint32\" value. \"slop\""
+                + " expression passed: "
+                + text);
+      }
+      if (value < 0) {
+        throw ParseFailure.parameter(
+            "\"slop\" should not be a negative interger. \"slop\" passed: " + text);
+      }
+      if (value > MAX_SLOP) {
+        throw ParseFailure.parameter(
+            "\"slop\" exceeds the range of \"uint32\". \"slop\" expression passed: " + text);
+      }
+      slop = value;
+    }
+    expectClose();
+    return new Operand.Condition(new Expr.PhraseMatch(field, query, slop));
+  }
+
+  private Operand randomSample() {
+    int from = parser.position();
+    Operand operand = parser.parseOperand();
+    String text = parser.textSince(from);
+    expectClose();
+    if (!(operand instanceof Operand.Constant(Value value, boolean _)) || !value.isNumber()) {
+      throw ParseFailure.parameter(
+          "\"float factor\" should be a const float expression: \"float factor\" passed: " + text);
+    }
+    double factor = value instanceof Value.Real(double real) ? real : 0;
+    if (factor <= SAMPLE_MARGIN || factor >= 1 - SAMPLE_MARGIN) {
+      throw ParseFailure.parameter(
+          "the sample factor should be between 0 and 1 and not too close to 0 or 1(the difference"
+              + " should be larger than 1e-10), but got "
+              + text);
+    }
+    return new Operand.Condition(new Expr.RandomSample(null, factor));
+  }
+
+  /// The function's name in error texts: `STWithin` of `st_within`.
+  private static String displayName(String function) {
+    return function.equals("st_dwithin")
+        ? "ST_DWITHIN"
+        : "ST" + Character.toUpperCase(function.charAt(3)) + function.substring(4);
+  }
+
+  private Operand spatial(String name, int from) {
+    FieldRef field = parser.parseName();
+    if (name.equals("st_isvalid")) {
+      expectClose();
+      if (field.type() != DataType.GEOMETRY) {
+        throw notSpatial("STIsValid", from);
+      }
+      return new Operand.Condition(new Expr.Spatial(field, name, "", 0));
+    }
+    expectComma();
+    int wktFrom = parser.position();
+    Operand geometry = parser.parseOperand();
+    if (field.type() != DataType.GEOMETRY) {
+      parser.accept(TokenKind.RPAREN);
+      throw notSpatial(displayName(name), from);
+    }
+    String wkt = parser.requireString(geometry, "WKT string", "GIS WKT", wktFrom);
+    checkGeometry(name, wkt);
+    double distance = 0;
+    if (name.equals("st_dwithin")) {
+      expectComma();
+      int distanceFrom = parser.position();
+      Operand operand = parser.parseOperand();
+      if (!(operand instanceof Operand.Constant(Value value, boolean _))
+          || !value.isNumber()
+          || value.asDouble() < 0) {
+        throw ParseFailure.parameter(
+            "distance parameter must be a non-negative number, got: "
+                + parser.textSince(distanceFrom));
+      }
+      distance = value.asDouble();
+    }
+    expectClose();
+    return new Operand.Condition(new Expr.Spatial(field, name, wkt, distance));
+  }
+
+  private ParseFailure notSpatial(String displayName, int from) {
+    return ParseFailure.parameter(
+        displayName
+            + " operation are only supported on geometry fields now, got: "
+            + parser.textSince(from));
+  }
+
+  private static void checkGeometry(String function, String wkt) {
+    Geometry geometry;
+    try {
+      geometry = Geometries.readWkt(wkt);
+    } catch (IllegalArgumentException e) {
+      throw ParseFailure.parameter("invalid WKT '" + wkt + "': " + e.getMessage());
+    }
+    if (function.equals("st_dwithin") && !(geometry instanceof Point)) {
+      throw ParseFailure.plan("only supports POINT geometry: " + wkt);
+    }
+  }
+
+  /// `match_any(struct, test)` and its kin, up to the bracket already.
+  private Operand match(MatchMode mode) {
+    String struct = parser.expect(TokenKind.IDENTIFIER, "Identifier");
+    expectComma();
+    int from = parser.position();
+    Expr predicate = LogicalChain.asPredicate(parser.parseElementPredicate(struct));
+    if (predicate == null
+        || predicate instanceof Expr.Constant
+        || predicate instanceof Expr.RandomSample) {
+      throw ParseFailure.parameter(
+          "predicate expression in "
+              + mode.function()
+              + " must be a test of element-level fields, got: "
+              + parser.textSince(from));
+    }
+    long threshold = mode.hasThreshold() ? threshold(mode) : 0;
+    expectClose();
+    return new Operand.Condition(new Expr.Match(struct, mode, threshold, predicate));
+  }
+
+  private long threshold(MatchMode mode) {
+    expectComma();
+    String word = parser.expect(TokenKind.IDENTIFIER, "THRESHOLD");
+    if (!word.equals("threshold") && !word.equals("THRESHOLD")) {
+      throw ParseFailure.plan("mismatched input '" + word + "' expecting THRESHOLD");
+    }
+    parser.expect(TokenKind.ASSIGN, "'='");
+    long threshold = Literals.integer(parser.expect(TokenKind.INTEGER, "IntegerConstant"), false);
+    if (mode == MatchMode.LEAST && threshold == 0) {
+      throw ParseFailure.parameter("count in MATCH_LEAST must be positive, got: 0");
+    }
+    return threshold;
+  }
+
+  /// `name(arguments)` of a name that is no keyword; the name is taken already.
+  Operand namedCall(String name) {
+    parser.expect(TokenKind.LPAREN, "'('");
+    for (MatchMode mode : MatchMode.values()) {
+      if (name.equals(mode.function()) || name.equals(mode.function().toUpperCase(Locale.ROOT))) {
+        return match(mode);
+      }
+    }
+    List<Operand> arguments = new ArrayList<>();
+    while (parser.peek() != TokenKind.RPAREN) {
+      arguments.add(parser.parseOperand());
+      if (!parser.accept(TokenKind.COMMA)) {
+        break;
+      }
+    }
+    expectClose();
+    String function = name.toLowerCase(Locale.ROOT);
+    if (function.equals("empty") && arguments.size() == 1) {
+      FieldRef field = stringField(arguments.get(0));
+      if (field != null) {
+        return new Operand.Condition(new Expr.Compare(field, CompareOp.EQ, Value.of("")));
+      }
+    }
+    if (function.equals("starts_with") && arguments.size() == 2) {
+      FieldRef field = stringField(arguments.get(0));
+      if (field != null
+          && arguments.get(1) instanceof Operand.Constant(Value.Text(String prefix), boolean _)) {
+        return new Operand.Condition(new Expr.Like(field, LikePattern.startingWith(prefix)));
+      }
+    }
+    String types = arguments.stream().map(FunctionParser::signatureType).collect(joining(", "));
+    throw ParseFailure.plan("function " + function + "(" + types + ") not found.");
+  }
+
+  private static @Nullable FieldRef stringField(Operand operand) {
+    return operand instanceof Operand.Column(FieldRef field)
+            && (field.type() == DataType.VARCHAR || field.type() == DataType.STRING)
+        ? field
+        : null;
+  }
+
+  /// An argument's type as the contract's signatures spell it: `int64_t`, `float`, `string`.
+  private static String signatureType(Operand operand) {
+    String name = operand.typeName();
+    return switch (name) {
+      case "Int8", "Int16", "Int32", "Int64" -> name.toLowerCase(Locale.ROOT) + "_t";
+      case "VarChar", "String" -> "string";
+      default -> name.toLowerCase(Locale.ROOT);
+    };
+  }
+
+  /// Whether `name op ISO` or `name ± INTERVAL` starts at `position`.
+  boolean isTimestampCompare(TokenBuffer tokens, int position) {
+    TokenKind next = tokens.kind(position + 1);
+    TokenKind after = tokens.kind(position + 2);
+    return after == TokenKind.INTERVAL
+        ? next == TokenKind.PLUS || next == TokenKind.MINUS
+        : after == TokenKind.ISO && isComparison(next);
+  }
+
+  private static boolean isComparison(TokenKind kind) {
+    return kind == TokenKind.LT
+        || kind == TokenKind.LE
+        || kind == TokenKind.GT
+        || kind == TokenKind.GE
+        || kind == TokenKind.EQ
+        || kind == TokenKind.NE;
+  }
+
+  Operand timestampForward() {
+    FieldRef field = timestampField();
+    TimeShift shift = shift();
+    CompareOp op = comparison();
+    return timestampCompare(field, shift, op, instant());
+  }
+
+  Operand timestampReverse() {
+    long instant = instant();
+    CompareOp op = comparison().swapped();
+    FieldRef field = timestampField();
+    return timestampCompare(field, shift(), op, instant);
+  }
+
+  private static Operand timestampCompare(
+      FieldRef field, @Nullable TimeShift shift, CompareOp op, long instant) {
+    return new Operand.Condition(
+        shift == null
+            ? new Expr.Compare(field, op, Value.of(instant))
+            : new Expr.TimestampCompare(field, shift, op, instant));
+  }
+
+  private FieldRef timestampField() {
+    FieldRef field = parser.parseName();
+    if (field.type() != DataType.TIMESTAMPTZ) {
+      throw ParseFailure.parameter(
+          "field '" + field.field().name() + "' is not a timestamptz datatype");
+    }
+    return field;
+  }
+
+  private @Nullable TimeShift shift() {
+    TokenKind sign = parser.peek();
+    if (sign != TokenKind.PLUS && sign != TokenKind.MINUS) {
+      return null;
+    }
+    parser.expect(sign, "'+'");
+    parser.expect(TokenKind.INTERVAL, "INTERVAL");
+    String text = Literals.string(parser.expect(TokenKind.STRING, "StringLiteral"));
+    return TimestampLiterals.shift(text, sign == TokenKind.MINUS);
+  }
+
+  private CompareOp comparison() {
+    TokenKind kind = parser.peek();
+    parser.expect(isComparison(kind) ? kind : TokenKind.EQ, "a comparison");
+    return Parser.compareOp(kind);
+  }
+
+  private long instant() {
+    parser.expect(TokenKind.ISO, "ISO");
+    String text = Literals.string(parser.expect(TokenKind.STRING, "StringLiteral"));
+    return TimestampLiterals.instantMicros(text, zone);
+  }
+}

@@ -1,0 +1,186 @@
+package io.elanus.engine.expr.parse;
+
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.StructSchema;
+import io.elanus.engine.expr.tree.FieldRef;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Resolves names and paths against a schema (expression contract, section 4).
+///
+/// Confined to the caller.
+final class NameResolver {
+  private final CollectionSchema schema;
+  private @Nullable StructSchema currentStruct;
+
+  NameResolver(CollectionSchema schema) {
+    this.schema = schema;
+  }
+
+  /// From here to [#leaveStruct], the filter is about the fields of an element of this struct.
+  void enterStruct(String name) {
+    if (currentStruct != null) {
+      throw ParseFailure.parameter(
+          "tests of struct elements can't be nested, already inside one of "
+              + currentStruct.name());
+    }
+    currentStruct = schema.struct(name);
+    if (currentStruct == null) {
+      throw ParseFailure.parameter("struct array field " + name + " not exist");
+    }
+  }
+
+  void leaveStruct() {
+    currentStruct = null;
+  }
+
+  /// `$[member]`.
+  FieldRef element(String text) {
+    String member = text.substring(2, text.length() - 1);
+    if (currentStruct == null) {
+      throw ParseFailure.parameter(
+          text + " syntax can only be used inside element_filter or match_*");
+    }
+    FieldSchema field = memberOf(currentStruct.fieldOf(member));
+    if (field.type() != DataType.ARRAY) {
+      throw ParseFailure.parameter("filter on vector field (" + field.name() + ") is unsupported");
+    }
+    return FieldRef.ofElement(field);
+  }
+
+  /// `struct[member]`, the list of what all elements have there, or `struct[0][member]`.
+  FieldRef member(String text) {
+    checkRowScope(text);
+    int last = text.lastIndexOf('[');
+    int first = text.indexOf('[');
+    FieldSchema field = memberOf(text.substring(0, first) + text.substring(last));
+    if (first == last) {
+      return new FieldRef(field);
+    }
+    String index = text.substring(first + 1, last - 1);
+    if (field.type() != DataType.ARRAY || !index.chars().allMatch(Character::isDigit)) {
+      throw ParseFailure.parameter("invalid struct index field identifier: " + text);
+    }
+    return new FieldRef(field, List.of(index));
+  }
+
+  private FieldSchema memberOf(String name) {
+    FieldSchema field = schema.field(name);
+    if (field == null) {
+      throw ParseFailure.parameter("struct field not found: " + name);
+    }
+    return field;
+  }
+
+  /// The field whose lists are there, and as long, as a struct's; null when `name` is no struct.
+  @Nullable FieldRef ofStruct(String name) {
+    StructSchema struct = schema.struct(name);
+    if (struct == null) {
+      return null;
+    }
+    checkRowScope(name);
+    List<FieldSchema> members = schema.membersOf(struct);
+    // Scalars are shorter to read.
+    return members.stream()
+        .filter(field -> field.type() == DataType.ARRAY)
+        .findFirst()
+        .or(() -> members.stream().findFirst())
+        .map(FieldRef::new)
+        .orElseThrow();
+  }
+
+  private void checkRowScope(String name) {
+    if (currentStruct != null) {
+      throw ParseFailure.parameter(
+          "a test of elements of "
+              + currentStruct.name()
+              + " must use element-level fields, got: "
+              + name);
+    }
+  }
+
+  /// A plain name: a field, or a key of the dynamic field.
+  FieldRef name(String name) {
+    checkRowScope(name);
+    FieldSchema field = fieldOrDynamic(name);
+    if (field.type() == DataType.TEXT) {
+      throw ParseFailure.parameter(
+          "filter on text field (" + field.name() + ") is not supported yet");
+    }
+    return new FieldRef(field, field.name().equals(name) ? List.of() : List.of(name));
+  }
+
+  /// A name with bracketed keys, as the lexer found it.
+  FieldRef path(String text) {
+    checkRowScope(text);
+    int bracket = text.indexOf('[');
+    String name = text.substring(0, bracket);
+    FieldSchema field = fieldOrDynamic(name);
+    if (field.type() != DataType.JSON && field.type() != DataType.ARRAY) {
+      throw ParseFailure.parameter(
+          field.type().wireName() + " data type not supported accessed with []");
+    }
+    List<String> path = new ArrayList<>();
+    if (!field.name().equals(name)) {
+      path.add(name);
+    }
+    int offset = bracket;
+    while (offset < text.length()) {
+      int end = keyEnd(text, offset + 1);
+      path.add(key(text, text.substring(offset + 1, end), field));
+      offset = end + 1;
+    }
+    if (field.type() == DataType.ARRAY && path.size() > 1) {
+      throw ParseFailure.plan("an array field has one index only: " + text);
+    }
+    return new FieldRef(field, path);
+  }
+
+  private static String key(String identifier, String key, FieldSchema field) {
+    if (Character.isDigit(key.charAt(0))) {
+      return key;
+    }
+    String text = Literals.string(key);
+    if (text.isEmpty()) {
+      throw ParseFailure.parameter("invalid identifier: " + identifier);
+    }
+    if (field.type() == DataType.ARRAY) {
+      throw ParseFailure.plan("can only access array field with integer index");
+    }
+    return text;
+  }
+
+  /// Index of the `]` that closes the key starting at `from`.
+  private static int keyEnd(String text, int from) {
+    int i = from;
+    while (text.charAt(i) != '"' && text.charAt(i) != '\'') {
+      if (text.charAt(i) == ']') {
+        return i;
+      }
+      i++;
+    }
+    char quote = text.charAt(i++);
+    while (text.charAt(i) != quote) {
+      i += text.charAt(i) == '\\' ? 2 : 1;
+    }
+    return i + 1;
+  }
+
+  private FieldSchema fieldOrDynamic(String name) {
+    FieldSchema field = schema.field(name);
+    if (field == null && schema.struct(name) != null) {
+      throw ParseFailure.parameter(
+          "struct array field " + name + " is tested by its fields: " + name + "[..], match_any");
+    }
+    if (field == null) {
+      field = schema.dynamicField();
+    }
+    if (field == null) {
+      throw ParseFailure.parameter("field " + name + " not exist");
+    }
+    return field;
+  }
+}

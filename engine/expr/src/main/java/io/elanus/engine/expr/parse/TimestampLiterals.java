@@ -1,0 +1,62 @@
+package io.elanus.engine.expr.parse;
+
+import io.elanus.base.time.TimestampText;
+import io.elanus.engine.expr.tree.TimeShift;
+import java.time.DateTimeException;
+import java.time.ZoneId;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/// Points and spans of time as filters write them.
+///
+/// Thread-safe: stateless.
+final class TimestampLiterals {
+  // Applied to short literals of bounded shape only; the pattern can't backtrack far.
+  private static final Pattern DURATION =
+      Pattern.compile(
+          "P(?:(\\d+)Y)?(?:(\\d+)M)?(?:(\\d+)D)?(?:T(?:(\\d+)H)?(?:(\\d+)M)?(?:(\\d+)S)?)?");
+  // Small enough that evaluation can add it to any timestamp without overflow.
+  private static final long MAX_SHIFT = 10_000_000_000_000_000L;
+
+  private TimestampLiterals() {}
+
+  /// As [TimestampText#micros].
+  static long instantMicros(String text, ZoneId zone) {
+    try {
+      return TimestampText.micros(text, zone);
+    } catch (DateTimeException e) {
+      throw ParseFailure.parameter(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /// An ISO 8601 duration of whole numbers, `PnYnMnDTnHnMnS`.
+  static TimeShift shift(String text, boolean negative) {
+    Matcher m = DURATION.matcher(text);
+    if (!m.matches()) {
+      throw ParseFailure.plan("invalid ISO 8601 duration: " + text);
+    }
+    try {
+      long sign = negative ? -1 : 1;
+      return new TimeShift(
+          sign * sum(m, new int[] {1, 2}, new long[] {12, 1}),
+          sign * sum(m, new int[] {3}, new long[] {1}),
+          sign * sum(m, new int[] {4, 5, 6}, new long[] {3600, 60, 1}));
+    } catch (NumberFormatException | ArithmeticException e) {
+      throw ParseFailure.plan("value too large in ISO 8601 duration: " + text);
+    }
+  }
+
+  /// Adds up parts of a duration; throws when the sum passes [#MAX_SHIFT].
+  private static long sum(Matcher m, int[] groups, long[] factors) {
+    long total = 0;
+    for (int i = 0; i < groups.length; i++) {
+      String digits = m.group(groups[i]);
+      long part = digits == null ? 0 : Long.parseLong(digits);
+      total = Math.addExact(total, Math.multiplyExact(part, factors[i]));
+    }
+    if (total > MAX_SHIFT) {
+      throw new ArithmeticException("shift of " + total);
+    }
+    return total;
+  }
+}

@@ -1,0 +1,166 @@
+package io.elanus.engine.expr.plan;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.NGrams;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.index.ScalarIndex.Kind;
+import io.elanus.engine.expr.index.SortableKeys;
+import io.elanus.engine.expr.index.ValueIndex;
+import io.elanus.engine.expr.json.JsonIndexKeys;
+import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.LikePattern;
+import io.elanus.engine.expr.tree.TextPattern;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// The indexes that a plan may use, and prices in entries of an index.
+///
+/// Confined to the caller.
+public final class IndexPlanner {
+  /// Of fetching a single row and testing it.
+  static final long ROW_COST = 60;
+
+  /// Rows that are tested in the time that matching one key of an index takes.
+  private static final int ROWS_PER_KEY_MATCH = 4;
+
+  private final ColumnSource source;
+  private final List<FieldSchema> fields;
+
+  public IndexPlanner(ColumnSource source, List<FieldSchema> fields) {
+    this.source = source;
+    this.fields = fields;
+  }
+
+  int rows() {
+    return source.rows();
+  }
+
+  /// An index over the values at `path` of a field; null when there is none.
+  public @Nullable ScalarIndex index(int slot, Kind form, List<String> path) {
+    for (ScalarIndex index : source.indexes(fields.get(slot).id())) {
+      if (index.kind() == form && index.path().equals(path)) {
+        return index;
+      }
+    }
+    return null;
+  }
+
+  /// The rows with keys in any of the ranges.
+  public AccessPath.KeyRanges planRanges(int slot, ScalarIndex index, List<KeyRange> ranges) {
+    int[] ordinalRanges = new int[2 * ranges.size()];
+    int n = 0;
+    for (KeyRange range : ranges) {
+      int from = index.values().startOf(range);
+      int to = index.values().endOf(range);
+      if (from < to) {
+        ordinalRanges[n++] = from;
+        ordinalRanges[n++] = to;
+      }
+    }
+    return pathOf(slot, index, Arrays.copyOf(ordinalRanges, n), !index.values().hasTruncatedKeys());
+  }
+
+  /// The rows whose text matches, by the field's values or by its grams; null without an index, or
+  /// when the pattern is too vague for it.
+  public @Nullable AccessPath planPattern(int slot, TextPattern pattern) {
+    ScalarIndex values = index(slot, Kind.VALUES, List.of());
+    if (values != null) {
+      return scanDictionary(slot, values, pattern);
+    }
+    return pattern instanceof LikePattern like ? planNGrams(slot, List.of(), like) : null;
+  }
+
+  /// Matches each different value that starts as the pattern does, unless they are too many.
+  private @Nullable AccessPath scanDictionary(int slot, ScalarIndex index, TextPattern pattern) {
+    byte[] prefix = pattern instanceof LikePattern like ? like.prefix() : new byte[0];
+    ValueIndex values = index.values();
+    KeyRange range = KeyRange.startingWith(prefix);
+    int from = values.startOf(range);
+    int to = values.endOf(range);
+    if (values.hasTruncatedKeys() || to - from > rows() / ROWS_PER_KEY_MATCH) {
+      return prefix.length == 0 ? null : pathOf(slot, index, new int[] {from, to}, false);
+    }
+    int[] ordinalRanges = new int[2 * (to - from)];
+    int n = 0;
+    byte[] text = new byte[SortableKeys.MAX_BYTES];
+    for (int key = from; key < to; key++) {
+      WorkScope.checkCancelled();
+      if (pattern.matches(text, 0, values.copyKey(key, text))) {
+        if (n > 0 && ordinalRanges[n - 1] == key) {
+          ordinalRanges[n - 1]++;
+        } else {
+          ordinalRanges[n++] = key;
+          ordinalRanges[n++] = key + 1;
+        }
+      }
+    }
+    return pathOf(slot, index, Arrays.copyOf(ordinalRanges, n), true);
+  }
+
+  /// Candidates that hold the characters of the pattern's literals; null when it has none.
+  public @Nullable AccessPath planNGrams(int slot, List<String> path, LikePattern pattern) {
+    ScalarIndex index = index(slot, Kind.GRAMS, path);
+    List<AccessPath> found = new ArrayList<>();
+    if (index != null) {
+      for (byte[] literal : pattern.literals()) {
+        for (byte[] gram : NGrams.covering(literal, index.detail())) {
+          found.add(planRanges(slot, index, List.of(KeyRange.startingWith(gram))));
+        }
+      }
+    }
+    return found.isEmpty() ? null : AccessPath.Intersection.of(found, false);
+  }
+
+  /// The rows with values of a JSON column at `path`; null without an index of them.
+  public @Nullable AccessPath planJson(
+      int slot, List<String> path, JsonIndexKeys.TypedRange typedRange) {
+    for (ScalarIndex index : source.indexes(fields.get(slot).id())) {
+      byte[] steps =
+          index.kind() == Kind.JSON
+              ? JsonIndexKeys.encodeRelativePath(
+                  index.path(), index.detail(), typedRange.type(), path)
+              : null;
+      if (steps != null) {
+        KeyRange range = typedRange.withPrefix(steps);
+        int[] ordinals = {index.values().startOf(range), index.values().endOf(range)};
+        boolean isExact = typedRange.isExact() && !index.values().hasTruncatedKeys();
+        return pathOf(slot, index, ordinals, isExact);
+      }
+    }
+    return null;
+  }
+
+  AccessPath.KeyRanges pathOf(int slot, ScalarIndex index, int[] ordinalRanges, boolean isExact) {
+    return new AccessPath.KeyRanges(fields.get(slot).name(), index, ordinalRanges, isExact);
+  }
+
+  /// The rows that have a value and aren't found; null when only candidates are.
+  public @Nullable AccessPath complement(int slot, AccessPath found) {
+    return found.isExact ? new AccessPath.Complement(found, nonNullRows(slot), rows()) : null;
+  }
+
+  /// The rows in which a field isn't null.
+  private long[] nonNullRows(int slot) {
+    long[] bits = new long[Math.ceilDiv(rows(), Long.SIZE)];
+    Column column = source.column(fields.get(slot).id());
+    MemorySegment validity = column == null ? null : column.validity();
+    if (validity == null) {
+      Arrays.fill(bits, -1L);
+    } else {
+      for (int i = 0; i < (rows() + 7) >> 3; i++) {
+        bits[i >> 3] |= (validity.get(ValueLayout.JAVA_BYTE, i) & 0xffL) << (8 * (i & 7));
+      }
+    }
+    if ((rows() & 63) != 0) {
+      bits[bits.length - 1] &= (1L << rows()) - 1;
+    }
+    return bits;
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.expr.plan;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.expr.source;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,139 @@
+package io.elanus.engine.expr.eval;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.TestTable;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.plan.IndexPlan;
+import io.elanus.engine.expr.source.ColumnSource;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+final class IndexedFilterTest {
+  private static final int ROWS = 2000;
+
+  /// Every column of the table has an index.
+  private static IndexedSource indexed(TestTable table) {
+    ColumnBatch batch = table.batch();
+    Map<FieldId, List<ScalarIndex>> all = new TreeMap<>();
+    for (FieldSchema field : table.schema().fields()) {
+      all.put(
+          field.id(),
+          List.of(
+              ScalarIndexBuilder.build(
+                  field, Objects.requireNonNull(batch.column(field.id())), Map.of())));
+    }
+    return new IndexedSource(batch, all);
+  }
+
+  private static String planOf(TestTable table, String filter) {
+    return "" + FilterCompiler.compile(table.parse(filter)).plan(indexed(table));
+  }
+
+  /// Compares with a scan; answers whether the index alone knew the rows.
+  private static boolean assertMatchesScan(TestTable table, IndexedSource source, String filter) {
+    CompiledFilter predicate = FilterCompiler.compile(table.parse(filter));
+    IndexPlan plan = Objects.requireNonNull(predicate.planIgnoringCost(source), filter);
+    long[] found = plan.rows();
+    if (!plan.isExact()) {
+      predicate.retainMatching(source, found);
+    }
+    assertThat(found).as(filter).isEqualTo(predicate.evaluate(ColumnSource.of(source.batch())));
+    return plan.isExact();
+  }
+
+  @Test
+  void usesIndexOnlyWhenCheaperThanScan() {
+    TestTable table =
+        new TestTable()
+            .key("id", DataType.INT64)
+            .nullable("n", DataType.INT32)
+            .field("s", DataType.VARCHAR);
+    for (int i = 0; i < ROWS; i++) {
+      table.row(i, i % 4 == 0 ? null : i % 100, "s" + i % 50);
+    }
+    assertThat(planOf(table, "n == 5")).isEqualTo("n:20");
+    assertThat(planOf(table, "n > 4 and n < 8")).isEqualTo("n:60");
+    assertThat(planOf(table, "n > 6 and s == \"s7\"")).isEqualTo("(s:40 and n:1400)");
+    assertThat(planOf(table, "n == 5 and n % 5 == 0")).isEqualTo("(n:20), then tested");
+    assertThat(planOf(table, "n == 5 or n % 5 == 0")).isEqualTo("null");
+    assertThat(planOf(table, "not (s like \"s1%\")")).isEqualTo("not s:440");
+  }
+
+  private static byte[] array(Rng rng) {
+    ArrayRows.Writer writer = new ArrayRows.Writer(DataType.INT32);
+    for (int n = rng.nextInt(4); n > 0; n--) {
+      writer.addInteger(rng.nextInt(6));
+    }
+    return writer.finish();
+  }
+
+  private static @Nullable String randomWkt(Rng rng) {
+    int x = rng.nextInt(40) - 20;
+    int y = rng.nextInt(40) - 20;
+    int size = rng.nextInt(4) == 0 ? 20 : 1;
+    return switch (rng.nextInt(8)) {
+      case 0 -> null;
+      case 1 -> "POINT EMPTY";
+      case 2, 3 -> "POINT (%d %d)".formatted(x, y);
+      case 4 -> "LINESTRING (%d %d, %d %d)".formatted(x, y, x + size, y + 1);
+      default ->
+          "POLYGON ((%1$d %2$d, %3$d %2$d, %3$d %4$d, %1$d %4$d, %1$d %2$d))"
+              .formatted(x, y, x + size, y + size);
+    };
+  }
+
+  @Test
+  void findsElementsOfArrays() {
+    Rng rng = new Rng(11);
+    TestTable table = new TestTable().key("id", DataType.INT64).array("a", DataType.INT32);
+    for (int i = 0; i < ROWS; i++) {
+      table.row(i, array(rng));
+    }
+    IndexedSource source = indexed(table);
+    for (String filter :
+        new String[] {
+          "array_contains(a, 3)",
+          "array_contains_any(a, [0, 5, 9])",
+          "array_contains_all(a, [1, 2])",
+          "not array_contains_all(a, [1, 2])",
+          "not array_contains(a, 7)"
+        }) {
+      assertThat(assertMatchesScan(table, source, filter)).as(filter).isTrue();
+    }
+  }
+
+  @Test
+  void findsGeometriesThroughGridIndex() {
+    Rng rng = new Rng(12);
+    TestTable table = new TestTable().key("id", DataType.INT64).nullable("g", DataType.GEOMETRY);
+    for (int i = 0; i < ROWS; i++) {
+      table.row(i, randomWkt(rng));
+    }
+    IndexedSource source = indexed(table);
+    String[] functions = {
+      "st_equals", "st_within", "st_contains", "st_intersects", "st_touches", "st_overlaps"
+    };
+    for (int i = 0; i < 60; i++) {
+      String wkt = randomWkt(rng);
+      if (wkt != null && !wkt.contains("EMPTY")) {
+        assertMatchesScan(table, source, functions[i % functions.length] + "(g, '" + wkt + "')");
+      }
+      String near = "POINT (%d %d)".formatted(rng.nextInt(40) - 20, rng.nextInt(40) - 20);
+      double metres = rng.nextInt(1_000_000);
+      assertMatchesScan(
+          table, source, String.format(Locale.ROOT, "st_dwithin(g, '%s', %.1f)", near, metres));
+    }
+  }
+}

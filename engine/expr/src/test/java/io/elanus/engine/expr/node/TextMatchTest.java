@@ -1,0 +1,71 @@
+package io.elanus.engine.expr.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.schema.DataType;
+import io.elanus.engine.expr.TestTable;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FilterFormatter;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+final class TextMatchTest {
+  private static TestTable table() {
+    return new TestTable()
+        .key("id", DataType.INT64)
+        .textMatchField("m")
+        .row(1, "The quick brown fox")
+        .row(2, "brown and quick")
+        .row(3, "a fox, quick as ever")
+        .row(4, null)
+        .row(5, "");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = ';',
+      value = {
+        "text_match(m, 'QUICK');                                 [1, 2, 3]",
+        "text_match(m, 'brown ever');                            [1, 2, 3]",
+        "text_match(m, 'brown fox', minimum_should_match=2);     [1]",
+        "text_match(m, '');                                      []",
+        "not text_match(m, 'fox');                               [2, 5]",
+        "text_match(m, 'fox') and id > 1;                        [3]",
+        "id in [1, 2] and text_match(m, 'fox');                  [1]",
+        "phrase_match(m, 'quick brown');                         [1]",
+        "phrase_match(m, 'brown quick');                         []",
+        "phrase_match(m, 'brown quick', 1);                      [2]",
+        "phrase_match(m, 'quick brown', 3);                      [1, 2]",
+        "phrase_match(m, 'fox') or m is null;                    [1, 3, 4]",
+        "text_match_fuzzy(m, 'evre', max_edit_distance=1);       [3]",
+        "text_match_fuzzy(m, 'Brwn tha', max_edit_distance=1);   [1, 2]",
+        "text_match_fuzzy(m, 'foxes', max_edit_distance=1);      []",
+        "not text_match_fuzzy(m, 'foxes', max_edit_distance=2);  [2, 5]",
+        "TEXT_MATCH_FUZZY(m, 'quikc', max_edit_distance=0);      []",
+        "text_match_fuzzy(m, 'QUICK', max_edit_distance=0);      [1, 2, 3]"
+      })
+  void findsTerms(String filter, String expected) {
+    Expr expr = table().parse(filter);
+
+    assertThat(table().select(expr)).hasToString(expected);
+    assertThat(table().parse(FilterFormatter.of(expr))).isEqualTo(expr);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "kitten, sitting, 3",
+    "ab, ba, 1",
+    "ca, abc, 3",
+    "abcd, acbde, 2",
+    "'', ab, 2",
+    "a\uD83D\uDE00b, ab, 1"
+  })
+  void computesEditDistance(String source, String target, int edits) {
+    int[] a = source.codePoints().toArray();
+    int[] b = target.codePoints().toArray();
+
+    assertThat(FuzzyMatchNode.editDistance(a, b))
+        .isEqualTo(FuzzyMatchNode.editDistance(b, a))
+        .isEqualTo(edits);
+  }
+}

@@ -1,0 +1,115 @@
+package io.elanus.engine.text.analyzer;
+
+import io.elanus.base.error.DbException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
+
+/// A JSON object of parameters, in its order. Values are [AnalyzerParams], lists, texts, [Long],
+/// [Double], [Boolean] or null.
+///
+/// Immutable.
+record AnalyzerParams(Map<String, @Nullable Object> values) {
+  private static final JsonFactory JSON = new JsonFactory();
+
+  /// Reads a text that holds one JSON object; error 1100 when it doesn't.
+  static AnalyzerParams parse(String text) {
+    Object value;
+    try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text)) {
+      value = value(parser, parser.nextToken());
+      if (parser.nextToken() != null) {
+        throw DbException.invalid("analyzer params are more than one JSON value");
+      }
+    } catch (JacksonException e) {
+      throw DbException.invalid("analyzer params are not JSON: " + e.getOriginalMessage())
+          .causedBy(e);
+    }
+    if (value instanceof AnalyzerParams params) {
+      return params;
+    }
+    throw DbException.invalid("params should be a json map");
+  }
+
+  private static @Nullable Object value(JsonParser parser, @Nullable JsonToken token) {
+    return switch (token) {
+      case START_OBJECT -> {
+        Map<String, @Nullable Object> values = new LinkedHashMap<>();
+        while (parser.nextToken() != JsonToken.END_OBJECT) {
+          String name = parser.currentName();
+          values.put(name, value(parser, parser.nextToken()));
+        }
+        yield new AnalyzerParams(Collections.unmodifiableMap(values));
+      }
+      case START_ARRAY -> {
+        List<@Nullable Object> values = new ArrayList<>();
+        for (JsonToken t = parser.nextToken(); t != JsonToken.END_ARRAY; t = parser.nextToken()) {
+          values.add(value(parser, t));
+        }
+        yield Collections.unmodifiableList(values);
+      }
+      case VALUE_STRING -> parser.getString();
+      case VALUE_NUMBER_INT -> parser.getBigIntegerValue().longValue();
+      case VALUE_NUMBER_FLOAT -> parser.getDoubleValue();
+      case VALUE_TRUE -> true;
+      case VALUE_FALSE -> false;
+      case null, default -> null;
+    };
+  }
+
+  boolean has(String key) {
+    return values.containsKey(key);
+  }
+
+  @Nullable Object get(String key) {
+    return values.get(key);
+  }
+
+  /// A text, or error 1100 with `message` when there is none.
+  String string(String key, String message) {
+    if (values.get(key) instanceof String text) {
+      return text;
+    }
+    throw DbException.invalid(message);
+  }
+
+  /// A list of texts; `label` names it in errors.
+  List<String> strings(String key, String label) {
+    if (!(values.get(key) instanceof List<?> list)) {
+      throw DbException.invalid(label + " should be array");
+    }
+    List<String> strings = new ArrayList<>();
+    for (Object item : list) {
+      if (!(item instanceof String text)) {
+        throw DbException.invalid(label + " list item should be string");
+      }
+      strings.add(text);
+    }
+    return strings;
+  }
+
+  /// An object, or error 1100 with `message`.
+  AnalyzerParams object(String key, String message) {
+    if (values.get(key) instanceof AnalyzerParams params) {
+      return params;
+    }
+    throw DbException.invalid(message);
+  }
+
+  static AnalyzerParams empty() {
+    return new AnalyzerParams(Map.of());
+  }
+
+  @Override
+  public String toString() {
+    return Objects.toString(values);
+  }
+}

@@ -1,0 +1,49 @@
+package io.elanus.engine.text.token;
+
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+
+/// Terms are the longest runs of characters that belong to terms.
+///
+/// Immutable.
+public final class CharTokenizer implements Tokenizer {
+  /// Letters and digits of any script.
+  public static final Tokenizer STANDARD = new CharTokenizer(CharTokenizer::isLetterOrDigit);
+
+  /// All but blanks, tabs, line ends and form feeds.
+  public static final Tokenizer WHITESPACE =
+      new CharTokenizer(c -> !CharClasses.isAsciiWhitespace(c));
+
+  private final IntPredicate isTokenChar;
+
+  public CharTokenizer(IntPredicate isTokenChar) {
+    this.isTokenChar = isTokenChar;
+  }
+
+  private static boolean isLetterOrDigit(int c) {
+    if (c < 128) {
+      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
+    }
+    return Character.isAlphabetic(c) || CharClasses.isNumeric(c);
+  }
+
+  @Override
+  public void tokenize(String text, Consumer<Token> out) {
+    int position = 0;
+    int start = -1;
+    int offset = 0;
+    while (offset < text.length()) {
+      int c = text.codePointAt(offset);
+      if (isTokenChar.test(c)) {
+        start = start < 0 ? offset : start;
+      } else if (start >= 0) {
+        out.accept(new Token(text.substring(start, offset), start, offset, position++, 1));
+        start = -1;
+      }
+      offset += Character.charCount(c);
+    }
+    if (start >= 0) {
+      out.accept(new Token(text.substring(start), start, offset, position, 1));
+    }
+  }
+}

@@ -1,0 +1,48 @@
+package io.elanus.engine.text.filter;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.engine.text.token.Token;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class SynonymFilterTest {
+  private static List<String> apply(String term, boolean expand, String... rules) {
+    List<Token> tokens = new ArrayList<>();
+    new SynonymFilter(List.of(rules), expand).wrap(tokens::add).accept(new Token(term, 3, 9, 7, 1));
+    assertThat(tokens).allSatisfy(t -> assertThat(t).isEqualTo(new Token(t.term(), 3, 9, 7, 1)));
+    return tokens.stream().map(Token::term).toList();
+  }
+
+  @Test
+  void expandsEquivalentTerms() {
+    assertThat(apply("b", true, "a, b , c")).containsExactly("a", "b", "c");
+    assertThat(apply("b", false, "a, b , c")).containsExactly("a");
+    assertThat(apply("a", true, "a,b", "a,c")).containsExactly("a", "b", "c");
+    assertThat(apply("x", true, "a, b", "")).containsExactly("x");
+  }
+
+  @Test
+  void explicitMappingsAreOneWay() {
+    assertThat(apply("a", true, "a, b => c, d")).containsExactly("a", "c", "d");
+    assertThat(apply("a", false, "a, b => c, d")).containsExactly("c", "d");
+    assertThat(apply("c", false, "a, b => c, d")).containsExactly("c");
+    assertThat(apply("a", false, "a =>")).containsExactly("a");
+  }
+
+  @Test
+  void unescapesSpecialCharacters() {
+    assertThat(apply("x", false, "new\\ york\\,\\\\\\=>, x")).containsExactly("new york,\\=>");
+  }
+
+  @Test
+  void rejectsAmbiguousRules() {
+    assertThatThrownBy(() -> apply("a", true, "new york, a"))
+        .hasMessageContaining("blank in a term");
+    assertThatThrownBy(() -> apply("a", true, "a => b => c")).hasMessageContaining("more than one");
+    assertThatThrownBy(() -> apply("a", true, "a\\b")).hasMessageContaining("before nothing");
+    assertThatThrownBy(() -> apply("a", true, "a\\")).hasMessageContaining("before nothing");
+  }
+}

@@ -1,0 +1,108 @@
+package io.elanus.role.query.delegator;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.Execution;
+import io.elanus.engine.segment.Segment;
+import io.elanus.role.query.search.OutputMaterializer;
+import io.elanus.role.query.search.SegmentTarget;
+import io.elanus.wire.service.OutputLimit;
+import io.elanus.wire.service.QueryNodeService.FetchRows;
+import io.elanus.wire.service.QueryNodeService.FetchedRows;
+import io.elanus.wire.service.QueryNodeService.RowRef;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+
+/// Reads output fields of winners: those of this process in place, those of other nodes by one call
+/// a node (late materialisation).
+///
+/// Confined to the read that made it.
+final class OutputFetcher {
+  /// What another node answered about: `refs[i]` locates its row `i`.
+  record Remote(NodeId node, RowRef[] refs) {}
+
+  private final ShardRead read;
+  private final List<FieldSchema> fields;
+  private final List<SegmentTarget> local;
+  private final List<Remote> remote;
+  private final OutputLimit limit;
+
+  OutputFetcher(
+      ShardRead read,
+      List<FieldId> ids,
+      List<SegmentTarget> local,
+      List<Remote> remote,
+      OutputLimit limit) {
+    this.read = read;
+    this.limit = limit;
+    this.fields = OutputMaterializer.fields(read.view().schema().schema(), ids);
+    this.local = local;
+    this.remote = remote;
+  }
+
+  /// Returns the fields of rows; sources count the local targets first, then the nodes.
+  CompletableFuture<ColumnBatch> fetch(int[] sources, int[] rows) {
+    limit.check(rows.length * OutputMaterializer.rowBytes(fields));
+    if (fields.isEmpty()) {
+      return CompletableFuture.completedFuture(new ColumnBatch(rows.length, Map.of()));
+    }
+    Execution execution = read.execution();
+    List<OutputMaterializer.RowSource> rowSources = new ArrayList<>(local.size() + remote.size());
+    for (SegmentTarget target : local) {
+      rowSources.add(OutputMaterializer.RowSource.of(target.segment()));
+    }
+    if (remote.isEmpty()) {
+      return execution
+          .run(0, () -> new OutputMaterializer(fields, sources, rows, rowSources, limit))
+          .thenCompose(outputs -> outputs.fetchIn(execution));
+    }
+    int[] remappedRows = rows.clone();
+    List<CompletableFuture<FetchedRows>> calls = new ArrayList<>();
+    for (int i = 0; i < remote.size(); i++) {
+      CompletableFuture<FetchedRows> call =
+          fetchRemote(remote.get(i), local.size() + i, sources, remappedRows);
+      calls.add(call);
+      rowSources.add(field -> readerOf(call.join().fields(), field));
+    }
+    return CompletableFuture.allOf(calls.toArray(new CompletableFuture<?>[0]))
+        .thenCompose(_ ->
+            execution.submit(
+                0, () -> new OutputMaterializer(fields, sources, remappedRows, rowSources, limit)))
+        .thenCompose(outputs -> outputs.fetchIn(execution));
+  }
+
+  private CompletableFuture<FetchedRows> fetchRemote(
+      Remote origin, int source, int[] sources, int[] rows) {
+    List<RowRef> refs = new ArrayList<>();
+    for (int i = 0; i < rows.length; i++) {
+      if (sources[i] == source) {
+        refs.add(origin.refs[rows[i]]);
+        rows[i] = refs.size() - 1;
+      }
+    }
+    if (refs.isEmpty()) {
+      return CompletableFuture.completedFuture(new FetchedRows(ColumnBatch.EMPTY));
+    }
+    return read.shard()
+        .deps()
+        .nodes()
+        .node(origin.node)
+        .fetch(read.context(), new FetchRows(refs.toArray(new RowRef[0]), fields, limit));
+  }
+
+  private static Segment.FieldReader readerOf(ColumnBatch batch, FieldSchema field) {
+    Column column = batch.column(field.id());
+    if (column == null) {
+      throw DbException.described(
+          ErrorCode.SERVICE_INTERNAL, "a node did not answer field " + field.name());
+    }
+    return Segment.FieldReader.of(column);
+  }
+}

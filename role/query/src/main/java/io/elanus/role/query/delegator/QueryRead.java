@@ -1,0 +1,99 @@
+package io.elanus.role.query.delegator;
+
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.role.query.reduce.RowMerge;
+import io.elanus.role.query.search.OutputMaterializer;
+import io.elanus.role.query.search.SegmentScan;
+import io.elanus.role.query.search.SegmentTarget;
+import io.elanus.role.query.search.SegmentWork;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QueryNodeService.SegmentRows;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Rows of a shard by filter, in key order.
+///
+/// Thread-safe: as [ShardRead].
+final class QueryRead extends ShardRead {
+  private record Call(NodeId node, CompletableFuture<SegmentRows> result) {}
+
+  private final ReadRequest.Query query;
+  private final List<Call> calls = new ArrayList<>();
+  private List<SegmentTarget> targets = List.of();
+  private @Nullable SegmentScan work;
+  private long limit;
+
+  QueryRead(
+      ShardDelegator shard, CallContext context, ReadRequest.Query query, HybridTs caughtUpAt) {
+    super(shard, context, query, caughtUpAt);
+    this.query = query;
+  }
+
+  private SegmentScan work() {
+    return java.util.Objects.requireNonNull(work);
+  }
+
+  @Override
+  SegmentWork prepare(List<SegmentTarget> local, @Nullable SegmentFilter filter) {
+    long rowBytes =
+        OutputMaterializer.rowBytes(
+            OutputMaterializer.fields(view().schema().schema(), query.outputs()));
+    // One row more than can be answered: whether there are others makes no difference.
+    long maxRows = query.outputLimit().bytes() / rowBytes + 1;
+    limit = query.limit() < 0 ? maxRows : Math.min(query.limit(), maxRows);
+    targets = local;
+    work = new SegmentScan(filter, local, limit, false, context().span());
+    return work;
+  }
+
+  @Override
+  CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
+    CompletableFuture<SegmentRows> call =
+        node.query(context(), remoteRequest(segments, limit, false));
+    calls.add(new Call(id, call));
+    return call;
+  }
+
+  @Override
+  CompletableFuture<ReadReply> merge() {
+    List<RowMerge.Sorted> sources = new ArrayList<>(calls.size());
+    long remoteRows = 0;
+    List<OutputFetcher.Remote> remote = new ArrayList<>(calls.size());
+    for (Call call : calls) {
+      SegmentRows rows = call.result.join();
+      int[] indexes = new int[rows.rows().length];
+      for (int i = 0; i < indexes.length; i++) {
+        indexes[i] = i;
+      }
+      remoteRows += indexes.length;
+      sources.add(new RowMerge.Sorted(rows.keys(), rows.rowTs(), indexes));
+      remote.add(new OutputFetcher.Remote(call.node, rows.rows()));
+    }
+    OutputFetcher outputs =
+        new OutputFetcher(this, query.outputs(), targets, remote, query.outputLimit());
+    return execution()
+        .run(
+            work().mergeBytes(remoteRows),
+            () -> work().merge(sources, view().schema().hasStringKeys()))
+        .thenCompose(merged ->
+            outputs
+                .fetch(merged.sources(), merged.rows())
+                .thenApply(fields -> new ReadReply.Rows(merged.keys(), fields, cost())));
+  }
+
+  @Override
+  void dropIntermediates() {
+    if (work != null) {
+      work.clear();
+    }
+    calls.clear();
+  }
+}

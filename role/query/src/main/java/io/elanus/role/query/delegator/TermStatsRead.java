@@ -1,0 +1,68 @@
+package io.elanus.role.query.delegator;
+
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.role.query.search.SegmentTarget;
+import io.elanus.role.query.search.SegmentWork;
+import io.elanus.role.query.search.TermStatsScan;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryNodeService;
+import io.elanus.wire.service.QueryNodeService.SegmentTerms;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// What BM25 has to know of the rows of a shard.
+///
+/// Thread-safe: as [ShardRead].
+final class TermStatsRead extends ShardRead {
+  private final ReadRequest.CountTerms request;
+  private final List<CompletableFuture<SegmentTerms>> calls = new ArrayList<>();
+  private @Nullable TermStatsScan work;
+
+  TermStatsRead(
+      ShardDelegator shard,
+      CallContext context,
+      ReadRequest.CountTerms request,
+      HybridTs caughtUpAt) {
+    super(shard, context, request, caughtUpAt);
+    this.request = request;
+  }
+
+  private TermStatsScan work() {
+    return java.util.Objects.requireNonNull(work);
+  }
+
+  @Override
+  SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter) {
+    view().schema().requireField(request.field());
+    work = new TermStatsScan(request, targets);
+    return work;
+  }
+
+  @Override
+  CompletableFuture<?> callRemote(NodeId id, QueryNodeService node, List<SegmentId> segments) {
+    CompletableFuture<SegmentTerms> call =
+        node.countTerms(
+            context(), new QueryNodeService.CountSegmentTerms(segments, moment(), request));
+    calls.add(call);
+    return call;
+  }
+
+  @Override
+  CompletableFuture<ReadReply> merge() {
+    TermStatistics total = work().total();
+    for (CompletableFuture<SegmentTerms> call : calls) {
+      SegmentTerms counts = call.join();
+      total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
+    }
+    return CompletableFuture.completedFuture(
+        new ReadReply.TermCounts(total.rows(), total.length(), total.rowsWithTerm(), cost()));
+  }
+}

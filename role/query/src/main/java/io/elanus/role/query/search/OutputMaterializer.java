@@ -1,0 +1,165 @@
+package io.elanus.role.query.search;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.Execution;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.Segment.FieldReader;
+import io.elanus.wire.service.OutputLimit;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Output fields of rows that lie in several places, read once the winners are known.
+///
+/// They are measured first, so that the caller can wait for their memory and each column is
+/// allocated once. Used by one thread at a time.
+public final class OutputMaterializer {
+  private static final FieldSchema TIMESTAMP =
+      FieldSchema.of(CollectionSchema.TIMESTAMP.value(), "Timestamp", DataType.INT64);
+
+  private final List<FieldSchema> fields;
+  private final int[] sources;
+  private final int[] rows;
+  private final List<RowSource> rowSources;
+  private final long[] dataBytes;
+  private final long sizeBytes;
+
+  /// Measures the fields; row `i` is row `rows[i]` of `places.get(sources[i])`.
+  ///
+  /// @throws DbException error 1100 if they exceed `limit`
+  public OutputMaterializer(
+      List<FieldSchema> fields,
+      int[] sources,
+      int[] rows,
+      List<RowSource> rowSources,
+      OutputLimit limit) {
+    limit.check(rows.length * rowBytes(fields));
+    this.fields = fields;
+    this.sources = sources;
+    this.rows = rows;
+    this.rowSources = rowSources;
+    this.dataBytes = new long[fields.size()];
+    long total = 0;
+    for (int f = 0; f < dataBytes.length; f++) {
+      FieldSchema field = fields.get(f);
+      dataBytes[f] = measure(field);
+      total += dataBytes[f] + (field.type().isVariableWidth() ? 4L * (rows.length + 1) : 0);
+      limit.check(total);
+    }
+    this.sizeBytes = total;
+  }
+
+  private record Timestamps(Segment segment) implements FieldReader {
+    @Override
+    public void copy(int row, ColumnBuilder to) {
+      to.addInteger(segment.rowTsAt(row));
+    }
+
+    @Override
+    public int dataBytes(int row) {
+      return Long.BYTES;
+    }
+  }
+
+  /// Where rows can be read.
+  public interface RowSource {
+    FieldReader reader(FieldSchema field);
+
+    static RowSource of(Segment segment) {
+      return field ->
+          field.id().equals(CollectionSchema.TIMESTAMP)
+              ? new Timestamps(segment)
+              : segment.reader(field);
+    }
+  }
+
+  /// The schemas of fields; the row timestamp is one too. Error 1700 for an unknown field.
+  public static List<FieldSchema> fields(CollectionSchema schema, List<FieldId> ids) {
+    List<FieldSchema> fields = new ArrayList<>(ids.size());
+    for (FieldId id : ids) {
+      FieldSchema field = id.equals(CollectionSchema.TIMESTAMP) ? TIMESTAMP : schema.field(id);
+      if (field == null) {
+        throw DbException.withFields(ErrorCode.FIELD_NOT_FOUND, "field", id);
+      }
+      fields.add(field);
+    }
+    return fields;
+  }
+
+  /// What an answered row takes at least: its fields, or its key if that is more.
+  public static long rowBytes(List<FieldSchema> fields) {
+    long total = 0;
+    for (FieldSchema field : fields) {
+      if (field.type().isVariableWidth()) {
+        total += Integer.BYTES; // Where it ends.
+      } else if (!(field.type().isVector() && field.isNullable())) { // Such a null takes none.
+        total += field.type().widthBytes(field.dim());
+      }
+    }
+    return Math.max(total, Long.BYTES);
+  }
+
+  private long measure(FieldSchema field) {
+    if (!field.type().isVariableWidth() && !(field.type().isVector() && field.isNullable())) {
+      return (long) rows.length * field.type().widthBytes(field.dim());
+    }
+    Cancellation cancellation = WorkScope.cancellation();
+    @Nullable FieldReader[] readers = new FieldReader[rowSources.size()];
+    long bytes = 0;
+    for (int i = 0; i < rows.length; i++) {
+      cancellation.check();
+      bytes += reader(field, sources[i], readers).dataBytes(rows[i]);
+    }
+    return bytes;
+  }
+
+  private FieldReader reader(FieldSchema field, int source, @Nullable FieldReader[] opened) {
+    FieldReader reader = opened[source];
+    if (reader == null) {
+      reader = rowSources.get(source).reader(field);
+      opened[source] = reader;
+    }
+    return reader;
+  }
+
+  /// Returns the memory that [#fetch] allocates.
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /// Copies the fields to the heap, one column each.
+  public ColumnBatch fetch() {
+    Cancellation cancellation = WorkScope.cancellation();
+    Map<FieldId, Column> columns = new TreeMap<>();
+    for (int f = 0; f < dataBytes.length; f++) {
+      FieldSchema field = fields.get(f);
+      @Nullable FieldReader[] readers = new FieldReader[rowSources.size()];
+      ColumnBuilder builder =
+          new ColumnBuilder(field.type(), field.dim(), rows.length, dataBytes[f]);
+      for (int i = 0; i < rows.length; i++) {
+        cancellation.check();
+        reader(field, sources[i], readers).copy(rows[i], builder);
+      }
+      columns.put(field.id(), builder.build());
+    }
+    return new ColumnBatch(rows.length, columns);
+  }
+
+  /// Runs [#fetch] as a step of `execution` once the memory is free.
+  public CompletableFuture<ColumnBatch> fetchIn(Execution execution) {
+    return execution.run(sizeBytes, this::fetch);
+  }
+}

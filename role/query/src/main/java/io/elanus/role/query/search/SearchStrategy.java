@@ -1,0 +1,184 @@
+package io.elanus.role.query.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.error.DbException;
+import io.elanus.engine.expr.eval.GroupKey;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.segment.DistinctSearch;
+import io.elanus.engine.segment.GroupSearch;
+import io.elanus.engine.segment.ScoreBooster;
+import io.elanus.engine.segment.SearchSpec;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.Selection;
+import io.elanus.role.query.reduce.MergedHits;
+import io.elanus.wire.service.OutputLimit;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Which rows of a segment are the hits of a search, the nearest or the nearest of groups, and how
+/// their scores are changed.
+///
+/// Immutable.
+public final class SearchStrategy {
+  /// What a hit takes in memory until it is answered.
+  private static final int HIT_BYTES = 32;
+
+  private final @Nullable GroupSearch groups;
+  private final @Nullable ScoreBooster boosting;
+  private final OutputLimit limit;
+
+  private SearchStrategy(
+      @Nullable GroupSearch groups, @Nullable ScoreBooster boosting, OutputLimit limit) {
+    this.groups = groups;
+    this.boosting = boosting;
+    this.limit = limit;
+  }
+
+  /// `filters` compiles the filters of boosts; null for one that every row passes.
+  public static SearchStrategy of(
+      ReadRequest.Search search, Function<String, @Nullable SegmentFilter> filters) {
+    return new SearchStrategy(
+        groups(search.grouping()), boosting(search.boosting(), filters), search.outputLimit());
+  }
+
+  /// What an index is asked for by this search.
+  public static SearchSpec spec(ReadRequest.Search search) {
+    ReadRequest.Search.Target target = search.target();
+    SearchSpec spec =
+        new SearchSpec(
+            target.field(), target.metric(), target.queries(), target.k(), target.params());
+    if (target.params().containsKey(ReadRequest.Search.Target.EXHAUSTIVE)) {
+      spec = spec.exhaustive();
+    }
+    return search.grouping() == null ? spec : spec.forGrouping();
+  }
+
+  private static @Nullable ScoreBooster boosting(
+      ReadRequest.@Nullable Boosting requested, Function<String, @Nullable SegmentFilter> filters) {
+    if (requested == null) {
+      return null;
+    }
+    List<ScoreBooster.Boost> boosts = new ArrayList<>();
+    for (ReadRequest.Boost boost : requested.boosts()) {
+      ReadRequest.RandomScore random = boost.random();
+      boosts.add(
+          new ScoreBooster.Boost(
+              filters.apply(boost.filter()),
+              boost.weight(),
+              random == null ? null : new ScoreBooster.RandomScore(random.seed(), random.field())));
+    }
+    return new ScoreBooster(boosts, requested.sumScores(), requested.sumFunctions());
+  }
+
+  private static @Nullable GroupSearch groups(ReadRequest.@Nullable Grouping grouping) {
+    if (grouping == null) {
+      return null;
+    }
+    GroupKey key =
+        new GroupKey(
+            grouping.field(),
+            grouping.path(),
+            grouping.jsonType(),
+            grouping.strict(),
+            grouping.others());
+    ReadRequest.Groups requested = grouping.wanted();
+    return requested == null
+        ? GroupSearch.topGroups(key)
+        : GroupSearch.topHitsPerGroup(key, grouping.size(), groupsPerQuery(key, requested));
+  }
+
+  private static List<Set<Object>> groupsPerQuery(GroupKey key, ReadRequest.Groups requested) {
+    Column values = requested.values().column(key.field().id());
+    List<Set<Object>> groupsPerQuery = new ArrayList<>(requested.counts().length);
+    int offset = 0;
+    for (int count : requested.counts()) {
+      Set<Object> set = new HashSet<>();
+      for (int i = 0; i < count; i++) {
+        set.add(GroupKey.valueAt(Objects.requireNonNull(values), offset++));
+      }
+      groupsPerQuery.add(set);
+    }
+    return groupsPerQuery;
+  }
+
+  /// Most hits that a group may have; 0 without groups.
+  public int groupSize() {
+    return groups == null ? 0 : groups.size();
+  }
+
+  /// Error 1100 when all hits that the queries may have in `targets` exceed the limit of outputs.
+  void checkResultSize(SearchSpec spec, List<SegmentTarget> targets) {
+    long depth = (long) spec.k() * Math.max(1, groupSize());
+    if (spec.nq() * depth * HIT_BYTES <= limit.bytes()) {
+      return; // Without a look at the segments, which may have to read the field for it.
+    }
+    long available = 0;
+    for (SegmentTarget target : targets) {
+      Segment segment = target.segment();
+      available += segment.hitMapping(spec).areElements() ? depth : segment.rows();
+    }
+    long hits = spec.nq() * Math.min(depth, available);
+    if (hits * HIT_BYTES > limit.bytes()) {
+      throw DbException.invalid(
+          "number of result entries is too large: "
+              + spec.nq()
+              + " vectors with up to "
+              + hits / spec.nq()
+              + " hits each, at most "
+              + limit.bytes() / HIT_BYTES
+              + " hits fit the maxOutputSize Limit "
+              + limit.bytes());
+    }
+  }
+
+  void search(
+      Segment segment,
+      SearchSpec spec,
+      Selection selection,
+      int fromQuery,
+      int toQuery,
+      TopK[] topKs) {
+    if (groups == null) {
+      DistinctSearch.search(segment, spec, selection, fromQuery, toQuery, topKs);
+    } else {
+      groups.search(segment, spec, selection, fromQuery, toQuery, topKs);
+    }
+    if (boosting != null) {
+      for (int q = fromQuery; q < toQuery; q++) {
+        boosting.apply(segment, spec.metric(), topKs[q]);
+      }
+    }
+  }
+
+  Object[] groupsOf(Segment segment, int[] rows) {
+    return Objects.requireNonNull(groups).groupsOf(segment, rows);
+  }
+
+  /// The groups of merged hits of `targets` as one column for other processes; nothing without
+  /// groups.
+  public ColumnBatch groupsOf(MergedHits hits, List<SegmentTarget> targets) {
+    if (groups == null) {
+      return ColumnBatch.EMPTY;
+    }
+    GroupKey key = groups.key();
+    List<OutputMaterializer.RowSource> rowSources = new ArrayList<>(targets.size());
+    for (SegmentTarget target : targets) {
+      rowSources.add(OutputMaterializer.RowSource.of(target.segment()));
+    }
+    ColumnBatch fetched =
+        new OutputMaterializer(
+                key.fields(), hits.sources(), hits.rows(), rowSources, OutputLimit.LARGEST)
+            .fetch();
+    Column values = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));
+    return new ColumnBatch(hits.size(), Map.of(key.field().id(), values));
+  }
+}

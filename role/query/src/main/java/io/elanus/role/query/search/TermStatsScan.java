@@ -1,0 +1,60 @@
+package io.elanus.role.query.search;
+
+import io.elanus.base.id.FieldId;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.engine.segment.Segment;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+
+/// Counts the rows of some segments of this process for BM25. A unit is a segment.
+///
+/// Thread-safe: units may run at once; the result is read after all have ended.
+public final class TermStatsScan implements SegmentWork {
+  private static final long MIN_PARALLEL_ROWS = 20_000;
+
+  private final FieldId field;
+  private final int[] terms;
+  private final List<SegmentTarget> targets;
+  private final TermStatistics[] counts;
+
+  public TermStatsScan(ReadRequest.CountTerms request, List<SegmentTarget> targets) {
+    this.field = request.field();
+    this.terms = request.terms();
+    this.targets = targets;
+    this.counts = new TermStatistics[targets.size()];
+  }
+
+  @Override
+  public int unitCount() {
+    return targets.size();
+  }
+
+  @Override
+  public int maxExtraThreads() {
+    long rowsToScan = 0;
+    for (SegmentTarget target : targets) {
+      rowsToScan += SegmentSearch.isIndexed(target.segment(), field) ? 0 : target.segment().rows();
+    }
+    return rowsToScan < MIN_PARALLEL_ROWS ? 0 : Math.max(0, targets.size() - 1);
+  }
+
+  @Override
+  public void runUnit(int unit) {
+    Segment segment = targets.get(unit).segment();
+    WorkScope.reserve(12L * terms.length);
+    TermStatistics count = new TermStatistics(terms);
+    segment.collectTermStatistics(
+        field, segment.select(targets.get(unit).readPoint(), null), count);
+    counts[unit] = count;
+  }
+
+  /// What all segments have together.
+  public TermStatistics total() {
+    TermStatistics total = new TermStatistics(terms);
+    for (TermStatistics count : counts) {
+      total.add(count.rows(), count.length(), count.rowsWithTerm());
+    }
+    return total;
+  }
+}

@@ -1,0 +1,104 @@
+package io.elanus.role.query.load;
+
+import static io.elanus.role.query.load.QueryNodeFixture.CALL;
+import static io.elanus.role.query.load.QueryNodeFixture.DOWN;
+import static io.elanus.role.query.load.QueryNodeFixture.DOWN_INDEX;
+import static io.elanus.role.query.load.QueryNodeFixture.REBUILT;
+import static io.elanus.role.query.load.QueryNodeFixture.SEGMENT;
+import static io.elanus.role.query.load.QueryNodeFixture.UP;
+import static io.elanus.role.query.load.QueryNodeFixture.UP_INDEX;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+
+/// A segment with two indexed vector fields, one of whose indexes can't be read.
+class CorruptIndexLoadTest {
+  private final QueryNodeFixture fixture = new QueryNodeFixture(0);
+
+  private void assertLoadFailsWithIndexPath(SegmentMeta segment, String corruption) {
+    assertThatThrownBy(() -> fixture.load(segment, UP_INDEX, DOWN_INDEX))
+        .as(corruption)
+        .isInstanceOfSatisfying(
+            DbException.class,
+            e -> {
+              assertThat(e.code()).isEqualTo(ErrorCode.SEGMENT_LOAD_FAILED);
+              assertThat(e.isRetriable()).isFalse();
+            })
+        .hasMessageContaining(DOWN_INDEX.path())
+        .hasMessageNotContaining(UP_INDEX.path());
+  }
+
+  /// What can happen to an object, by name.
+  private Map<String, Runnable> corruptions() {
+    byte[] good = fixture.store.get(DOWN_INDEX.path());
+    Map<String, Runnable> corruptions = new TreeMap<>();
+    corruptions.put("flipped", () -> put(flipped(good, good.length / 2)));
+    corruptions.put("magic", () -> put(flipped(good, 0)));
+    corruptions.put("cut", () -> put(Arrays.copyOf(good, good.length / 2)));
+    corruptions.put("empty", () -> put(new byte[0]));
+    corruptions.put("missing", () -> fixture.store.delete(DOWN_INDEX.path()));
+    return corruptions;
+  }
+
+  private void put(byte[] bytes) {
+    fixture.store.put(DOWN_INDEX.path(), bytes);
+  }
+
+  private static byte[] flipped(byte[] good, int offset) {
+    byte[] bad = good.clone();
+    for (int i = offset; i < offset + 64; i++) {
+      bad[i] ^= (byte) 0xFF; // Longer than any padding.
+    }
+    return bad;
+  }
+
+  @Test
+  void reportsCorruptIndexAndLoadsWithoutIt() {
+    SegmentMeta segment = fixture.write();
+    corruptions()
+        .forEach((corruption, corrupt) -> {
+          corrupt.run();
+          assertLoadFailsWithIndexPath(segment, corruption);
+          assertThat(fixture.node.acquire(SEGMENT)).isNull();
+
+          fixture.load(segment, UP_INDEX);
+
+          assertThat(fixture.indexOf(UP)).isNotNull();
+          assertThat(fixture.indexOf(DOWN)).isNull();
+          fixture.assertBothFieldsSearchable();
+          fixture.threads.await(fixture.node.release(CALL, new ReleaseSegments(List.of(SEGMENT))));
+        });
+  }
+
+  @Test
+  void corruptIndexLeavesLoadedSegmentUnchanged() {
+    SegmentMeta segment = fixture.write();
+    fixture.load(segment, UP_INDEX);
+    VectorIndex up = fixture.indexOf(UP);
+    corruptions()
+        .forEach((corruption, corrupt) -> {
+          corrupt.run();
+          assertLoadFailsWithIndexPath(segment, corruption);
+
+          assertThat(fixture.indexOf(UP)).isNotNull().isSameAs(up);
+          assertThat(fixture.indexOf(DOWN)).isNull();
+        });
+    fixture.assertBothFieldsSearchable();
+
+    fixture.load(segment, UP_INDEX, REBUILT);
+
+    assertThat(fixture.indexOf(UP)).isSameAs(up);
+    assertThat(fixture.indexOf(DOWN)).isNotNull();
+    fixture.assertBothFieldsSearchable();
+  }
+}

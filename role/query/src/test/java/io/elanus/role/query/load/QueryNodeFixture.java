@@ -1,0 +1,194 @@
+package io.elanus.role.query.load;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.SegmentStats;
+import io.elanus.base.config.Settings;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.FairPool;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.VectorIndexBuilder;
+import io.elanus.engine.index.vector.VectorIndexFormat;
+import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.role.query.QueryMetrics;
+import io.elanus.role.query.search.FilterCache;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.meta.SegmentIndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.Moment;
+import io.elanus.wire.service.QueryNodeService.SearchSegments;
+import io.elanus.wire.service.QueryNodeService.SegmentHits;
+import io.elanus.wire.service.ReadRequest;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// A QueryNode with a stored segment of two indexed vector fields.
+///
+/// Confined to the caller.
+final class QueryNodeFixture {
+  static final CallContext CALL = CallContext.background("test");
+  private static final CollectionId COLLECTION = new CollectionId(7);
+  private static final VChannel VCHANNEL = new VChannel("by-dev-rootcoord-dml_0_7v0");
+  private static final PartitionId PARTITION = new PartitionId(70);
+  static final SegmentId SEGMENT = new SegmentId(3);
+  static final String PATH = "segments/7/70/3";
+  static final FieldId KEY = new FieldId(100);
+  static final FieldId UP = new FieldId(101);
+  static final FieldId DOWN = new FieldId(102);
+  static final SegmentIndexMeta UP_INDEX = indexMeta(1, UP, "indexes/7/3/1-9");
+  static final SegmentIndexMeta DOWN_INDEX = indexMeta(2, DOWN, "indexes/7/3/2-9");
+  static final SegmentIndexMeta REBUILT = indexMeta(2, DOWN, "indexes/7/3/2-10");
+  static final int ROWS = 1500;
+
+  final TestThreads threads = new TestThreads();
+  final MemoryObjectStore store = new MemoryObjectStore();
+  final SimpleMeterRegistry meters = new SimpleMeterRegistry();
+  final QueryNode node;
+
+  QueryNodeFixture(long memoryLimitBytes) {
+    QueryMetrics metrics = new QueryMetrics(meters);
+    node =
+        new QueryNode(
+            new SegmentLoader(
+                store,
+                LoadDefaults.bind(Settings.EMPTY),
+                new LoadedDataMemory(budgetWithRoomFor(memoryLimitBytes), metrics)),
+            threads,
+            new FairPool(threads, "query/read", 2, 100),
+            new FilterCache(10),
+            metrics);
+  }
+
+  private static SegmentIndexMeta indexMeta(long id, FieldId field, String path) {
+    return new SegmentIndexMeta(new IndexId(id), field, path, 1, ROWS);
+  }
+
+  private static CollectionSchema schema() {
+    FieldSchema key =
+        FieldSchema.of(KEY.value(), "pk", DataType.INT64)
+            .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+    FieldSchema up =
+        FieldSchema.of(UP.value(), "up", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
+    FieldSchema down =
+        FieldSchema.of(DOWN.value(), "down", DataType.FLOAT_VECTOR)
+            .withTypeParams(Map.of("dim", "2"));
+    return new CollectionSchema("c", "", false, 1, List.of(key, up, down));
+  }
+
+  /// Rows 0 until ROWS: `up` is (key, 0), `down` is (ROWS - key, 0).
+  SegmentMeta write() {
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
+    ColumnBuilder up = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
+    ColumnBuilder down = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
+    for (int i = 0; i < ROWS; i++) {
+      keys.addInteger(i);
+      up.addFloatVector(new float[] {i, 0}, 0);
+      down.addFloatVector(new float[] {ROWS - i, 0}, 0);
+    }
+    Map<FieldId, Column> columns = new TreeMap<>();
+    columns.put(KEY, keys.build());
+    columns.put(UP, up.build());
+    columns.put(DOWN, down.build());
+    SegmentWriter writer = new SegmentWriter(store, PATH, schema());
+    writer.add(new ColumnBatch(ROWS, columns), new HybridTs(5));
+    SegmentStats written = writer.finish();
+    build(columns, UP_INDEX);
+    build(columns, DOWN_INDEX);
+    build(columns, REBUILT);
+    return SegmentMeta.written(
+        SEGMENT, new SegmentMeta.Place(COLLECTION, PARTITION, VCHANNEL), PATH, written);
+  }
+
+  private void build(Map<FieldId, Column> columns, SegmentIndexMeta meta) {
+    Column vectors = Objects.requireNonNull(columns.get(meta.fieldId()));
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            BuildParams.hnsw(8, 60), MetricType.L2, vectors, BuildContext.singleThreaded(1));
+    store.put(meta.path(), out -> VectorIndexFormat.write(index, out));
+  }
+
+  void load(SegmentMeta segment, SegmentIndexMeta... indexes) {
+    threads.await(
+        node.load(CALL, new LoadSegment(segment.withIndexes(List.of(indexes)), List.of())));
+  }
+
+  @Nullable VectorIndex indexOf(FieldId field) {
+    LoadedSegment held = Objects.requireNonNull(node.acquire(SEGMENT));
+    SealedSegment segment = held.segment();
+    try {
+      return segment.index(field);
+    } finally {
+      segment.release();
+    }
+  }
+
+  long nearest(FieldId field, float x) {
+    ColumnBuilder query = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    query.addFloatVector(new float[] {x, 0}, 0);
+    SegmentHits hits =
+        threads.await(
+            node.search(
+                CALL,
+                new SearchSegments(
+                    List.of(SEGMENT),
+                    new Moment(new HybridTs(9), HybridTs.ZERO, schema(), 0),
+                    new ReadRequest.Search(
+                        new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), false),
+                        new ReadRequest.Guarantee(HybridTs.ZERO, null),
+                        "",
+                        new ReadRequest.Search.Target(
+                            field, MetricType.L2, query.build(), 1, Map.of("ef", "64")),
+                        List.of()))));
+    assertThat(hits.counts()).containsExactly(1);
+    return (Long) hits.keys().keyAt(0);
+  }
+
+  void assertBothFieldsSearchable() {
+    for (int key = 0; key < ROWS; key += 97) {
+      assertThat(nearest(UP, key)).isEqualTo(key);
+      assertThat(nearest(DOWN, ROWS - key)).isEqualTo(key);
+    }
+  }
+
+  private static MemoryBudget budgetWithRoomFor(long bytes) {
+    MemoryBudget budget = MemoryBudget.unlimited();
+    MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
+    if (bytes < pool.limitBytes()) {
+      Reservation others = pool.open("other data");
+      others.grow(pool.limitBytes());
+      // Small reservations have headroom of their own.
+      for (long step = pool.limitBytes(); step > 0; ) {
+        step = pool.open("small data").tryGrow(step) ? step : step / 2;
+      }
+      others.shrink(bytes);
+    }
+    return budget;
+  }
+}
