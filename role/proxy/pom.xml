@@ -14,17 +14,12 @@
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire-proto</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-expr</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-index</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-model</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-api</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-stub</artifactId></dependency>
-    <dependency><groupId>io.grpc</groupId><artifactId>grpc-protobuf</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId></dependency>
-    <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>

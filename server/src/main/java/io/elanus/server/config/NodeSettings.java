@@ -4,6 +4,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
 import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.frontend.accesslog.AccessLogConfig;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.context.PrivilegeGroupConfig;
@@ -12,7 +13,6 @@ import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.data.DataConfig;
 import io.elanus.role.proxy.access.AccessConfig;
-import io.elanus.role.proxy.accesslog.AccessLogConfig;
 import io.elanus.role.proxy.model.ModelConfig;
 import io.elanus.role.proxy.quota.QuotaConfig;
 import io.elanus.role.proxy.task.ProxyConfig;
@@ -73,7 +73,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(MemoryConfig.class);
     records.add(PortConfig.class);
     records.add(TlsConfig.class);
-    records.add(AccessLogConfig.Files.class);
+    records.add(AccessLogConfig.Output.class);
     records.add(AccessLogConfig.Formats.class);
     records.add(ClusterConfig.class);
     records.add(BrowserConfig.class);
@@ -113,7 +113,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
             ConfigBinder.bind(PortConfig.class, settings),
             ConfigBinder.bind(TlsConfig.class, settings),
             new AccessLogConfig(
-                ConfigBinder.bind(AccessLogConfig.Files.class, settings),
+                ConfigBinder.bind(AccessLogConfig.Output.class, settings),
                 ConfigBinder.bind(AccessLogConfig.Formats.class, settings)),
             ConfigBinder.bind(ClusterConfig.class, settings),
             new Security(

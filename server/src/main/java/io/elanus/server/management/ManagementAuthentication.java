@@ -2,8 +2,8 @@ package io.elanus.server.management;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.frontend.rest.RestAuthenticator;
 import io.elanus.role.proxy.api.Authenticator;
-import io.elanus.role.proxy.rest.RestLogin;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
@@ -31,12 +31,12 @@ public final class ManagementAuthentication implements HttpHandler {
           403, "this page requires the admin role or a grant on all collections of all databases");
 
   private final Authenticator authenticator;
-  private final RestLogin login;
+  private final RestAuthenticator login;
   private final HttpHandler next;
 
   public ManagementAuthentication(Authenticator authenticator, HttpHandler next) {
     this.authenticator = authenticator;
-    this.login = new RestLogin(authenticator);
+    this.login = new RestAuthenticator(authenticator);
     this.next = next;
   }
 
@@ -46,7 +46,7 @@ public final class ManagementAuthentication implements HttpHandler {
       return next.handle(call);
     }
     return login
-        .user(call)
+        .authenticate(call)
         .thenCompose(user ->
             call.path().equals("/explain")
                 ? CompletableFuture.completedFuture(true)

@@ -6,8 +6,8 @@ import io.elanus.base.id.NodeId;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
+import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.role.coord.Coordinator;
-import io.elanus.role.proxy.grpc.NodeFacts;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.management.ManagementHandler;
 import io.elanus.server.management.ManagementHandler.Broadcasts;
@@ -127,7 +127,7 @@ final class NodeStateCollector implements ManagementHandler.Sources {
 
   private Server server(long term) {
     ServerRuntime runtime = node.runtime();
-    NodeFacts.Health health = runtime.health();
+    ProxyInfo.Health health = runtime.health();
     return new Server(
         health.healthy() ? "healthy" : "abnormal: " + String.join(", ", health.reasons()),
         node.id().value(),

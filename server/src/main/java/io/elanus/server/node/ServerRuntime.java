@@ -6,18 +6,18 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
-import io.elanus.role.proxy.accesslog.AccessLog;
-import io.elanus.role.proxy.accesslog.AccessLogConfig;
-import io.elanus.role.proxy.accesslog.LogFile;
+import io.elanus.frontend.accesslog.AccessLog;
+import io.elanus.frontend.accesslog.AccessLogConfig;
+import io.elanus.frontend.accesslog.AccessLogWriter;
+import io.elanus.frontend.grpc.ProxyInfo;
+import io.elanus.frontend.grpc.interceptor.AccessLogInterceptor;
+import io.elanus.frontend.grpc.interceptor.AuthenticationInterceptor;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
+import io.elanus.frontend.grpc.service.MilvusServiceHandler;
+import io.elanus.frontend.rest.RestHandler;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.grpc.AccessLogInterceptor;
-import io.elanus.role.proxy.grpc.CallContextInterceptor;
-import io.elanus.role.proxy.grpc.CallerInterceptor;
-import io.elanus.role.proxy.grpc.LoginInterceptor;
-import io.elanus.role.proxy.grpc.MilvusServiceHandler;
-import io.elanus.role.proxy.grpc.NodeFacts;
-import io.elanus.role.proxy.rest.RestHandler;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.server.config.StartupException;
 import io.elanus.server.management.ManagementAuthentication;
@@ -189,15 +189,15 @@ final class ServerRuntime implements AutoCloseable {
 
   private AccessLog accessLog() throws StartupException {
     AccessLogConfig config = settings.frontend().accessLog();
-    if (!config.files().on()) {
-      return AccessLog.OFF;
+    if (!config.output().enabled()) {
+      return AccessLog.DISABLED;
     }
     try {
       return new AccessLog(
           config.formats(),
           register(
-              new LogFile(
-                  config.files(),
+              new AccessLogWriter(
+                  config.output(),
                   threads().blockingLoop("proxy/access-log", ACCESS_LINES),
                   threads().clock())));
     } catch (IOException e) {
@@ -214,8 +214,8 @@ final class ServerRuntime implements AutoCloseable {
     Executor large = threads().pool("proxy/large", 2, 1024);
     HealthStatusManager health = new HealthStatusManager();
     health.setStatus("", ServingStatus.SERVING);
-    NodeFacts facts =
-        new NodeFacts(
+    ProxyInfo facts =
+        new ProxyInfo(
             CONTRACT_VERSION,
             BuildVersion.PRODUCT,
             deployMode,
@@ -232,7 +232,7 @@ final class ServerRuntime implements AutoCloseable {
                 tracer,
                 settings.frontend().proxy().times().defaultTimeout()),
             new AccessLogInterceptor(accessLog, threads().clock()),
-            new LoginInterceptor(proxy.access()),
+            new AuthenticationInterceptor(proxy.access()),
             new CallerInterceptor(proxy));
     RestHandler restCalls =
         new RestHandler(
@@ -319,12 +319,12 @@ final class ServerRuntime implements AutoCloseable {
 
   /// Reports the process as unhealthy permanently after a component fails, and temporarily while
   /// the WAL is unreachable.
-  NodeFacts.Health health() {
+  ProxyInfo.Health health() {
     Throwable found = fault.get();
     found = found == null ? walFailure : found;
     return found == null
-        ? new NodeFacts.Health(true, List.of())
-        : new NodeFacts.Health(false, List.of(String.valueOf(found.getMessage())));
+        ? new ProxyInfo.Health(true, List.of())
+        : new ProxyInfo.Health(false, List.of(String.valueOf(found.getMessage())));
   }
 
   /// Returns the address that the client port listens on.

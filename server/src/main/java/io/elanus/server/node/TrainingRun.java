@@ -1,6 +1,6 @@
 package io.elanus.server.node;
 
-import io.elanus.role.proxy.grpc.FirstCalls;
+import io.elanus.frontend.grpc.TrainingCalls;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
 import java.io.IOException;
@@ -57,7 +57,7 @@ public final class TrainingRun {
     ManagedChannel channel =
         NettyChannelBuilder.forAddress(node.address(), node.port()).usePlaintext().build();
     try {
-      FirstCalls.make(channel);
+      TrainingCalls.run(channel);
     } finally {
       channel.shutdownNow();
     }

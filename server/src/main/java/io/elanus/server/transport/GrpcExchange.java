@@ -1,9 +1,9 @@
 package io.elanus.server.transport;
 
 import io.elanus.base.error.DbException;
-import io.elanus.role.proxy.grpc.CallContextInterceptor;
-import io.elanus.role.proxy.grpc.CallResources;
-import io.elanus.role.proxy.grpc.MethodMessages;
+import io.elanus.frontend.grpc.CallResources;
+import io.elanus.frontend.grpc.MethodMessages;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.Context;
 import io.grpc.Contexts;

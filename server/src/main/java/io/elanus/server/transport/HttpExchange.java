@@ -2,7 +2,7 @@ package io.elanus.server.transport;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.trace.Span;
-import io.elanus.role.proxy.rest.RestHandler;
+import io.elanus.frontend.rest.RestHandler;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /// What every [MetaStore] has to do. Extend it, answer [#open]; engines with threads of their own
-/// override [#await], [#settle] and [#advanceTime].
+/// override [#await], [#settle] and [#passTime].
 public abstract class MetaStoreContract {
   /// Ends the key that tells that a watch has delivered everything before it.
   private static final String SENTINEL = "\uFFFD mark";

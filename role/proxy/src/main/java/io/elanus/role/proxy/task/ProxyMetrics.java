@@ -101,7 +101,7 @@ final class ProxyMetrics {
   }
 
   /// Runs an operation and measures it. What it throws becomes a failed future; every failure is a
-  /// [io.elanus.base.error.DbException].
+  /// [DbException].
   <T> CompletableFuture<T> measure(
       String operation, CallContext context, Supplier<CompletableFuture<T>> work) {
     return measure(operation, context, work, (_, _, _) -> {});

@@ -1,0 +1,85 @@
+package io.elanus.frontend.grpc;
+
+import static java.util.Objects.requireNonNull;
+
+import com.google.protobuf.Descriptors;
+import com.google.protobuf.DynamicMessage;
+import com.google.protobuf.Message;
+import io.elanus.base.error.DbException;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.KnownLength;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
+import java.io.ByteArrayInputStream;
+import org.jspecify.annotations.Nullable;
+
+/// Operations on the messages of any gRPC method, for the transport's admission control.
+///
+/// Thread-safe: stateless.
+public final class MethodMessages {
+  private MethodMessages() {}
+
+  /// Estimates the heap that parsing `request` takes in addition to its bytes.
+  public static long parsedBytes(MethodDescriptor<?, ?> method, byte[] request) {
+    return RequestHeapEstimator.estimate(request, schemaOf(method).getInputType());
+  }
+
+  /// Parses a request, which may retain `request`.
+  ///
+  /// @throws io.grpc.StatusRuntimeException INTERNAL with the parser's reason if it is malformed
+  public static <Q> Q parse(MethodDescriptor<Q, ?> method, byte[] request) {
+    try {
+      return method.parseRequest(new OwnedBytes(request));
+    } catch (RuntimeException e) {
+      Throwable cause = e.getCause() == null ? e : e.getCause();
+      throw Status.INTERNAL
+          .withDescription("grpc: error unmarshalling request: " + cause.getMessage())
+          .withCause(e)
+          .asRuntimeException();
+    }
+  }
+
+  /// Returns a response that carries `error`, or null if the method's response has no Milvus
+  /// status.
+  public static <R> @Nullable R errorResponse(MethodDescriptor<?, R> method, DbException error) {
+    Message status = WireStatus.of(error, "");
+    Descriptors.Descriptor type = schemaOf(method).getOutputType();
+    if (type.equals(status.getDescriptorForType())) {
+      return method.parseResponse(status.toByteString().newInput());
+    }
+    for (Descriptors.FieldDescriptor field : type.getFields()) {
+      if (field.getType() == Descriptors.FieldDescriptor.Type.MESSAGE
+          && field.getMessageType().equals(status.getDescriptorForType())) {
+        return method.parseResponse(
+            DynamicMessage.newBuilder(type)
+                .setField(field, status)
+                .build()
+                .toByteString()
+                .newInput());
+      }
+    }
+    return null;
+  }
+
+  private static Descriptors.MethodDescriptor schemaOf(MethodDescriptor<?, ?> method) {
+    return ((ProtoMethodDescriptorSupplier) requireNonNull(method.getSchemaDescriptor()))
+        .getMethodDescriptor();
+  }
+
+  /// Hands out its array instead of a copy, because inserts use it as their columns.
+  private static final class OwnedBytes extends ByteArrayInputStream implements KnownLength {
+    OwnedBytes(byte[] request) {
+      super(request);
+    }
+
+    @Override
+    public synchronized byte[] readAllBytes() {
+      if (pos > 0) {
+        return super.readAllBytes();
+      }
+      pos = count;
+      return buf;
+    }
+  }
+}

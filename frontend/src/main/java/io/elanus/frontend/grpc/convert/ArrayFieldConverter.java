@@ -1,0 +1,157 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.role.proxy.api.ArrayOp;
+import io.elanus.wire.proto.schema.ArrayArray;
+import io.elanus.wire.proto.schema.BoolArray;
+import io.elanus.wire.proto.schema.DoubleArray;
+import io.elanus.wire.proto.schema.FieldData;
+import io.elanus.wire.proto.schema.FieldPartialUpdateOp;
+import io.elanus.wire.proto.schema.FloatArray;
+import io.elanus.wire.proto.schema.IntArray;
+import io.elanus.wire.proto.schema.LongArray;
+import io.elanus.wire.proto.schema.ScalarField;
+import io.elanus.wire.proto.schema.StringArray;
+import io.elanus.wire.rows.NamedColumn;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// ARRAY columns between the wire's form, a message a row, and the domain's.
+///
+/// Thread-safe: stateless.
+public final class ArrayFieldConverter {
+  private ArrayFieldConverter() {}
+
+  /// A column as it was sent: the arrays themselves say what they hold. Integers of up to 32 bits
+  /// are read as INT32; the write narrows them.
+  static NamedColumn read(FieldData field) {
+    List<ScalarField> arrays = field.getScalars().getArrayData().getDataList();
+    DataType element = null;
+    for (ScalarField array : arrays) {
+      element = element == null ? elementOf(array) : element;
+    }
+    DataType expected = element;
+    ArrayRows.Writer writer = new ArrayRows.Writer(expected == null ? DataType.INT32 : expected);
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, 0, arrays.size());
+    FieldDataReader.expand(
+        field,
+        arrays.size(),
+        out,
+        i -> {
+          DataType actual = elementOf(arrays.get(i));
+          if (actual == null || actual != expected) {
+            throw DbException.invalid(
+                "insert data does not match",
+                (expected == null ? "typed" : expected.wireName()) + " array",
+                (actual == null ? "nil" : actual.wireName()) + " array");
+          }
+          addElements(arrays.get(i), writer);
+          out.addBytes(writer.finish());
+        });
+    return new NamedColumn(
+        field.getFieldName(), field.getIsDynamic(), DataType.ARRAY, out.build(), expected);
+  }
+
+  /// What an upsert asks to do with stored arrays, by field.
+  public static Map<String, ArrayOp> readOps(List<FieldPartialUpdateOp> ops) {
+    return ArrayOp.byField(
+        ops.stream().map(op -> Map.entry(op.getFieldName(), nameOf(op))).toList());
+  }
+
+  private static String nameOf(FieldPartialUpdateOp op) {
+    return op.getOp() == FieldPartialUpdateOp.OpType.UNRECOGNIZED
+        ? Integer.toString(op.getOpValue())
+        : op.getOp().name();
+  }
+
+  private static @Nullable DataType elementOf(ScalarField array) {
+    return switch (array.getDataCase()) {
+      case BOOL_DATA -> DataType.BOOL;
+      case INT_DATA -> DataType.INT32;
+      case LONG_DATA -> DataType.INT64;
+      case FLOAT_DATA -> DataType.FLOAT;
+      case DOUBLE_DATA -> DataType.DOUBLE;
+      case STRING_DATA -> DataType.VARCHAR;
+      case DATA_NOT_SET -> null;
+      case BYTES_DATA, ARRAY_DATA, JSON_DATA, GEOMETRY_DATA, TIMESTAMPTZ_DATA, GEOMETRY_WKT_DATA ->
+          throw DbException.invalid("an array can't hold " + array.getDataCase());
+    };
+  }
+
+  private static void addElements(ScalarField array, ArrayRows.Writer out) {
+    array.getBoolData().getDataList().forEach(out::addBool);
+    array.getIntData().getDataList().forEach(out::addInteger);
+    array.getLongData().getDataList().forEach(out::addInteger);
+    array.getFloatData().getDataList().forEach(out::addReal);
+    array.getDoubleData().getDataList().forEach(out::addReal);
+    array.getStringData().getDataList().forEach(out::addText);
+  }
+
+  /// The arrays of `element` values; a null row is an empty array, beside its `valid_data`.
+  static ArrayArray write(Column column, DataType element) {
+    ArrayArray.Builder out = ArrayArray.newBuilder().setElementTypeValue(element.number());
+    for (int row = 0; row < column.rows(); row++) {
+      out.addData(writeArray(element, column.bytesAt(row)));
+    }
+    return out.build();
+  }
+
+  private static ScalarField writeArray(DataType element, byte[] bytes) {
+    ScalarField.Builder out = ScalarField.newBuilder();
+    int length = ArrayRows.length(element, bytes, 0, bytes.length);
+    switch (element) {
+      case BOOL -> {
+        BoolArray.Builder data = BoolArray.newBuilder();
+        for (int i = 0; i < length; i++) {
+          data.addData(ArrayRows.integerAt(element, bytes, 0, i) != 0);
+        }
+        out.setBoolData(data);
+      }
+      case INT8, INT16, INT32 -> {
+        IntArray.Builder data = IntArray.newBuilder();
+        for (int i = 0; i < length; i++) {
+          data.addData((int) ArrayRows.integerAt(element, bytes, 0, i));
+        }
+        out.setIntData(data);
+      }
+      case INT64 -> {
+        LongArray.Builder data = LongArray.newBuilder();
+        for (int i = 0; i < length; i++) {
+          data.addData(ArrayRows.integerAt(element, bytes, 0, i));
+        }
+        out.setLongData(data);
+      }
+      case FLOAT -> {
+        FloatArray.Builder data = FloatArray.newBuilder();
+        for (int i = 0; i < length; i++) {
+          data.addData((float) ArrayRows.realAt(element, bytes, 0, i));
+        }
+        out.setFloatData(data);
+      }
+      case DOUBLE -> {
+        DoubleArray.Builder data = DoubleArray.newBuilder();
+        for (int i = 0; i < length; i++) {
+          data.addData(ArrayRows.realAt(element, bytes, 0, i));
+        }
+        out.setDoubleData(data);
+      }
+      case VARCHAR -> {
+        StringArray.Builder data = StringArray.newBuilder();
+        for (int i = 0; i < length; i++) {
+          int from = ArrayRows.textStart(bytes, 0, i);
+          int to = ArrayRows.textStart(bytes, 0, i + 1);
+          data.addDataBytes(UnsafeByteOperations.unsafeWrap(bytes, from, to - from));
+        }
+        out.setStringData(data);
+      }
+      default -> throw new IllegalStateException("no arrays of " + element);
+    }
+    return out.build();
+  }
+}

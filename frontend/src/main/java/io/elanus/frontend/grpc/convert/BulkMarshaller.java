@@ -1,0 +1,176 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import com.google.protobuf.UnsafeByteOperations;
+import com.google.protobuf.WireFormat;
+import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Reads inserts and upserts without turning packed float vectors into lists: their bytes on the
+/// wire are the bytes of a column, so the column is a view of the request.
+///
+/// The request is walked along the path `fields_data` / `vectors` / `float_vector` / `data`; the
+/// packed run is cut out and the rest, much smaller, is parsed as usual. A request whose vectors
+/// are not one packed run each is parsed as a whole.
+///
+/// Thread-safe: stateless.
+public final class BulkMarshaller<T extends Message>
+    implements MethodDescriptor.Marshaller<BulkRequest<T>> {
+  /// `fields_data` of InsertRequest and UpsertRequest.
+  private static final int FIELDS_DATA = 5;
+
+  /// `vectors` of FieldData, `float_vector` of VectorField, `data` of FloatArray.
+  private static final int VECTORS = 4;
+
+  private static final int FLOAT_VECTOR = 2;
+  private static final int DATA = 1;
+
+  /// Below this, walking costs more than it saves.
+  private static final int ZERO_COPY_THRESHOLD_BYTES = 8192;
+
+  private final Parser<T> parser;
+
+  public BulkMarshaller(Parser<T> parser) {
+    this.parser = parser;
+  }
+
+  @Override
+  public InputStream stream(BulkRequest<T> request) {
+    return new ByteArrayInputStream(request.message().toByteArray());
+  }
+
+  @Override
+  public BulkRequest<T> parse(InputStream stream) {
+    try {
+      return parse(stream.readAllBytes());
+    } catch (IOException e) {
+      throw Status.INTERNAL
+          .withDescription("request can't be read")
+          .withCause(e)
+          .asRuntimeException();
+    }
+  }
+
+  public BulkRequest<T> parse(byte[] bytes) throws IOException {
+    if (bytes.length <= ZERO_COPY_THRESHOLD_BYTES) {
+      return new BulkRequest<>(parser.parseFrom(bytes), List.of(), bytes.length);
+    }
+    List<@Nullable MemorySegment> floats = new ArrayList<>();
+    ByteString remainder = extractFloats(bytes, floats);
+    return remainder == null
+        ? new BulkRequest<>(parser.parseFrom(bytes), List.of(), bytes.length)
+        : new BulkRequest<>(parser.parseFrom(remainder), floats, bytes.length);
+  }
+
+  /// The request without its packed floats, which are added to `floats`; null when it has another
+  /// form.
+  private static @Nullable ByteString extractFloats(
+      byte[] bytes, List<@Nullable MemorySegment> floats) throws IOException {
+    CodedInputStream in = CodedInputStream.newInstance(bytes);
+    Remainder remainder = new Remainder(bytes);
+    while (true) {
+      int start = in.getTotalBytesRead();
+      int tag = in.readTag();
+      if (tag == 0) {
+        return remainder.out;
+      }
+      if (tag != delimitedTag(FIELDS_DATA)) {
+        in.skipField(tag);
+        remainder.copy(start, in.getTotalBytesRead());
+        continue;
+      }
+      int length = in.readRawVarint32();
+      int from = in.getTotalBytesRead();
+      in.skipRawBytes(length); // Fails when the request ends too early.
+      ExtractedFloats extracted = new ExtractedFloats();
+      ByteString field = extractFloats(bytes, from, from + length, VECTORS, extracted);
+      if (field == null) {
+        return null;
+      }
+      remainder.appendMessage(FIELDS_DATA, field);
+      floats.add(extracted.floats);
+    }
+  }
+
+  /// What was cut out of one field's data.
+  private static final class ExtractedFloats {
+    @Nullable MemorySegment floats;
+  }
+
+  /// The message in `[from, to)` with the message under `number` replaced by one without floats.
+  private static @Nullable ByteString extractFloats(
+      byte[] bytes, int from, int to, int number, ExtractedFloats extracted) throws IOException {
+    CodedInputStream in = CodedInputStream.newInstance(bytes, from, to - from);
+    Remainder remainder = new Remainder(bytes);
+    while (true) {
+      int start = from + in.getTotalBytesRead();
+      int tag = in.readTag();
+      if (tag == 0) {
+        return remainder.out;
+      }
+      if (tag != delimitedTag(number)) {
+        if (number == DATA && WireFormat.getTagFieldNumber(tag) == DATA) {
+          return null; // Floats one by one: the packed run is only part of them.
+        }
+        in.skipField(tag);
+        remainder.copy(start, from + in.getTotalBytesRead());
+        continue;
+      }
+      int length = in.readRawVarint32();
+      int inner = from + in.getTotalBytesRead();
+      in.skipRawBytes(length); // Fails when the message ends too early.
+      if (number == DATA) {
+        if (extracted.floats != null) {
+          return null;
+        }
+        extracted.floats = MemorySegment.ofArray(bytes).asSlice(inner, length).asReadOnly();
+        continue;
+      }
+      ByteString message =
+          extractFloats(
+              bytes, inner, inner + length, number == VECTORS ? FLOAT_VECTOR : DATA, extracted);
+      if (message == null) {
+        return null;
+      }
+      remainder.appendMessage(number, message);
+    }
+  }
+
+  private static int delimitedTag(int number) {
+    return number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  }
+
+  /// What stays of a message.
+  private static final class Remainder {
+    private final byte[] bytes;
+    private ByteString out = ByteString.EMPTY;
+
+    Remainder(byte[] bytes) {
+      this.bytes = bytes;
+    }
+
+    void copy(int from, int to) {
+      out = out.concat(UnsafeByteOperations.unsafeWrap(bytes, from, to - from));
+    }
+
+    void appendMessage(int number, ByteString message) throws IOException {
+      byte[] header = new byte[10];
+      CodedOutputStream coded = CodedOutputStream.newInstance(header);
+      coded.writeUInt32NoTag(delimitedTag(number));
+      coded.writeUInt32NoTag(message.size());
+      out =
+          out.concat(ByteString.copyFrom(header, 0, coded.getTotalBytesWritten())).concat(message);
+    }
+  }
+}

@@ -1,0 +1,272 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.ByteString;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.wire.proto.schema.FieldData;
+import io.elanus.wire.proto.schema.ScalarField;
+import io.elanus.wire.proto.schema.VectorField;
+import io.elanus.wire.rows.NamedColumn;
+import io.elanus.wire.rows.VectorValues;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/// Columns of the wire as domain columns, without an object a row. Nullable columns arrive compact
+/// (only the present values) beside `valid_data`; scalars leave expanded, as [Column] wants them.
+///
+/// Thread-safe: stateless.
+public final class FieldDataReader {
+  private static final VarHandle INT =
+      MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
+
+  private FieldDataReader() {}
+
+  /// `floats` holds the bytes of fields' float vectors that were cut out of the request, see
+  /// [BulkRequest]; it may be shorter than `fields`.
+  public static List<NamedColumn> read(
+      List<FieldData> fields, List<@Nullable MemorySegment> floats) {
+    List<NamedColumn> columns = new ArrayList<>(fields.size());
+    for (int i = 0; i < fields.size(); i++) {
+      FieldData field = fields.get(i);
+      if (field.hasStructArrays()) {
+        columns.addAll(StructFieldConverter.read(field));
+        continue;
+      }
+      MemorySegment packedFloats = i < floats.size() ? floats.get(i) : null;
+      DataType type = packedFloats == null ? typeOf(field) : DataType.FLOAT_VECTOR;
+      columns.add(
+          type == DataType.ARRAY
+              ? ArrayFieldConverter.read(field)
+              : new NamedColumn(
+                  field.getFieldName(),
+                  field.getIsDynamic(),
+                  readColumn(field, type, packedFloats)));
+    }
+    return columns;
+  }
+
+  /// Returns the type of the payload. Clients may omit or misstate `FieldData.type`, because the
+  /// schema decides; the write compares the payload with the schema.
+  private static DataType typeOf(FieldData field) {
+    int declared = field.getTypeValue();
+    return switch (field.getScalars().getDataCase()) {
+      case BOOL_DATA -> DataType.BOOL;
+      case INT_DATA ->
+          declared == DataType.INT8.number() || declared == DataType.INT16.number()
+              ? DataType.ofNumber(declared)
+              : DataType.INT32;
+      case LONG_DATA -> DataType.INT64;
+      case FLOAT_DATA -> DataType.FLOAT;
+      case DOUBLE_DATA -> DataType.DOUBLE;
+      case STRING_DATA, GEOMETRY_WKT_DATA -> DataType.VARCHAR;
+      case JSON_DATA -> DataType.JSON;
+      case ARRAY_DATA -> DataType.ARRAY;
+      case BYTES_DATA, GEOMETRY_DATA, TIMESTAMPTZ_DATA -> {
+        if (isAllNull(field)) {
+          yield DataType.VARCHAR;
+        }
+        throw DbException.invalid(
+            "the data of field " + field.getFieldName() + " is not of its type",
+            DataType.ofNumber(declared).wireName(),
+            field.getScalars().getDataCase());
+      }
+      case DATA_NOT_SET -> vectorTypeOf(field);
+    };
+  }
+
+  private static DataType vectorTypeOf(FieldData field) {
+    if (field.getVectors().getDim() == 0 && isAllNull(field)) {
+      return DataType.BOOL; // Any type will do: the write gives an all-null column its field's.
+    }
+    return switch (field.getVectors().getDataCase()) {
+      case FLOAT_VECTOR -> DataType.FLOAT_VECTOR;
+      case BINARY_VECTOR -> DataType.BINARY_VECTOR;
+      case FLOAT16_VECTOR -> DataType.FLOAT16_VECTOR;
+      case BFLOAT16_VECTOR -> DataType.BFLOAT16_VECTOR;
+      case INT8_VECTOR -> DataType.INT8_VECTOR;
+      case SPARSE_FLOAT_VECTOR -> DataType.SPARSE_FLOAT_VECTOR;
+      case VECTOR_ARRAY, DATA_NOT_SET -> DataType.ofNumber(field.getTypeValue());
+    };
+  }
+
+  private static boolean isAllNull(FieldData field) {
+    return field.getValidDataCount() > 0 && !field.getValidDataList().contains(true);
+  }
+
+  private static Column readColumn(
+      FieldData field, DataType type, @Nullable MemorySegment packedFloats) {
+    return switch (type) {
+      case BOOL, INT8, INT16, INT32, INT64, FLOAT, DOUBLE, VARCHAR, STRING, JSON, ARRAY ->
+          readScalars(field, type);
+      case GEOMETRY, TIMESTAMPTZ -> readScalars(field, DataType.VARCHAR);
+      case FLOAT_VECTOR -> readFloatVectors(field, packedFloats);
+      case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, SPARSE_FLOAT_VECTOR, INT8_VECTOR ->
+          VectorFieldConverter.read(field, type);
+      case TEXT, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
+          throw DbException.invalid(
+              "field "
+                  + field.getFieldName()
+                  + ": data of type "
+                  + type.wireName()
+                  + " is not supported yet");
+    };
+  }
+
+  private static Column readScalars(FieldData field, DataType type) {
+    ScalarField scalars = field.getScalars();
+    int size = sizeOf(scalars);
+    ColumnBuilder out = new ColumnBuilder(type, 0, Math.max(size, field.getValidDataCount()));
+    expand(field, size, out, adder(field, type, out));
+    return out.build();
+  }
+
+  /// Adds a row for every one of the field: `add` gets the index of its value among the `size` that
+  /// were sent.
+  static void expand(FieldData field, int size, ColumnBuilder out, IntConsumer add) {
+    if (field.getValidDataCount() == 0) {
+      for (int i = 0; i < size; i++) {
+        add.accept(i);
+      }
+      return;
+    }
+    boolean compact = isCompact(field, size);
+    int next = 0;
+    for (int i = 0; i < field.getValidDataCount(); i++) {
+      if (field.getValidData(i)) {
+        add.accept(compact ? next++ : i);
+      } else {
+        out.addNull();
+      }
+    }
+  }
+
+  /// Whether the data holds only the present values. Some clients send a value for every row.
+  private static boolean isCompact(FieldData field, int size) {
+    int present = 0;
+    for (int i = 0; i < field.getValidDataCount(); i++) {
+      if (field.getValidData(i)) {
+        present++;
+      }
+    }
+    if (size == present) {
+      return true;
+    }
+    if (size == field.getValidDataCount()) {
+      return false;
+    }
+    throw DbException.invalid(
+        "the length of valid_data of field(" + field.getFieldName() + ") is wrong", present, size);
+  }
+
+  private static int sizeOf(ScalarField scalars) {
+    return switch (scalars.getDataCase()) {
+      case BOOL_DATA -> scalars.getBoolData().getDataCount();
+      case INT_DATA -> scalars.getIntData().getDataCount();
+      case LONG_DATA -> scalars.getLongData().getDataCount();
+      case FLOAT_DATA -> scalars.getFloatData().getDataCount();
+      case DOUBLE_DATA -> scalars.getDoubleData().getDataCount();
+      case STRING_DATA -> scalars.getStringData().getDataCount();
+      case BYTES_DATA -> scalars.getBytesData().getDataCount();
+      case JSON_DATA -> scalars.getJsonData().getDataCount();
+      case GEOMETRY_WKT_DATA -> scalars.getGeometryWktData().getDataCount();
+      case ARRAY_DATA, GEOMETRY_DATA, TIMESTAMPTZ_DATA, DATA_NOT_SET -> 0;
+    };
+  }
+
+  private static IntConsumer adder(FieldData field, DataType type, ColumnBuilder out) {
+    ScalarField scalars = field.getScalars();
+    return switch (type) {
+      case BOOL -> i -> out.addBool(scalars.getBoolData().getData(i));
+      case INT8 -> i -> out.addInteger(checkedIntAt(scalars, i, Byte.MIN_VALUE, Byte.MAX_VALUE));
+      case INT16 -> i -> out.addInteger(checkedIntAt(scalars, i, Short.MIN_VALUE, Short.MAX_VALUE));
+      case INT32 -> i -> out.addInteger(scalars.getIntData().getData(i));
+      case INT64 -> i -> out.addInteger(scalars.getLongData().getData(i));
+      case FLOAT -> i -> out.addFloat(scalars.getFloatData().getData(i));
+      case DOUBLE -> i -> out.addDouble(scalars.getDoubleData().getData(i));
+      case VARCHAR, STRING -> i -> out.addBytes(stringAt(scalars, i).toByteArray());
+      case JSON -> i -> out.addBytes(scalars.getJsonData().getData(i).toByteArray());
+      case ARRAY,
+          GEOMETRY,
+          TEXT,
+          TIMESTAMPTZ,
+          BINARY_VECTOR,
+          FLOAT_VECTOR,
+          FLOAT16_VECTOR,
+          BFLOAT16_VECTOR,
+          SPARSE_FLOAT_VECTOR,
+          INT8_VECTOR,
+          ARRAY_OF_VECTOR,
+          ARRAY_OF_STRUCT ->
+          throw new IllegalStateException(type + " is no scalar");
+    };
+  }
+
+  private static ByteString stringAt(ScalarField scalars, int index) {
+    return scalars.hasGeometryWktData()
+        ? scalars.getGeometryWktData().getDataBytes(index)
+        : scalars.getStringData().getDataBytes(index);
+  }
+
+  private static int checkedIntAt(ScalarField scalars, int index, int min, int max) {
+    int value = scalars.getIntData().getData(index);
+    if (value < min || value > max) {
+      throw DbException.invalid(
+          "the %dth element (%d) out of range: [%d, %d]".formatted(index, value, min, max));
+    }
+    return value;
+  }
+
+  private static Column readFloatVectors(FieldData field, @Nullable MemorySegment packedFloats) {
+    VectorField vectors = field.getVectors();
+    long dim = vectors.getDim();
+    io.elanus.wire.proto.schema.FloatArray data = vectors.getFloatVector();
+    int size = packedFloats == null ? data.getDataCount() : (int) (packedFloats.byteSize() / 4);
+    if (dim <= 0
+        || dim > Integer.MAX_VALUE
+        || size % dim != 0
+        || (packedFloats != null && packedFloats.byteSize() % 4 != 0)) {
+      throw VectorValues.uneven(DataType.FLOAT_VECTOR, (long) size * Float.BYTES, dim);
+    }
+    MemorySegment values = packedFloats == null ? bytesOf(data) : packedFloats;
+    int rows = (int) (size / dim);
+    return withNulls(field, Column.fixed(DataType.FLOAT_VECTOR, (int) dim, rows, values, null));
+  }
+
+  /// The vectors that were sent with a row without one wherever `valid_data` says so.
+  static Column withNulls(FieldData field, Column vectors) {
+    int rows = field.getValidDataCount();
+    boolean isComplete = rows == 0 || !field.getValidDataList().contains(false);
+    if (isComplete && (rows == 0 || rows == vectors.rows())) {
+      return vectors;
+    }
+    if (vectors.offsets() != null || !isCompact(field, vectors.rows())) {
+      ColumnBuilder out = new ColumnBuilder(vectors.type(), vectors.dim(), rows);
+      expand(field, vectors.rows(), out, i -> out.addFrom(vectors, i));
+      return out.build();
+    }
+    byte[] validity = new byte[(rows + 7) / 8];
+    for (int i = 0; i < rows; i++) {
+      if (field.getValidData(i)) {
+        validity[i >> 3] |= (byte) (1 << (i & 7));
+      }
+    }
+    MemorySegment bits = MemorySegment.ofArray(validity).asReadOnly();
+    return Column.fixed(vectors.type(), vectors.dim(), rows, vectors.data(), bits);
+  }
+
+  private static MemorySegment bytesOf(io.elanus.wire.proto.schema.FloatArray data) {
+    byte[] bytes = new byte[Math.multiplyExact(4, data.getDataCount())];
+    for (int i = 0; i < data.getDataCount(); i++) {
+      INT.set(bytes, 4 * i, Float.floatToRawIntBits(data.getData(i)));
+    }
+    return MemorySegment.ofArray(bytes).asReadOnly();
+  }
+}

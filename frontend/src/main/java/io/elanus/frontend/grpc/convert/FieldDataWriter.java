@@ -1,0 +1,227 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnknownFieldSet;
+import com.google.protobuf.UnsafeByteOperations;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.DataType;
+import io.elanus.wire.proto.schema.BoolArray;
+import io.elanus.wire.proto.schema.DoubleArray;
+import io.elanus.wire.proto.schema.FieldData;
+import io.elanus.wire.proto.schema.FloatArray;
+import io.elanus.wire.proto.schema.GeometryWktArray;
+import io.elanus.wire.proto.schema.IDs;
+import io.elanus.wire.proto.schema.IntArray;
+import io.elanus.wire.proto.schema.JSONArray;
+import io.elanus.wire.proto.schema.LongArray;
+import io.elanus.wire.proto.schema.ScalarField;
+import io.elanus.wire.proto.schema.StringArray;
+import io.elanus.wire.proto.schema.VectorField;
+import io.elanus.wire.rows.NamedColumn;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+
+/// Result columns in the wire's form: scalars expanded, vectors compact, with `valid_data` when a
+/// value is null.
+///
+/// Thread-safe: stateless.
+public final class FieldDataWriter {
+  private static final ValueLayout.OfFloat FLOAT =
+      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private static final int ZERO_COPY_THRESHOLD_BYTES = 16 * 1024;
+
+  private FieldDataWriter() {}
+
+  public static FieldData write(NamedColumn named) {
+    Column column = named.column();
+    FieldData.Builder out =
+        FieldData.newBuilder()
+            .setTypeValue(named.type().number())
+            .setFieldName(named.name())
+            .setIsDynamic(named.dynamic());
+    if (column.type() == DataType.ARRAY_OF_VECTOR) {
+      out.setVectors(
+          StructFieldConverter.writeVectorArrays(
+              column, Objects.requireNonNull(named.elementType())));
+    } else if (column.type().isVector()) {
+      out.setVectors(writeVectors(column));
+    } else {
+      out.setScalars(writeScalars(named));
+    }
+    if (column.hasNulls()) {
+      for (int i = 0; i < column.rows(); i++) {
+        out.addValidData(!column.isNull(i));
+      }
+    }
+    return out.build();
+  }
+
+  /// Returns whether the message refers to the column's bytes instead of copying them.
+  static boolean isZeroCopy(Column column) {
+    MemorySegment data = column.data();
+    boolean inByteArray = !data.isNative() && data.maxByteAlignment() == 1;
+    return column.type() == DataType.FLOAT_VECTOR
+        && inByteArray
+        && data.byteSize() > ZERO_COPY_THRESHOLD_BYTES;
+  }
+
+  static VectorField writeVectors(Column column) {
+    return switch (column.type()) {
+      case FLOAT_VECTOR -> {
+        FloatArray.Builder data = FloatArray.newBuilder();
+        long values = (long) column.placeAt(column.rows()) * column.dim();
+        if (isZeroCopy(column)) {
+          // Packed floats are the column's own bytes. An unknown field is the only way to give them
+          // to protobuf without a copy.
+          ByteString packed =
+              UnsafeByteOperations.unsafeWrap(column.data().asSlice(0, 4 * values).asByteBuffer());
+          data.setUnknownFields(
+              UnknownFieldSet.newBuilder()
+                  .addField(
+                      FloatArray.DATA_FIELD_NUMBER,
+                      UnknownFieldSet.Field.newBuilder().addLengthDelimited(packed).build())
+                  .build());
+        } else {
+          for (long i = 0; i < values; i++) {
+            data.addData(column.data().get(FLOAT, 4 * i));
+          }
+        }
+        yield VectorField.newBuilder().setDim(column.dim()).setFloatVector(data).build();
+      }
+      case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, SPARSE_FLOAT_VECTOR, INT8_VECTOR ->
+          VectorFieldConverter.write(column);
+      case BOOL,
+          INT8,
+          INT16,
+          INT32,
+          INT64,
+          FLOAT,
+          DOUBLE,
+          STRING,
+          VARCHAR,
+          ARRAY,
+          JSON,
+          GEOMETRY,
+          TEXT,
+          TIMESTAMPTZ,
+          ARRAY_OF_VECTOR,
+          ARRAY_OF_STRUCT ->
+          throw new IllegalStateException(column.type() + " is no vector");
+    };
+  }
+
+  private static DbException unsupported(Column column) {
+    return DbException.described(
+        ErrorCode.UNIMPLEMENTED, "results of type " + column.type().wireName());
+  }
+
+  private static ScalarField writeScalars(NamedColumn named) {
+    Column column = named.column();
+    ScalarField.Builder out = ScalarField.newBuilder();
+    int rows = column.rows();
+    switch (column.type()) {
+      case BOOL -> {
+        BoolArray.Builder data = BoolArray.newBuilder();
+        for (int i = 0; i < rows; i++) {
+          data.addData(column.boolAt(i));
+        }
+        out.setBoolData(data);
+      }
+      case INT8, INT16, INT32 -> {
+        IntArray.Builder data = IntArray.newBuilder();
+        for (int i = 0; i < rows; i++) {
+          data.addData((int) column.integerAt(i));
+        }
+        out.setIntData(data);
+      }
+      case INT64 -> {
+        LongArray.Builder data = LongArray.newBuilder();
+        for (int i = 0; i < rows; i++) {
+          data.addData(column.longAt(i));
+        }
+        out.setLongData(data);
+      }
+      case FLOAT -> {
+        FloatArray.Builder data = FloatArray.newBuilder();
+        for (int i = 0; i < rows; i++) {
+          data.addData(column.floatAt(i));
+        }
+        out.setFloatData(data);
+      }
+      case DOUBLE -> {
+        DoubleArray.Builder data = DoubleArray.newBuilder();
+        for (int i = 0; i < rows; i++) {
+          data.addData(column.doubleAt(i));
+        }
+        out.setDoubleData(data);
+      }
+      case VARCHAR, STRING, TEXT -> writeStrings(named, out);
+      case JSON -> {
+        JSONArray.Builder data = JSONArray.newBuilder();
+        for (int i = 0; i < rows; i++) {
+          data.addData(bytes(column, i));
+        }
+        out.setJsonData(data);
+      }
+      case ARRAY ->
+          out.setArrayData(
+              ArrayFieldConverter.write(column, Objects.requireNonNull(named.elementType())));
+      case GEOMETRY, TIMESTAMPTZ ->
+          throw new IllegalStateException(column.type() + " goes out as text");
+      case ARRAY_OF_STRUCT -> throw unsupported(column);
+      case BINARY_VECTOR,
+          FLOAT_VECTOR,
+          FLOAT16_VECTOR,
+          BFLOAT16_VECTOR,
+          SPARSE_FLOAT_VECTOR,
+          INT8_VECTOR,
+          ARRAY_OF_VECTOR ->
+          throw new IllegalStateException(column.type() + " is no scalar");
+    }
+    return out.build();
+  }
+
+  private static void writeStrings(NamedColumn named, ScalarField.Builder out) {
+    List<ByteString> strings = new ArrayList<>(named.column().rows());
+    for (int i = 0; i < named.column().rows(); i++) {
+      strings.add(bytes(named.column(), i));
+    }
+    if (named.type() == DataType.GEOMETRY) {
+      GeometryWktArray.Builder data = GeometryWktArray.newBuilder();
+      strings.forEach(data::addDataBytes);
+      out.setGeometryWktData(data);
+    } else {
+      StringArray.Builder data = StringArray.newBuilder();
+      strings.forEach(data::addDataBytes);
+      out.setStringData(data);
+    }
+  }
+
+  private static ByteString bytes(Column column, int row) {
+    return UnsafeByteOperations.unsafeWrap(column.bytesAt(row));
+  }
+
+  public static IDs writeIds(PrimaryKeys keys) {
+    IDs.Builder out = IDs.newBuilder();
+    switch (keys) {
+      case PrimaryKeys.Longs longs -> {
+        LongArray.Builder data = LongArray.newBuilder();
+        for (long key : longs.values()) {
+          data.addData(key);
+        }
+        out.setIntId(data);
+      }
+      case PrimaryKeys.Texts strings ->
+          out.setStrId(StringArray.newBuilder().addAllData(List.of(strings.values())));
+    }
+    return out.build();
+  }
+}

@@ -1,0 +1,56 @@
+package io.elanus.frontend.grpc.convert;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import io.elanus.engine.text.token.Token;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.wire.rows.NamedColumn;
+import java.util.List;
+
+/// Estimates the heap that a result takes as protobuf messages, before they are built.
+///
+/// Thread-safe: stateless.
+public final class ResponseHeapEstimator {
+  /// A string, byte string or small message without its content.
+  private static final int OBJECT_BYTES = 64;
+
+  /// Repeated numbers grow by half while the old array is still referenced.
+  private static final int LIST_GROWTH = 3;
+
+  /// Narrow array elements become 32-bit numbers, and each string element becomes an object.
+  private static final int ARRAY_EXPANSION = 8;
+
+  private ResponseHeapEstimator() {}
+
+  public static long estimate(QueryReply reply) {
+    return estimateColumns(reply.columns());
+  }
+
+  public static long estimate(SearchReply reply) {
+    return (long) reply.scores().length * (Long.BYTES + Float.BYTES) * 2
+        + estimateColumns(reply.fields().columns())
+        + estimateColumns(reply.fields().groups());
+  }
+
+  public static long estimateTokens(List<List<Token>> results) {
+    return results.stream().mapToLong(tokens -> (1L + tokens.size()) * OBJECT_BYTES).sum();
+  }
+
+  private static long estimateColumns(List<NamedColumn> columns) {
+    long bytes = 0;
+    for (NamedColumn named : columns) {
+      Column column = named.column();
+      if (column.offsets() != null) {
+        bytes +=
+            (column.type() == DataType.ARRAY ? ARRAY_EXPANSION : 1) * column.sizeBytes()
+                + (long) OBJECT_BYTES * column.rows();
+      } else if (!column.type().isVector()) {
+        bytes += (long) LIST_GROWTH * Long.BYTES * column.rows();
+      } else if (!FieldDataWriter.isZeroCopy(column)) {
+        bytes += column.sizeBytes();
+      }
+    }
+    return bytes;
+  }
+}

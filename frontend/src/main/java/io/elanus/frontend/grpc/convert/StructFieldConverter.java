@@ -1,0 +1,169 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.ByteString;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.wire.proto.schema.FieldData;
+import io.elanus.wire.proto.schema.FloatArray;
+import io.elanus.wire.proto.schema.StructArrayField;
+import io.elanus.wire.proto.schema.VectorArray;
+import io.elanus.wire.proto.schema.VectorField;
+import io.elanus.wire.rows.NamedColumn;
+import io.elanus.wire.rows.StructRows;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Arrays of structs: one field with a column a member on the wire, a column a member here.
+///
+/// Thread-safe: stateless.
+public final class StructFieldConverter {
+  private StructFieldConverter() {}
+
+  /// The members of a struct field, under the names of their fields.
+  static List<NamedColumn> read(FieldData struct) {
+    List<NamedColumn> columns = new ArrayList<>();
+    for (FieldData member : struct.getStructArrays().getFieldsList()) {
+      String name = struct.getFieldName() + "[" + member.getFieldName() + "]";
+      boolean isNull = member.getValidDataCount() > 0 && !member.getValidDataList().contains(true);
+      if (member.getVectors().hasVectorArray()
+          || (isNull && member.getTypeValue() == DataType.ARRAY_OF_VECTOR.number())) {
+        DataType element = elementOf(member.getVectors().getVectorArray());
+        columns.add(
+            new NamedColumn(
+                name,
+                false,
+                DataType.ARRAY_OF_VECTOR,
+                readVectorArrays(name, element, member),
+                element));
+      } else if (member.getScalars().hasArrayData() || isNull) {
+        NamedColumn arrays = ArrayFieldConverter.read(member);
+        columns.add(
+            new NamedColumn(name, false, arrays.type(), arrays.column(), arrays.elementType()));
+      } else {
+        throw DbException.invalid(
+            "array data is nil in struct field '%s', sub-field '%s'"
+                .formatted(struct.getFieldName(), member.getFieldName()));
+      }
+    }
+    return columns;
+  }
+
+  /// What the lists hold; a client may leave it to the vectors to tell.
+  private static DataType elementOf(VectorArray lists) {
+    for (VectorField list : lists.getDataList()) {
+      switch (list.getDataCase()) {
+        case FLOAT_VECTOR -> {
+          return DataType.FLOAT_VECTOR;
+        }
+        case BINARY_VECTOR -> {
+          return DataType.BINARY_VECTOR;
+        }
+        case FLOAT16_VECTOR -> {
+          return DataType.FLOAT16_VECTOR;
+        }
+        case BFLOAT16_VECTOR -> {
+          return DataType.BFLOAT16_VECTOR;
+        }
+        case INT8_VECTOR -> {
+          return DataType.INT8_VECTOR;
+        }
+        case SPARSE_FLOAT_VECTOR, VECTOR_ARRAY, DATA_NOT_SET -> {}
+      }
+    }
+    int element = lists.getElementTypeValue();
+    return element == 0 ? DataType.FLOAT_VECTOR : DataType.ofNumber(element);
+  }
+
+  private static Column readVectorArrays(String name, DataType element, FieldData member) {
+    VectorArray lists = member.getVectors().getVectorArray();
+    int dim = (int) Math.clamp(lists.getDim(), 0, Short.MAX_VALUE + 1L);
+    int width = element.isVariableWidth() ? 0 : element.widthBytes(dim);
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, dim, lists.getDataCount());
+    FieldDataReader.expand(
+        member,
+        lists.getDataCount(),
+        out,
+        i -> {
+          byte[] bytes = toBytes(lists.getData(i), element);
+          if (bytes == null || width == 0 || dim > Short.MAX_VALUE || bytes.length % width != 0) {
+            throw DbException.invalid(
+                "the data of field %s is not lists of %s of dim %d"
+                    .formatted(name, element.wireName(), lists.getDim()));
+          }
+          out.addBytes(bytes);
+        });
+    return out.build();
+  }
+
+  /// The vectors of a list as a column has them; null when they are of another type.
+  private static byte @Nullable [] toBytes(VectorField list, DataType element) {
+    return switch (list.getDataCase()) {
+      case DATA_NOT_SET -> new byte[0];
+      case FLOAT_VECTOR ->
+          element == DataType.FLOAT_VECTOR ? packFloats(list.getFloatVector()) : null;
+      case BINARY_VECTOR -> bytesIfType(element, DataType.BINARY_VECTOR, list.getBinaryVector());
+      case FLOAT16_VECTOR -> bytesIfType(element, DataType.FLOAT16_VECTOR, list.getFloat16Vector());
+      case BFLOAT16_VECTOR ->
+          bytesIfType(element, DataType.BFLOAT16_VECTOR, list.getBfloat16Vector());
+      case INT8_VECTOR -> bytesIfType(element, DataType.INT8_VECTOR, list.getInt8Vector());
+      case SPARSE_FLOAT_VECTOR, VECTOR_ARRAY -> null;
+    };
+  }
+
+  private static byte @Nullable [] bytesIfType(
+      DataType expected, DataType actual, ByteString bytes) {
+    return expected == actual ? bytes.toByteArray() : null;
+  }
+
+  private static byte[] packFloats(FloatArray numbers) {
+    ByteBuffer bytes =
+        ByteBuffer.allocate(4 * numbers.getDataCount()).order(ByteOrder.LITTLE_ENDIAN);
+    for (int i = 0; i < numbers.getDataCount(); i++) {
+      bytes.putFloat(numbers.getData(i));
+    }
+    return bytes.array();
+  }
+
+  /// Result columns as fields, with the members of each struct gathered in one.
+  public static List<FieldData> write(List<NamedColumn> columns) {
+    Map<String, StructArrayField.Builder> structs = new LinkedHashMap<>();
+    List<FieldData> fields = new ArrayList<>();
+    for (NamedColumn column : columns) {
+      String struct = StructRows.structOf(column.name());
+      if (struct == null) {
+        fields.add(FieldDataWriter.write(column));
+      } else {
+        structs
+            .computeIfAbsent(struct, name -> StructArrayField.newBuilder())
+            .addFields(
+                FieldDataWriter.write(column).toBuilder()
+                    .setFieldName(StructRows.memberOf(column.name())));
+      }
+    }
+    structs.forEach((name, members) ->
+        fields.add(
+            FieldData.newBuilder()
+                .setTypeValue(DataType.ARRAY_OF_STRUCT.number())
+                .setFieldName(name)
+                .setStructArrays(members)
+                .build()));
+    return fields;
+  }
+
+  /// Lists of vectors of type `element`.
+  static VectorField writeVectorArrays(Column column, DataType element) {
+    VectorArray.Builder out =
+        VectorArray.newBuilder().setDim(column.dim()).setElementTypeValue(element.number());
+    for (int row = 0; row < column.rows(); row++) {
+      out.addData(FieldDataWriter.writeVectors(column.elements(element, row, row + 1)));
+    }
+    return VectorField.newBuilder().setDim(column.dim()).setVectorArray(out).build();
+  }
+}

@@ -1,0 +1,98 @@
+package io.elanus.frontend.grpc.convert;
+
+import io.elanus.base.error.DbException;
+import io.elanus.role.proxy.api.TemplateArgument;
+import io.elanus.wire.proto.schema.TemplateArrayValue;
+import io.elanus.wire.proto.schema.TemplateValue;
+import io.elanus.wire.rows.JsonText;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/// Template values of filters.
+///
+/// Thread-safe: stateless.
+public final class TemplateReader {
+  private TemplateReader() {}
+
+  public static Map<String, TemplateArgument> read(Map<String, TemplateValue> values) {
+    if (values.isEmpty()) {
+      return Map.of();
+    }
+    Map<String, TemplateArgument> out = new TreeMap<>();
+    values.forEach((name, value) -> out.put(name, read(name, value)));
+    return out;
+  }
+
+  private static TemplateArgument read(String name, TemplateValue value) {
+    return switch (value.getValCase()) {
+      case BOOL_VAL -> new TemplateArgument.Bool(value.getBoolVal());
+      case INT64_VAL -> new TemplateArgument.Whole(value.getInt64Val());
+      case FLOAT_VAL -> new TemplateArgument.Real(value.getFloatVal());
+      case STRING_VAL -> new TemplateArgument.Text(value.getStringVal());
+      case ARRAY_VAL -> readArray(name, value.getArrayVal());
+      case VAL_NOT_SET -> throw DbException.invalid("template value {" + name + "} is empty");
+    };
+  }
+
+  private static TemplateArgument readArray(String name, TemplateArrayValue array) {
+    List<TemplateArgument> values = new ArrayList<>();
+    switch (array.getDataCase()) {
+      case BOOL_DATA ->
+          array.getBoolData().getDataList().forEach(v -> values.add(new TemplateArgument.Bool(v)));
+      case LONG_DATA ->
+          array.getLongData().getDataList().forEach(v -> values.add(new TemplateArgument.Whole(v)));
+      case DOUBLE_DATA ->
+          array
+              .getDoubleData()
+              .getDataList()
+              .forEach(v -> values.add(new TemplateArgument.Real(v)));
+      case STRING_DATA ->
+          array
+              .getStringData()
+              .getDataList()
+              .forEach(v -> values.add(new TemplateArgument.Text(v)));
+      case ARRAY_DATA ->
+          array.getArrayData().getDataList().forEach(v -> values.add(readArray(name, v)));
+      case JSON_DATA ->
+          array
+              .getJsonData()
+              .getDataList()
+              .forEach(v -> values.add(readJson(name, v.toStringUtf8())));
+      case DATA_NOT_SET -> {}
+    }
+    return new TemplateArgument.Many(values);
+  }
+
+  /// Mixed arrays arrive as JSON texts.
+  private static TemplateArgument readJson(String name, String text) {
+    try {
+      return readJson(name, JsonText.mapper().readTree(text));
+    } catch (JacksonException e) {
+      throw unsupported(name, text).causedBy(e);
+    }
+  }
+
+  private static TemplateArgument readJson(String name, JsonNode value) {
+    return switch (value.getNodeType()) {
+      case BOOLEAN -> new TemplateArgument.Bool(value.booleanValue());
+      case STRING -> new TemplateArgument.Text(value.stringValue());
+      case NUMBER ->
+          value.isIntegralNumber() && value.canConvertToLong()
+              ? new TemplateArgument.Whole(value.longValue())
+              : new TemplateArgument.Real(JsonText.real(value));
+      case ARRAY ->
+          new TemplateArgument.Many(
+              value.valueStream().map(element -> readJson(name, element)).toList());
+      default -> throw unsupported(name, value.toString());
+    };
+  }
+
+  private static DbException unsupported(String name, String json) {
+    return DbException.invalid(
+        "template value {" + name + "} holds " + json + ", which is not supported");
+  }
+}

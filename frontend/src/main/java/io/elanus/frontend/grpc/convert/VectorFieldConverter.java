@@ -1,0 +1,112 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.wire.proto.schema.FieldData;
+import io.elanus.wire.proto.schema.SparseFloatArray;
+import io.elanus.wire.proto.schema.VectorField;
+import io.elanus.wire.rows.VectorValues;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+
+/// Vectors that are not float32 between the wire and columns: both hold the same bytes.
+///
+/// Thread-safe: stateless.
+final class VectorFieldConverter {
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private VectorFieldConverter() {}
+
+  /// The column of a field of this type, which is a vector type.
+  static Column read(FieldData field, DataType type) {
+    return FieldDataReader.withNulls(field, readVectors(field, type));
+  }
+
+  private static Column readVectors(FieldData field, DataType type) {
+    VectorField vectors = field.getVectors();
+    if (vectors.getDataCase() == VectorField.DataCase.DATA_NOT_SET
+        && field.getValidDataCount() > 0) {
+      return type == DataType.SPARSE_FLOAT_VECTOR
+          ? sparse(SparseFloatArray.getDefaultInstance())
+          : readDense(field, type, ByteString.EMPTY);
+    }
+    return switch (vectors.getDataCase()) {
+      case BINARY_VECTOR -> readDense(field, DataType.BINARY_VECTOR, vectors.getBinaryVector());
+      case FLOAT16_VECTOR -> readDense(field, DataType.FLOAT16_VECTOR, vectors.getFloat16Vector());
+      case BFLOAT16_VECTOR ->
+          readDense(field, DataType.BFLOAT16_VECTOR, vectors.getBfloat16Vector());
+      case INT8_VECTOR -> readDense(field, DataType.INT8_VECTOR, vectors.getInt8Vector());
+      case SPARSE_FLOAT_VECTOR -> sparse(vectors.getSparseFloatVector());
+      case FLOAT_VECTOR, VECTOR_ARRAY, DATA_NOT_SET ->
+          throw DbException.invalid(
+              "the data of field " + field.getFieldName() + " is not of its type",
+              type.wireName(),
+              vectors.getDataCase());
+    };
+  }
+
+  private static Column readDense(FieldData field, DataType type, ByteString bytes) {
+    long dim = field.getVectors().getDim();
+    boolean validDim = dim > 0 && dim <= Integer.MAX_VALUE / 4;
+    int width = validDim ? type.widthBytes((int) dim) : 0;
+    if (width == 0 || bytes.size() % width != 0) {
+      throw VectorValues.uneven(type, bytes.size(), dim);
+    }
+    MemorySegment data = MemorySegment.ofArray(bytes.toByteArray()).asReadOnly();
+    return Column.fixed(type, (int) dim, bytes.size() / width, data, null);
+  }
+
+  private static Column sparse(SparseFloatArray data) {
+    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, data.getContentsCount());
+    for (ByteString row : data.getContentsList()) {
+      out.addBytes(row.toByteArray());
+    }
+    return out.build();
+  }
+
+  /// A column of such vectors as the wire has it.
+  static VectorField write(Column column) {
+    VectorField.Builder out = VectorField.newBuilder().setDim(column.dim());
+    if (column.type() == DataType.SPARSE_FLOAT_VECTOR) {
+      return out.setSparseFloatVector(sparse(column)).setDim(sparseDim(column)).build();
+    }
+    ByteString bytes =
+        UnsafeByteOperations.unsafeWrap(column.data().toArray(ValueLayout.JAVA_BYTE));
+    switch (column.type()) {
+      case BINARY_VECTOR -> out.setBinaryVector(bytes);
+      case FLOAT16_VECTOR -> out.setFloat16Vector(bytes);
+      case BFLOAT16_VECTOR -> out.setBfloat16Vector(bytes);
+      case INT8_VECTOR -> out.setInt8Vector(bytes);
+      default -> throw new IllegalStateException(column.type() + " has a form of its own");
+    }
+    return out.build();
+  }
+
+  private static SparseFloatArray sparse(Column column) {
+    SparseFloatArray.Builder rows = SparseFloatArray.newBuilder().setDim(sparseDim(column));
+    for (int row = 0; row < column.rows(); row++) {
+      if (!column.isNull(row)) {
+        rows.addContents(UnsafeByteOperations.unsafeWrap(column.bytesAt(row)));
+      }
+    }
+    return rows.build();
+  }
+
+  /// The largest index of all rows, plus 1.
+  private static long sparseDim(Column column) {
+    long dim = 0;
+    for (int row = 0; row < column.rows(); row++) {
+      if (column.lengthBytesAt(row) > 0) {
+        int last = column.data().get(INT, column.offsetAt(row + 1) - 8L);
+        dim = Math.max(dim, Integer.toUnsignedLong(last) + 1);
+      }
+    }
+    return dim;
+  }
+}

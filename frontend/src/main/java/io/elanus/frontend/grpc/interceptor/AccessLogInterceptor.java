@@ -1,0 +1,175 @@
+package io.elanus.frontend.grpc.interceptor;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import io.elanus.base.time.Clock;
+import io.elanus.frontend.accesslog.AccessLog;
+import io.elanus.frontend.accesslog.AccessLogEntry;
+import io.elanus.frontend.grpc.convert.BulkRequest;
+import io.elanus.wire.proto.common.KeyValuePair;
+import io.elanus.wire.proto.milvus.HybridSearchRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Tells the access log of every call that ended. Needs [CallContextInterceptor] before it, and
+/// stands before [AuthenticationInterceptor] to see whom that refuses.
+///
+/// Thread-safe.
+public final class AccessLogInterceptor implements ServerInterceptor {
+  private static final Metadata.Key<String> USER_AGENT =
+      Metadata.Key.of("user-agent", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final AccessLog log;
+  private final Clock clock;
+
+  public AccessLogInterceptor(AccessLog log, Clock clock) {
+    this.log = log;
+    this.clock = clock;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    if (!log.isEnabled()) {
+      return next.startCall(call, headers);
+    }
+    LoggedCall<Q, R> loggedCall = new LoggedCall<>(call, headers);
+    return new SimpleForwardingServerCallListener<>(next.startCall(loggedCall, headers)) {
+      @Override
+      public void onMessage(Q message) {
+        loggedCall.request = message instanceof BulkRequest<?> bulk ? bulk.message() : message;
+        super.onMessage(message);
+      }
+
+      @Override
+      public void onCancel() {
+        loggedCall.logOnce(Status.CANCELLED);
+        super.onCancel();
+      }
+    };
+  }
+
+  /// A call that remembers what is said of it.
+  private final class LoggedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final AccessLogEntry.Client client;
+    private final String database = CallContextInterceptor.database(""); // Calls end elsewhere.
+    private final AtomicBoolean logged = new AtomicBoolean();
+    private final long startedMs = clock.wallMs();
+    private final long startedNanos = clock.nanoTime();
+    private volatile @Nullable Object request;
+    private volatile @Nullable Object response;
+
+    LoggedCall(ServerCall<Q, R> call, Metadata headers) {
+      super(call);
+      Object address = call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR);
+      String agent = headers.get(USER_AGENT);
+      this.client =
+          new AccessLogEntry.Client(
+              AuthenticationInterceptor.claimedUser(headers),
+              address == null ? "" : "tcp-" + address.toString().replace("/", ""),
+              agent == null ? "" : agent,
+              CallContextInterceptor.current().requestId());
+    }
+
+    @Override
+    public void sendMessage(R message) {
+      response = message;
+      super.sendMessage(message);
+    }
+
+    @Override
+    public void close(Status status, Metadata trailers) {
+      logOnce(status);
+      super.close(status, trailers);
+    }
+
+    /// Tells of the first end only: a cancelled call is closed too.
+    private void logOnce(Status status) {
+      if (!logged.compareAndSet(false, true)) {
+        return;
+      }
+      String requestDatabase = fieldValue(request, "db_name");
+      log.write(
+          new AccessLogEntry(
+              String.valueOf(getMethodDescriptor().getBareMethodName()),
+              client,
+              outcome(status, response),
+              startedMs,
+              clock.nanoTime() - startedNanos,
+              name ->
+                  name.equals("db_name") && requestDatabase.isEmpty()
+                      ? database
+                      : fieldValue(request, name)));
+    }
+  }
+
+  private static AccessLogEntry.Outcome outcome(Status status, @Nullable Object response) {
+    int size = response instanceof Message message ? message.getSerializedSize() : 0;
+    if (!status.isOk()) {
+      String reason = String.valueOf(status.getDescription());
+      return new AccessLogEntry.Outcome("Grpc" + status.getCode(), 0, reason, false, size);
+    }
+    io.elanus.wire.proto.common.Status responseStatus = statusOf(response);
+    return new AccessLogEntry.Outcome(
+        responseStatus.getCode() == 0 ? "Successful" : "Failed",
+        responseStatus.getCode(),
+        responseStatus.getReason(),
+        responseStatus.getExtraInfoMap().containsKey("is_input_error"),
+        size);
+  }
+
+  /// The status in an answer, if it has one.
+  private static io.elanus.wire.proto.common.Status statusOf(@Nullable Object response) {
+    if (response instanceof io.elanus.wire.proto.common.Status status) {
+      return status;
+    }
+    if (response instanceof Message message) {
+      FieldDescriptor field = message.getDescriptorForType().findFieldByName("status");
+      if (field != null
+          && message.getField(field) instanceof io.elanus.wire.proto.common.Status status) {
+        return status;
+      }
+    }
+    return WireStatus.success();
+  }
+
+  /// What a message says in the field `name`; of the searches of a hybrid one, each.
+  static String fieldValue(@Nullable Object request, String name) {
+    if (!(request instanceof Message message)) {
+      return "";
+    }
+    FieldDescriptor field = message.getDescriptorForType().findFieldByName(name);
+    if (field != null) {
+      return format(message.getField(field));
+    }
+    return message instanceof HybridSearchRequest hybrid
+        ? hybrid.getRequestsList().stream()
+            .map(search -> fieldValue(search, name))
+            .collect(Collectors.joining(", "))
+        : "";
+  }
+
+  private static String format(Object value) {
+    return switch (value) {
+      case List<?> values ->
+          values.isEmpty()
+              ? ""
+              : values.stream()
+                  .map(AccessLogInterceptor::format)
+                  .collect(Collectors.joining(" ", "[", "]"));
+      case KeyValuePair pair -> pair.getKey() + "=" + pair.getValue();
+      default -> value.toString();
+    };
+  }
+}

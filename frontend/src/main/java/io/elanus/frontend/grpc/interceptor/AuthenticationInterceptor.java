@@ -1,0 +1,139 @@
+package io.elanus.frontend.grpc.interceptor;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
+import io.elanus.wire.proto.milvus.ConnectResponse;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.Grpc;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.Status;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Lets calls through whose metadata `authorization` is the base64 of `user:password` of a user, if
+/// logins are required. The others end here, before their request is read. Needs
+/// [CallContextInterceptor] before it.
+///
+/// Thread-safe.
+public final class AuthenticationInterceptor implements ServerInterceptor {
+  private static final Context.Key<String> USER = Context.key("elanus-user");
+  private static final Metadata.Key<String> AUTHORIZATION =
+      Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final String INVALID_CREDENTIALS =
+      "auth check failure, please check username and password are correct";
+
+  private final AccessApi access;
+
+  public AuthenticationInterceptor(AccessApi access) {
+    this.access = access;
+  }
+
+  /// Who makes the call under way on this thread; empty when logins are not required.
+  public static String user() {
+    String user = USER.get();
+    return user == null ? "" : user;
+  }
+
+  /// Whom the metadata names, whether or not its password is right; empty for nobody.
+  static String claimedUser(Metadata headers) {
+    String token = headers.get(AUTHORIZATION);
+    try {
+      Credentials credentials = token == null ? null : decodeToken(token);
+      return credentials == null ? "" : credentials.user();
+    } catch (IllegalArgumentException e) {
+      return "";
+    }
+  }
+
+  private static @Nullable Credentials decodeToken(String token) {
+    return Credentials.of(new String(Base64.getDecoder().decode(token), StandardCharsets.UTF_8));
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    if (!access.isLoginRequired()) {
+      return next.startCall(call, headers);
+    }
+    String token = headers.get(AUTHORIZATION);
+    if (token == null) {
+      return reject(call, Status.UNAUTHENTICATED, "missing authorization in header");
+    }
+    @Nullable Credentials credentials;
+    try {
+      credentials = decodeToken(token);
+    } catch (IllegalArgumentException e) {
+      return reject(call, Status.UNAUTHENTICATED, "invalid token format");
+    }
+    if (credentials == null) {
+      return reject(
+          call, Status.UNAUTHENTICATED, "auth check failure, please check api key is correct");
+    }
+    Context context = Context.current().withValue(USER, credentials.user());
+    CallContext callContext = CallContextInterceptor.current();
+    CompletableFuture<ServerCall.Listener<Q>> listener =
+        access
+            .logIn(callContext, credentials, peer(call))
+            .handle((authenticated, failure) -> {
+              if (failure != null) {
+                // A client may try again: nobody said that its password is wrong.
+                return reject(
+                    call,
+                    Status.UNAVAILABLE,
+                    "authentication is unavailable: " + WireStatus.classify(failure).getMessage());
+              }
+              return authenticated
+                  ? Contexts.interceptCall(context, call, headers, next)
+                  : rejectCredentials(call, callContext.requestId());
+            });
+    return listener.isDone()
+        ? listener.join()
+        : new GuardedListener<>(
+            call, listener, _ -> CompletableFuture.completedFuture(Optional.empty()));
+  }
+
+  private static Peer peer(ServerCall<?, ?> call) {
+    return call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR)
+            instanceof InetSocketAddress remote
+        ? new Peer(remote.getAddress().getHostAddress(), Integer.toString(remote.getPort()))
+        : new Peer("", null);
+  }
+
+  /// A client that connects gets the refusal as an answer: of an error of gRPC, pymilvus would only
+  /// tell its user that the server may be unavailable.
+  private static <Q, R> ServerCall.Listener<Q> rejectCredentials(
+      ServerCall<Q, R> call, String requestId) {
+    MethodDescriptor<Q, R> method = call.getMethodDescriptor();
+    String connect = MilvusServiceGrpc.getConnectMethod().getFullMethodName();
+    if (!method.getFullMethodName().equals(connect)) {
+      return reject(call, Status.UNAUTHENTICATED, INVALID_CREDENTIALS);
+    }
+    DbException reason = DbException.of(ErrorCode.NEED_AUTHENTICATE, INVALID_CREDENTIALS);
+    ConnectResponse response =
+        ConnectResponse.newBuilder().setStatus(WireStatus.of(reason, requestId)).build();
+    call.sendHeaders(new Metadata());
+    call.sendMessage(method.parseResponse(response.toByteString().newInput()));
+    return GuardedListener.close(call, Status.OK);
+  }
+
+  private static <Q> ServerCall.Listener<Q> reject(
+      ServerCall<Q, ?> call, Status status, String reason) {
+    return GuardedListener.close(call, status.withDescription(reason));
+  }
+}

@@ -1,0 +1,144 @@
+package io.elanus.frontend.grpc.interceptor;
+
+import io.elanus.base.random.Rng;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.trace.Span;
+import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.grpc.CallResources;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.service.CallContext;
+import io.grpc.Context;
+import io.grpc.Contexts;
+import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/// Gives every call its [CallContext] (deadline from the gRPC timeout, request id from the client
+/// or made here, the first step of its trace) and the database of its metadata.
+///
+/// Thread-safe.
+public final class CallContextInterceptor implements ServerInterceptor {
+  private static final Context.Key<CallContext> CALL = Context.key("elanus-call");
+  private static final Context.Key<String> DATABASE = Context.key("elanus-database");
+  private static final Metadata.Key<String> DB_NAME =
+      Metadata.Key.of("dbname", Metadata.ASCII_STRING_MARSHALLER);
+  private static final Metadata.Key<String> REQUEST_ID =
+      Metadata.Key.of("client_request_id", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> IDEMPOTENCY_KEY =
+      Metadata.Key.of("idempotency-key", Metadata.ASCII_STRING_MARSHALLER);
+
+  private static final Metadata.Key<String> TRACE_PARENT =
+      Metadata.Key.of("traceparent", Metadata.ASCII_STRING_MARSHALLER);
+
+  private final Tracer tracer;
+  private final Clock clock;
+  private final Rng rng;
+  private final Duration defaultTimeout;
+
+  /// `defaultTimeout` bounds calls whose client set no deadline.
+  public CallContextInterceptor(Clock clock, Rng rng, Tracer tracer, Duration defaultTimeout) {
+    this.tracer = tracer;
+    this.clock = clock;
+    this.rng = rng;
+    this.defaultTimeout = defaultTimeout;
+  }
+
+  @Override
+  public <Q, R> ServerCall.Listener<Q> interceptCall(
+      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+    Context current = Context.current();
+    Duration timeout = timeout(defaultTimeout);
+    CallResources resources = CallResources.current();
+    String requestId = headers.get(REQUEST_ID);
+    if (requestId == null || requestId.isEmpty()) {
+      requestId = Long.toHexString(rng.nextLong());
+    }
+    String key = headers.get(IDEMPOTENCY_KEY);
+    Span span =
+        tracer.equals(Tracer.NONE)
+            ? Span.NONE
+            : tracer.begin(
+                "Proxy-" + call.getMethodDescriptor().getBareMethodName(),
+                headers.get(TRACE_PARENT));
+    CallContext callContext =
+        new CallContext(
+            Deadline.after(clock, timeout),
+            requestId,
+            key == null ? "" : key.strip(),
+            span,
+            resources.cancellation(),
+            resources.heap(),
+            Caller.NONE);
+    String database = headers.get(DB_NAME);
+    Context context =
+        current
+            .withValue(CALL, callContext)
+            .withValue(
+                DATABASE,
+                database == null || database.isEmpty() ? DatabaseMeta.DEFAULT_NAME : database);
+    ServerCall.Listener<Q> listener = Contexts.interceptCall(context, call, headers, next);
+    return span.equals(Span.NONE) ? listener : new TracingListener<>(listener, span);
+  }
+
+  /// Returns the time left until the client's deadline of the current call, or `defaultTimeout`
+  /// without one.
+  public static Duration timeout(Duration defaultTimeout) {
+    io.grpc.@Nullable Deadline deadline = Context.current().getDeadline();
+    return deadline == null
+        ? defaultTimeout
+        : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
+  }
+
+  /// Ends the call's first step with the call.
+  private static final class TracingListener<Q> extends SimpleForwardingServerCallListener<Q> {
+    private final Span span;
+
+    TracingListener(ServerCall.Listener<Q> listener, Span span) {
+      super(listener);
+      this.span = span;
+    }
+
+    @Override
+    public void onComplete() {
+      span.end();
+      super.onComplete();
+    }
+
+    @Override
+    public void onCancel() {
+      span.with("cancelled", "by the client").end();
+      super.onCancel();
+    }
+  }
+
+  /// The context of the call under way on this thread.
+  public static CallContext current() {
+    CallContext context = CALL.get();
+    if (context == null) {
+      throw new IllegalStateException("the service is bound without its interceptor");
+    }
+    return context;
+  }
+
+  /// Returns the current gRPC context, in which [#current] returns `context`.
+  static Context with(CallContext context) {
+    return Context.current().withValue(CALL, context);
+  }
+
+  /// `name`, or the database of the metadata when it is empty.
+  public static String database(String name) {
+    if (!name.isEmpty()) {
+      return name;
+    }
+    String database = DATABASE.get();
+    return database == null ? DatabaseMeta.DEFAULT_NAME : database;
+  }
+}

@@ -1,0 +1,97 @@
+package io.elanus.frontend.grpc.interceptor;
+
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.Status;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Passes on what happens to a call, in order, once the call has begun and its request was let
+/// through. A fault ends the call, as gRPC itself would have it.
+///
+/// Confined to the caller: gRPC tells one thing after another.
+final class GuardedListener<Q> extends ServerCall.Listener<Q> {
+  private static final Logger log = LoggerFactory.getLogger(GuardedListener.class);
+
+  private final ServerCall<Q, ?> call;
+  private final Function<Q, CompletableFuture<Optional<Status>>> guard;
+  private CompletableFuture<ServerCall.Listener<Q>> tail;
+  private boolean failed;
+
+  /// `guard` answers how the call ends, if it may not go on with the request.
+  GuardedListener(
+      ServerCall<Q, ?> call,
+      CompletableFuture<ServerCall.Listener<Q>> delegate,
+      Function<Q, CompletableFuture<Optional<Status>>> guard) {
+    this.call = call;
+    this.guard = guard;
+    tail = delegate;
+  }
+
+  /// Ends the call; what comes after that is told to nobody.
+  static <Q> ServerCall.Listener<Q> close(ServerCall<Q, ?> call, Status status) {
+    call.close(status, new Metadata());
+    return new ServerCall.Listener<>() {};
+  }
+
+  private void enqueue(Consumer<ServerCall.Listener<Q>> event) {
+    setTail(
+        tail.thenApply(listener -> {
+          event.accept(listener);
+          return listener;
+        }));
+  }
+
+  private void setTail(CompletableFuture<ServerCall.Listener<Q>> delivery) {
+    tail =
+        delivery.whenComplete((_, failure) -> {
+          if (failure != null && !failed) {
+            failed = true;
+            log.atError()
+                .setCause(failure)
+                .addKeyValue("call", call.getMethodDescriptor().getFullMethodName())
+                .log("call failed unexpectedly");
+            call.close(Status.UNKNOWN.withDescription("the call failed"), new Metadata());
+          }
+        });
+  }
+
+  @Override
+  public void onMessage(Q message) {
+    setTail(
+        tail.thenCompose(listener ->
+            guard
+                .apply(message)
+                .thenApply(rejection -> {
+                  if (rejection.isPresent()) {
+                    return close(call, rejection.get());
+                  }
+                  listener.onMessage(message);
+                  return listener;
+                })));
+  }
+
+  @Override
+  public void onHalfClose() {
+    enqueue(ServerCall.Listener::onHalfClose);
+  }
+
+  @Override
+  public void onCancel() {
+    enqueue(ServerCall.Listener::onCancel);
+  }
+
+  @Override
+  public void onComplete() {
+    enqueue(ServerCall.Listener::onComplete);
+  }
+
+  @Override
+  public void onReady() {
+    enqueue(ServerCall.Listener::onReady);
+  }
+}

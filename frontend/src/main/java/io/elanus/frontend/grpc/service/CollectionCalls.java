@@ -1,0 +1,475 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.frontend.grpc.CallResources;
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.frontend.grpc.convert.SchemaConverter;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.check.Names;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.AlterCollectionFunctionRequest;
+import io.elanus.wire.proto.milvus.AlterCollectionRequest;
+import io.elanus.wire.proto.milvus.BatchDescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.BatchDescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.BoolResponse;
+import io.elanus.wire.proto.milvus.CreateCollectionRequest;
+import io.elanus.wire.proto.milvus.DescribeAliasRequest;
+import io.elanus.wire.proto.milvus.DescribeAliasResponse;
+import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.DescribeDatabaseRequest;
+import io.elanus.wire.proto.milvus.DescribeDatabaseResponse;
+import io.elanus.wire.proto.milvus.HasCollectionRequest;
+import io.elanus.wire.proto.milvus.HasPartitionRequest;
+import io.elanus.wire.proto.milvus.ListAliasesRequest;
+import io.elanus.wire.proto.milvus.ListAliasesResponse;
+import io.elanus.wire.proto.milvus.ListDatabasesResponse;
+import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
+import io.elanus.wire.proto.milvus.ShowCollectionsResponse;
+import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
+import io.elanus.wire.proto.milvus.ShowPartitionsResponse;
+import io.elanus.wire.proto.milvus.ShowType;
+import io.elanus.wire.proto.milvus.TruncateCollectionRequest;
+import io.elanus.wire.proto.milvus.TruncateCollectionResponse;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.CollectionView;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// Databases, collections, partitions and aliases.
+///
+/// Thread-safe: stateless.
+@SuppressWarnings("deprecation") // Old clients still read what the contract has deprecated.
+final class CollectionCalls {
+
+  private final ProxyApi proxy;
+
+  CollectionCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  void ddl(DdlRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(observer, () -> proxy.ddl(context, request));
+  }
+
+  void truncateCollection(
+      TruncateCollectionRequest request, StreamObserver<TruncateCollectionResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy.ddl(
+                context, new DdlRequest.TruncateCollection(database, request.getCollectionName())),
+        _ -> TruncateCollectionResponse.newBuilder().setStatus(WireStatus.success()).build(),
+        status -> TruncateCollectionResponse.newBuilder().setStatus(status).build());
+  }
+
+  void createCollection(CreateCollectionRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        () -> {
+          Map<String, String> properties =
+              new TreeMap<>(SchemaConverter.readProperties(request.getSchema()));
+          properties.putAll(KeyValuePairs.toMap(request.getPropertiesList()));
+          DdlRequest ddl =
+              new DdlRequest.CreateCollection(
+                  database,
+                  SchemaConverter.readSchema(request.getSchema(), request.getCollectionName()),
+                  request.getShardsNum(),
+                  Math.clamp(request.getNumPartitions(), Integer.MIN_VALUE, Integer.MAX_VALUE),
+                  new DdlRequest.CreateCollection.Options(
+                      ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()), properties));
+          return proxy.ddl(context, ddl);
+        });
+  }
+
+  void alterFunction(AlterCollectionFunctionRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        () -> {
+          FunctionSchema function = SchemaConverter.readFunction(request.getFunctionSchema());
+          if (!function.name().equals(request.getFunctionName())) {
+            throw DbException.invalid("invalid function config, name not match");
+          }
+          return proxy.ddl(
+              context,
+              new DdlRequest.AlterFunction(database, request.getCollectionName(), function));
+        });
+  }
+
+  void alterCollection(AlterCollectionRequest request, StreamObserver<Status> observer) {
+    ddl(
+        new DdlRequest.AlterCollection(
+            CallContextInterceptor.database(request.getDbName()),
+            request.getCollectionName(),
+            KeyValuePairs.toMap(request.getPropertiesList()),
+            List.copyOf(request.getDeleteKeysList())),
+        observer);
+  }
+
+  private static BoolResponse bool(boolean value) {
+    return BoolResponse.newBuilder().setStatus(WireStatus.success()).setValue(value).build();
+  }
+
+  void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.hasCollection(context, database, request.getCollectionName()),
+        CollectionCalls::bool,
+        status -> BoolResponse.newBuilder().setStatus(status).build());
+  }
+
+  void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String partition = request.getPartitionName();
+    FindCollection find =
+        FindCollection.byName(
+            CallContextInterceptor.database(request.getDbName()), request.getCollectionName());
+    GrpcResponses.respond(
+        observer,
+        () -> {
+          Names.partition(partition, true);
+          return proxy.collection(context, find);
+        },
+        view -> bool(view.meta().partition(partition) != null),
+        status -> BoolResponse.newBuilder().setStatus(status).build());
+  }
+
+  void describeCollection(
+      DescribeCollectionRequest request, StreamObserver<DescribeCollectionResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String name = request.getCollectionName();
+    GrpcResponses.respond(
+        observer,
+        () ->
+            name.isEmpty() && request.getCollectionID() != 0
+                ? findById(context, request.getCollectionID())
+                : proxy.collection(context, FindCollection.byName(database, name)),
+        CollectionCalls::toDescription,
+        status -> describeFailure(status, database, name));
+  }
+
+  private CompletableFuture<CollectionView> findById(CallContext context, long id) {
+    return proxy.collection(context, FindCollection.byId(new CollectionId(id)));
+  }
+
+  /// Older clients recognise a missing collection by this text and the old code 1.
+  private static DescribeCollectionResponse describeFailure(
+      Status status, String database, String name) {
+    Status listed = status;
+    if (status.getCode() == ErrorCode.COLLECTION_NOT_FOUND.number()) {
+      String text = "can't find collection[database=" + database + "][collection=" + name + "]";
+      listed =
+          WireStatus.withOldCode(status, io.elanus.wire.proto.common.ErrorCode.UnexpectedError)
+              .toBuilder()
+              .setReason(text)
+              .setDetail(text)
+              .setRetriable(false)
+              .putExtraInfo(WireStatus.IS_INPUT_ERROR, "true")
+              .build();
+    }
+    return DescribeCollectionResponse.newBuilder().setStatus(listed).build();
+  }
+
+  static DescribeCollectionResponse toDescription(CollectionView view) {
+    CollectionMeta meta = view.meta();
+    DescribeCollectionResponse.Builder out =
+        DescribeCollectionResponse.newBuilder()
+            .setStatus(WireStatus.success())
+            .setSchema(SchemaConverter.toProto(meta.schema(), meta.zone()))
+            .setCollectionID(meta.id().value())
+            .setCreatedTimestamp(meta.createdTs().value())
+            .setCreatedUtcTimestamp(meta.createdTs().physicalMs())
+            .setShardsNum(meta.shards())
+            .addAllAliases(view.aliases())
+            .setConsistencyLevelValue(meta.options().consistency().number())
+            .setCollectionName(meta.name())
+            .addAllProperties(KeyValuePairs.toList(meta.options().properties()))
+            .setDbName(meta.owner().databaseName())
+            .setDbId(meta.owner().databaseId().value())
+            .setNumPartitions(meta.partitions().size())
+            .setUpdateTimestamp(meta.updateTs().value())
+            .setUpdateTimestampStr(meta.updateTs().toString());
+    for (VChannel channel : meta.vchannels()) {
+      out.addVirtualChannelNames(channel.name());
+      out.addPhysicalChannelNames(channel.pchannel().name());
+    }
+    return out.build();
+  }
+
+  void batchDescribe(
+      BatchDescribeCollectionRequest request,
+      StreamObserver<BatchDescribeCollectionResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () -> {
+          List<CompletableFuture<DescribeCollectionResponse>> results = new ArrayList<>();
+          CallResources.current()
+              .reserveLookups(
+                  request.getCollectionNameCount() + (long) request.getCollectionIDCount());
+          // Repeated names and aliases share one message.
+          Map<CollectionId, DescribeCollectionResponse> descriptions = new ConcurrentHashMap<>();
+          for (String name : request.getCollectionNameList()) {
+            FindCollection find = FindCollection.byName(database, name);
+            results.add(
+                describeOrFailure(
+                    context, descriptions, proxy.collection(context, find), database, name));
+          }
+          for (long id : request.getCollectionIDList()) {
+            results.add(describeOrFailure(context, descriptions, findById(context, id), "", ""));
+          }
+          if (results.isEmpty()) {
+            throw DbException.of(ErrorCode.PARAMETER_MISSING, "collection names cannot be empty");
+          }
+          return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+              .thenApply(_ -> results.stream().map(CompletableFuture::join).toList());
+        },
+        results -> results.stream().mapToLong(DescribeCollectionResponse::getSerializedSize).sum(),
+        results ->
+            BatchDescribeCollectionResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addAllResponses(results)
+                .build(),
+        status -> BatchDescribeCollectionResponse.newBuilder().setStatus(status).build());
+  }
+
+  private static CompletableFuture<DescribeCollectionResponse> describeOrFailure(
+      CallContext context,
+      Map<CollectionId, DescribeCollectionResponse> descriptions,
+      CompletableFuture<CollectionView> found,
+      String database,
+      String name) {
+    return found.handle((view, failure) ->
+        failure == null
+            ? descriptions.computeIfAbsent(view.meta().id(), _ -> toDescription(view))
+            : describeFailure(WireStatus.of(failure, context.requestId()), database, name));
+  }
+
+  void showCollections(
+      ShowCollectionsRequest request, StreamObserver<ShowCollectionsResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    boolean inMemory = request.getType() == ShowType.InMemory;
+    Set<String> names = new HashSet<>(request.getCollectionNamesList());
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy
+                .collections(context, database)
+                .thenCompose(list ->
+                    inMemory
+                        ? withLoadStatus(context, list.collections(), names)
+                        : CompletableFuture.completedFuture(
+                            list.collections().stream()
+                                .map(v -> new ListedCollection(v, null))
+                                .toList())),
+        CollectionCalls::toCollectionList,
+        status -> ShowCollectionsResponse.newBuilder().setStatus(status).build());
+  }
+
+  private record ListedCollection(
+      CollectionView view, QueryCoordService.@Nullable LoadStatus load) {}
+
+  private CompletableFuture<List<ListedCollection>> withLoadStatus(
+      CallContext context, List<CollectionView> views, Set<String> names) {
+    List<CompletableFuture<ListedCollection>> results = new ArrayList<>();
+    for (CollectionView view : views) {
+      if (names.isEmpty() || names.contains(view.meta().name())) {
+        ProxyApi.CollectionTarget target =
+            new ProxyApi.CollectionTarget(
+                view.meta().owner().databaseName(), view.meta().name(), List.of());
+        results.add(
+            proxy.loadStatus(context, target).thenApply(load -> new ListedCollection(view, load)));
+      }
+    }
+    return CompletableFuture.allOf(results.toArray(CompletableFuture[]::new))
+        .thenApply(_ ->
+            results.stream()
+                .map(CompletableFuture::join)
+                .filter(CollectionCalls::isLoadingOrLoaded)
+                .toList());
+  }
+
+  private static boolean isLoadingOrLoaded(ListedCollection listed) {
+    return listed.load() != null && listed.load().state() != QueryCoordService.LoadState.NOT_LOADED;
+  }
+
+  private static ShowCollectionsResponse toCollectionList(List<ListedCollection> collections) {
+    ShowCollectionsResponse.Builder out =
+        ShowCollectionsResponse.newBuilder().setStatus(WireStatus.success());
+    for (ListedCollection listed : collections) {
+      CollectionMeta meta = listed.view().meta();
+      out.addCollectionNames(meta.name());
+      out.addCollectionIds(meta.id().value());
+      out.addCreatedTimestamps(meta.createdTs().value());
+      out.addCreatedUtcTimestamps(meta.createdTs().physicalMs());
+      out.addShardsNum(meta.shards());
+      QueryCoordService.LoadStatus load = listed.load();
+      if (load != null) {
+        out.addInMemoryPercentages(load.progress());
+        out.addQueryServiceAvailable(load.state() == QueryCoordService.LoadState.LOADED);
+      }
+    }
+    return out.build();
+  }
+
+  void showPartitions(
+      ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String name = request.getCollectionName();
+    boolean inMemory = request.getType() == ShowType.InMemory;
+    GrpcResponses.respond(
+        observer,
+        () ->
+            (name.isEmpty() && request.getCollectionID() != 0
+                    ? findById(context, request.getCollectionID())
+                    : proxy.collection(context, FindCollection.byName(database, name)))
+                .thenCompose(view -> listPartitions(context, view.meta(), inMemory)),
+        partitions -> toPartitionList(partitions, new HashSet<>(request.getPartitionNamesList())),
+        status -> ShowPartitionsResponse.newBuilder().setStatus(status).build());
+  }
+
+  private record ListedPartition(PartitionMeta partition, int percent) {}
+
+  private CompletableFuture<List<ListedPartition>> listPartitions(
+      CallContext context, CollectionMeta meta, boolean inMemory) {
+    if (!inMemory) {
+      return CompletableFuture.completedFuture(
+          meta.partitions().stream().map(p -> new ListedPartition(p, 0)).toList());
+    }
+    ProxyApi.CollectionTarget target =
+        new ProxyApi.CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
+    return proxy
+        .loadStatus(context, target)
+        .thenApply(load ->
+            meta.partitions().stream()
+                .filter(p -> load.loadedPartitions().contains(p.id()))
+                .map(p -> new ListedPartition(p, load.progress()))
+                .toList());
+  }
+
+  private static ShowPartitionsResponse toPartitionList(
+      List<ListedPartition> partitions, Set<String> names) {
+    ShowPartitionsResponse.Builder out =
+        ShowPartitionsResponse.newBuilder().setStatus(WireStatus.success());
+    for (ListedPartition listed : partitions) {
+      PartitionMeta partition = listed.partition();
+      if (names.isEmpty() || names.contains(partition.name())) {
+        out.addPartitionNames(partition.name());
+        out.addPartitionIDs(partition.id().value());
+        out.addCreatedTimestamps(partition.createdTs().value());
+        out.addCreatedUtcTimestamps(partition.createdTs().physicalMs());
+        out.addInMemoryPercentages(listed.percent());
+      }
+    }
+    return out.build();
+  }
+
+  void describeAlias(DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.alias(context, database, request.getAlias()),
+        view ->
+            DescribeAliasResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setDbName(database)
+                .setAlias(view.alias().alias())
+                .setCollection(view.collectionName())
+                .build(),
+        status -> DescribeAliasResponse.newBuilder().setStatus(status).build());
+  }
+
+  void listAliases(ListAliasesRequest request, StreamObserver<ListAliasesResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String collection = request.getCollectionName();
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy.aliases(
+                context,
+                new CatalogService.ListAliases(database, collection.isEmpty() ? null : collection)),
+        list -> {
+          ListAliasesResponse.Builder out =
+              ListAliasesResponse.newBuilder()
+                  .setStatus(WireStatus.success())
+                  .setDbName(database)
+                  .setCollectionName(collection);
+          list.aliases().forEach(view -> out.addAliases(view.alias().alias()));
+          return out.build();
+        },
+        status -> ListAliasesResponse.newBuilder().setStatus(status).build());
+  }
+
+  void listDatabases(StreamObserver<ListDatabasesResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.databases(context),
+        list -> {
+          ListDatabasesResponse.Builder out =
+              ListDatabasesResponse.newBuilder().setStatus(WireStatus.success());
+          for (DatabaseMeta database : list.databases()) {
+            out.addDbNames(database.name());
+            out.addCreatedTimestamp(database.createdTs().value());
+            out.addDbIds(database.id().value());
+          }
+          return out.build();
+        },
+        status -> ListDatabasesResponse.newBuilder().setStatus(status).build());
+  }
+
+  void describeDatabase(
+      DescribeDatabaseRequest request, StreamObserver<DescribeDatabaseResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String name = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.database(context, name),
+        database ->
+            DescribeDatabaseResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setDbName(database.name())
+                .setDbID(database.id().value())
+                .setCreatedTimestamp(database.createdTs().value())
+                .addAllProperties(KeyValuePairs.toList(database.properties()))
+                .build(),
+        status -> DescribeDatabaseResponse.newBuilder().setStatus(status).build());
+  }
+}

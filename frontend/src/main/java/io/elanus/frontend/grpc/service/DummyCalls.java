@@ -1,0 +1,79 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.wire.proto.milvus.DummyRequest;
+import io.elanus.wire.proto.milvus.DummyResponse;
+import io.elanus.wire.proto.milvus.QueryRequest;
+import io.elanus.wire.proto.milvus.QueryResults;
+import io.grpc.stub.StreamObserver;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/// The contract's probe: a query as JSON, answered with whether it succeeded. It needs the query's
+/// privilege; the probe itself needs none.
+///
+/// Thread-safe: stateless.
+final class DummyCalls {
+  private static final JsonMapper JSON = JsonMapper.builder().build();
+
+  private final DataCalls data;
+
+  DummyCalls(DataCalls data) {
+
+    this.data = data;
+  }
+
+  void run(DummyRequest request, StreamObserver<DummyResponse> observer) {
+    QueryRequest query = parseQuery(request.getRequestType());
+    if (query == null) {
+      GrpcResponses.send(observer, response(false));
+      return;
+    }
+    data.query(query, successObserver(observer));
+  }
+
+  private static StreamObserver<QueryResults> successObserver(
+      StreamObserver<DummyResponse> observer) {
+    return new StreamObserver<>() {
+      @Override
+      public void onNext(QueryResults results) {
+        observer.onNext(response(results.getStatus().getCode() == 0));
+      }
+
+      @Override
+      public void onError(Throwable failure) {
+        GrpcResponses.send(observer, response(false));
+      }
+
+      @Override
+      public void onCompleted() {
+        observer.onCompleted();
+      }
+    };
+  }
+
+  private static DummyResponse response(boolean succeeded) {
+    String status = succeeded ? "success" : "fail";
+    return DummyResponse.newBuilder().setResponse("{\"status\": \"" + status + "\"}").build();
+  }
+
+  private static @Nullable QueryRequest parseQuery(String text) {
+    try {
+      JsonNode json = JSON.readTree(text);
+      if (!json.path("request_type").asString("").equals("query")) {
+        return null;
+      }
+      QueryRequest.Builder query =
+          QueryRequest.newBuilder()
+              .setDbName(json.path("dbname").asString(""))
+              .setCollectionName(json.path("collection_name").asString(""))
+              .setExpr(json.path("expr").asString(""));
+      json.path("partition_names").forEach(name -> query.addPartitionNames(name.asString("")));
+      json.path("output_fields").forEach(name -> query.addOutputFields(name.asString("")));
+      return query.build();
+    } catch (JacksonException e) {
+      return null;
+    }
+  }
+}

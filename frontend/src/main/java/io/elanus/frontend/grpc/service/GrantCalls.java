@@ -1,0 +1,123 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.frontend.grpc.interceptor.AuthenticationInterceptor;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Privileges;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.proto.common.ErrorCode;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.GrantEntity;
+import io.elanus.wire.proto.milvus.GrantorEntity;
+import io.elanus.wire.proto.milvus.ObjectEntity;
+import io.elanus.wire.proto.milvus.OperatePrivilegeRequest;
+import io.elanus.wire.proto.milvus.OperatePrivilegeType;
+import io.elanus.wire.proto.milvus.OperatePrivilegeV2Request;
+import io.elanus.wire.proto.milvus.PrivilegeEntity;
+import io.elanus.wire.proto.milvus.RoleEntity;
+import io.elanus.wire.proto.milvus.SelectGrantRequest;
+import io.elanus.wire.proto.milvus.SelectGrantResponse;
+import io.elanus.wire.proto.milvus.UserEntity;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+
+/// What is granted to roles.
+///
+/// Thread-safe: stateless.
+@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+final class GrantCalls {
+  private final ProxyApi proxy;
+
+  GrantCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  /// The first version: a privilege on an object of a type.
+  void operate(OperatePrivilegeRequest request, StreamObserver<Status> observer) {
+    var context = CallContextInterceptor.current();
+    String grantor = AuthenticationInterceptor.user();
+    GrantEntity entity = request.getEntity();
+    String database = CallContextInterceptor.database(entity.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        ErrorCode.OperatePrivilegeFailure,
+        () -> {
+          if (!request.hasEntity()) {
+            throw DbException.invalid("the entity in the request is nil");
+          }
+          return proxy.ddl(
+              context,
+              new DdlRequest.OperatePrivilege(
+                  new GrantMeta(
+                      entity.getRole().getName().strip(),
+                      new GrantMeta.Scope(
+                          database, entity.getObject().getName(), entity.getObjectName()),
+                      entity.getGrantor().getPrivilege().getName(),
+                      grantor),
+                  true,
+                  request.getType() == OperatePrivilegeType.Revoke));
+        });
+  }
+
+  /// The second version: a privilege or a group of them, in a database or on a collection.
+  void operate(OperatePrivilegeV2Request request, StreamObserver<Status> observer) {
+    var context = CallContextInterceptor.current();
+    String privilege = request.getGrantor().getPrivilege().getName();
+    GrantMeta grant =
+        new GrantMeta(
+            request.getRole().getName().strip(),
+            new GrantMeta.Scope(
+                CallContextInterceptor.database(request.getDbName()),
+                Privileges.typeOf(privilege),
+                request.getCollectionName()),
+            privilege,
+            AuthenticationInterceptor.user());
+    GrpcResponses.respondWithStatus(
+        observer,
+        ErrorCode.OperatePrivilegeFailure,
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.OperatePrivilege(
+                    grant, false, request.getType() == OperatePrivilegeType.Revoke)));
+  }
+
+  void select(SelectGrantRequest request, StreamObserver<SelectGrantResponse> observer) {
+    var context = CallContextInterceptor.current();
+    GrantEntity entity = request.getEntity();
+    String database = CallContextInterceptor.database(entity.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy.grants(
+                context,
+                entity.getRole().getName(),
+                new GrantMeta.Scope(
+                    database, entity.getObject().getName(), entity.getObjectName())),
+        grants -> {
+          SelectGrantResponse.Builder response = SelectGrantResponse.newBuilder();
+          grants.forEach(grant -> response.addEntities(toEntity(grant)));
+          return response.setStatus(WireStatus.success()).build();
+        },
+        status ->
+            SelectGrantResponse.newBuilder()
+                .setStatus(WireStatus.withOldCode(status, ErrorCode.SelectGrantFailure))
+                .build());
+  }
+
+  static GrantEntity toEntity(GrantMeta grant) {
+    GrantMeta.Scope scope = grant.scope();
+    return GrantEntity.newBuilder()
+        .setRole(RoleEntity.newBuilder().setName(grant.role()))
+        .setObject(ObjectEntity.newBuilder().setName(scope.objectType()))
+        .setObjectName(scope.object())
+        .setDbName(scope.database())
+        .setGrantor(
+            GrantorEntity.newBuilder()
+                .setUser(UserEntity.newBuilder().setName(grant.grantor()))
+                .setPrivilege(PrivilegeEntity.newBuilder().setName(grant.privilege())))
+        .build();
+  }
+}

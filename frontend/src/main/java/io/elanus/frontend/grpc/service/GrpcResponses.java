@@ -1,0 +1,152 @@
+package io.elanus.frontend.grpc.service;
+
+import com.google.protobuf.MessageLite;
+import io.elanus.frontend.grpc.CallResources;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
+import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.MutationResult;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Turns the outcome of a call into exactly one message: the answer, or the same message type
+/// holding the failure's status. Only denials are gRPC errors (errors.md, section 1).
+///
+/// Thread-safe: stateless.
+final class GrpcResponses {
+  private static final Logger log = LoggerFactory.getLogger(GrpcResponses.class);
+
+  private static final int SMALL_BYTES = 4096;
+
+  private GrpcResponses() {}
+
+  /// Answers `observer` when the work ends. `operation` itself may throw.
+  static <R, T> void respond(
+      StreamObserver<T> observer,
+      Supplier<CompletableFuture<R>> operation,
+      Function<R, T> onSuccess,
+      Function<Status, T> onFailure) {
+    CallContext context = CallContextInterceptor.current();
+    CallResources resources = CallResources.current();
+    CompletableFuture<R> future;
+    try {
+      future = operation.get();
+    } catch (RuntimeException e) {
+      future = CompletableFuture.failedFuture(e);
+    }
+    future.whenComplete((result, failure) -> {
+      if (failure != null && PermissionDenied.isCauseOf(failure)) {
+        observer.onError(CallerInterceptor.toGrpcStatus(failure).asRuntimeException());
+        return;
+      }
+      T message;
+      if (failure == null) {
+        try {
+          message = onSuccess.apply(result);
+          reserveIfLarge(resources, message);
+        } catch (RuntimeException e) {
+          message = onFailure.apply(toLoggedStatus(e, context));
+        }
+      } else {
+        message = onFailure.apply(toLoggedStatus(failure, context));
+      }
+      if (message instanceof MessageLite sized) {
+        // Forced, because the call may have had its effect: it is too late to reject it.
+        resources
+            .network()
+            .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
+      }
+      send(observer, message);
+    });
+  }
+
+  /// Descriptions and listings can be far larger than their requests. Unlike a write, they can be
+  /// rejected and retried.
+  private static void reserveIfLarge(CallResources resources, Object message) {
+    if (message instanceof MessageLite sized
+        && !(message instanceof MutationResult)
+        && sized.getSerializedSize() > SMALL_BYTES) {
+      resources
+          .network()
+          .grow(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));
+    }
+  }
+
+  /// Responds to a read, whose response can be large: memory is reserved first for the message,
+  /// then for its serialized form.
+  ///
+  /// @param heapEstimate estimates the heap that `onSuccess` allocates, in bytes
+  static <R, T extends MessageLite> void respond(
+      StreamObserver<T> observer,
+      Supplier<CompletableFuture<R>> operation,
+      ToLongFunction<R> heapEstimate,
+      Function<R, T> onSuccess,
+      Function<Status, T> onFailure) {
+    CallResources resources = CallResources.current();
+    respond(
+        observer,
+        () ->
+            operation
+                .get()
+                .thenCompose(result ->
+                    resources.reserveThen(
+                        resources.heap(),
+                        heapEstimate.applyAsLong(result),
+                        () -> onSuccess.apply(result)))
+                .thenCompose(message ->
+                    resources.reserveThen(
+                        resources.network(), message.getSerializedSize(), () -> message)),
+        message -> message,
+        onFailure);
+  }
+
+  /// The same for calls that answer a bare status.
+  static <R> void respondWithStatus(
+      StreamObserver<Status> observer, Supplier<CompletableFuture<R>> operation) {
+    respond(observer, operation, _ -> WireStatus.success(), status -> status);
+  }
+
+  /// The same with an old code of the call's own (errors.md, section 4): old SDKs read nothing
+  /// else.
+  @SuppressWarnings("deprecation")
+  static <R> void respondWithStatus(
+      StreamObserver<Status> observer,
+      io.elanus.wire.proto.common.ErrorCode legacyCode,
+      Supplier<CompletableFuture<R>> operation) {
+    respond(
+        observer,
+        operation,
+        _ -> WireStatus.success(),
+        status -> WireStatus.withOldCode(status, legacyCode));
+  }
+
+  private static Status toLoggedStatus(Throwable failure, CallContext context) {
+    Status status = WireStatus.of(failure, context.requestId());
+    if (WireStatus.classify(failure).isBug()) {
+      log.atError()
+          .setCause(failure)
+          .addKeyValue("request", context.requestId())
+          .log("call failed unexpectedly");
+    } else {
+      log.atDebug()
+          .addKeyValue("request", context.requestId())
+          .addKeyValue("code", status.getCode())
+          .log(status.getReason());
+    }
+    return status;
+  }
+
+  /// Answers at once.
+  static <T> void send(StreamObserver<T> observer, T message) {
+    observer.onNext(message);
+    observer.onCompleted();
+  }
+}

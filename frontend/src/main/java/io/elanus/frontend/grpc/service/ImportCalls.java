@@ -1,0 +1,106 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.proto.common.ImportState;
+import io.elanus.wire.proto.milvus.GetImportStateRequest;
+import io.elanus.wire.proto.milvus.GetImportStateResponse;
+import io.elanus.wire.proto.milvus.ImportRequest;
+import io.elanus.wire.proto.milvus.ImportResponse;
+import io.elanus.wire.proto.milvus.ListImportTasksRequest;
+import io.elanus.wire.proto.milvus.ListImportTasksResponse;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Locale;
+
+/// Bulk import (import contract, section 1).
+///
+/// Thread-safe: stateless.
+final class ImportCalls {
+  private final ProxyApi proxy;
+
+  ImportCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  void start(ImportRequest request, StreamObserver<ImportResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    DdlRequest.Import ddl =
+        new DdlRequest.Import(
+            CallContextInterceptor.database(request.getDbName()),
+            request.getCollectionName(),
+            request.getPartitionName(),
+            groupFiles(request.getFilesList()),
+            KeyValuePairs.toMap(request.getOptionsList()));
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.ddl(context, ddl),
+        reply ->
+            ImportResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addTasks(reply.jobId())
+                .build(),
+        status -> ImportResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// All NumPy files of a call are one unit, any other file is its own.
+  private static List<List<String>> groupFiles(List<String> files) {
+    boolean columnar =
+        !files.isEmpty()
+            && files.stream().allMatch(file -> file.toLowerCase(Locale.ROOT).endsWith(".npy"));
+    return columnar ? List.of(files) : files.stream().map(List::of).toList();
+  }
+
+  void state(GetImportStateRequest request, StreamObserver<GetImportStateResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.importStatus(context, request.getTask()),
+        ImportCalls::state,
+        status -> GetImportStateResponse.newBuilder().setStatus(status).build());
+  }
+
+  void list(ListImportTasksRequest request, StreamObserver<ListImportTasksResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    long limit = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.imports(context, database, request.getCollectionName()),
+        found ->
+            ListImportTasksResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addAllTasks(found.imports().stream().limit(limit).map(ImportCalls::state).toList())
+                .build(),
+        status -> ListImportTasksResponse.newBuilder().setStatus(status).build());
+  }
+
+  private static GetImportStateResponse state(ImportStatus job) {
+    return GetImportStateResponse.newBuilder()
+        .setStatus(WireStatus.success())
+        .setState(stateOf(job.phase()))
+        .setRowCount(job.importedRows())
+        .setId(job.jobId())
+        .setCollectionId(job.target().collectionId().value())
+        .setCreateTs(job.times().createdMs() / 1000)
+        .addInfos(KeyValuePairs.of("failed_reason", job.reason()))
+        .addInfos(KeyValuePairs.of("progress_percent", Integer.toString(job.progress())))
+        .build();
+  }
+
+  private static ImportState stateOf(ImportPhase phase) {
+    return switch (phase) {
+      case PENDING -> ImportState.ImportPending;
+      case PRE_IMPORTING, IMPORTING, UNCOMMITTED, COMMITTING, INDEX_BUILDING ->
+          ImportState.ImportStarted;
+      case COMPLETED -> ImportState.ImportCompleted;
+      case FAILED -> ImportState.ImportFailed;
+    };
+  }
+}

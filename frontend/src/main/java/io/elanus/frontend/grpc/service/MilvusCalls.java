@@ -1,0 +1,781 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.frontend.grpc.ProxyInfo;
+import io.elanus.frontend.grpc.convert.BulkRequest;
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.frontend.grpc.convert.SchemaConverter;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.feder.Feder;
+import io.elanus.wire.proto.milvus.*;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+
+/// The service of the wire contract: one line a call. What is not overridden answers gRPC
+/// UNIMPLEMENTED with the method's name; the contract's own stubs answer as it says (rpcs.md,
+/// section 7).
+///
+/// Thread-safe: stateless. Runs on event loops and never blocks them.
+@SuppressWarnings("deprecation") // Old clients still call what the contract has deprecated.
+final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
+  private final CollectionCalls collections;
+  private final IndexCalls indexes;
+  private final DataCalls data;
+  private final SystemCalls system;
+  private final FlushCalls flushAll;
+  private final ReplicationCalls replication;
+  private final FileResourceCalls files;
+  private final ImportCalls imports;
+  private final AnalyzerCalls analyzers;
+  private final UserCalls users;
+  private final ResourceGroupCalls resourceGroups;
+  private final DummyCalls dummy;
+  private final RoleCalls roles;
+  private final GrantCalls grants;
+  private final PrivilegeGroupCalls privilegeGroups;
+  private final RbacBackupCalls rbacBackups;
+  private final ProxyApi proxy;
+
+  MilvusCalls(ProxyApi proxy, DataCalls data, ProxyInfo localNode) {
+    this.proxy = proxy;
+    this.collections = new CollectionCalls(proxy);
+    this.indexes = new IndexCalls(proxy);
+    this.data = data;
+    this.system = new SystemCalls(proxy, localNode);
+    this.flushAll = new FlushCalls(proxy);
+    this.replication = new ReplicationCalls(proxy);
+    this.files = new FileResourceCalls(proxy);
+    this.imports = new ImportCalls(proxy);
+    this.analyzers = new AnalyzerCalls(proxy);
+    this.users = new UserCalls(proxy);
+    this.resourceGroups = new ResourceGroupCalls(proxy, localNode);
+    this.dummy = new DummyCalls(data);
+    this.roles = new RoleCalls(proxy);
+    this.grants = new GrantCalls(proxy);
+    this.privilegeGroups = new PrivilegeGroupCalls(proxy);
+    this.rbacBackups = new RbacBackupCalls(proxy);
+  }
+
+  private static String db(String name) {
+    return CallContextInterceptor.database(name);
+  }
+
+  // Databases.
+
+  @Override
+  public void createDatabase(CreateDatabaseRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.CreateDatabase(
+            request.getDbName(), KeyValuePairs.toMap(request.getPropertiesList())),
+        out);
+  }
+
+  @Override
+  public void dropDatabase(DropDatabaseRequest request, StreamObserver<Status> out) {
+    collections.ddl(new DdlRequest.DropDatabase(request.getDbName()), out);
+  }
+
+  @Override
+  public void alterDatabase(AlterDatabaseRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.AlterDatabase(
+            db(request.getDbName()),
+            KeyValuePairs.toMap(request.getPropertiesList()),
+            request.getDeleteKeysList()),
+        out);
+  }
+
+  @Override
+  public void listDatabases(
+      ListDatabasesRequest request, StreamObserver<ListDatabasesResponse> out) {
+    collections.listDatabases(out);
+  }
+
+  @Override
+  public void describeDatabase(
+      DescribeDatabaseRequest request, StreamObserver<DescribeDatabaseResponse> out) {
+    collections.describeDatabase(request, out);
+  }
+
+  // Users.
+
+  @Override
+  public void createCredential(CreateCredentialRequest request, StreamObserver<Status> out) {
+    users.create(request, out);
+  }
+
+  @Override
+  public void updateCredential(UpdateCredentialRequest request, StreamObserver<Status> out) {
+    users.update(request, out);
+  }
+
+  @Override
+  public void deleteCredential(DeleteCredentialRequest request, StreamObserver<Status> out) {
+    users.delete(request, out);
+  }
+
+  @Override
+  public void listCredUsers(
+      ListCredUsersRequest request, StreamObserver<ListCredUsersResponse> out) {
+    users.list(out);
+  }
+
+  @Override
+  public void selectUser(SelectUserRequest request, StreamObserver<SelectUserResponse> out) {
+    roles.selectUser(request, out);
+  }
+
+  // Roles and what they allow.
+
+  @Override
+  public void createRole(CreateRoleRequest request, StreamObserver<Status> out) {
+    roles.create(request, out);
+  }
+
+  @Override
+  public void alterRole(AlterRoleRequest request, StreamObserver<Status> out) {
+    roles.alter(request, out);
+  }
+
+  @Override
+  public void dropRole(DropRoleRequest request, StreamObserver<Status> out) {
+    roles.drop(request, out);
+  }
+
+  @Override
+  public void operateUserRole(OperateUserRoleRequest request, StreamObserver<Status> out) {
+    roles.operateUserRole(request, out);
+  }
+
+  @Override
+  public void selectRole(SelectRoleRequest request, StreamObserver<SelectRoleResponse> out) {
+    roles.select(request, out);
+  }
+
+  @Override
+  public void operatePrivilege(OperatePrivilegeRequest request, StreamObserver<Status> out) {
+    grants.operate(request, out);
+  }
+
+  @Override
+  public void operatePrivilegeV2(OperatePrivilegeV2Request request, StreamObserver<Status> out) {
+    grants.operate(request, out);
+  }
+
+  @Override
+  public void selectGrant(SelectGrantRequest request, StreamObserver<SelectGrantResponse> out) {
+    grants.select(request, out);
+  }
+
+  @Override
+  public void createPrivilegeGroup(
+      CreatePrivilegeGroupRequest request, StreamObserver<Status> out) {
+    privilegeGroups.create(request, out);
+  }
+
+  @Override
+  public void dropPrivilegeGroup(DropPrivilegeGroupRequest request, StreamObserver<Status> out) {
+    privilegeGroups.drop(request, out);
+  }
+
+  @Override
+  public void operatePrivilegeGroup(
+      OperatePrivilegeGroupRequest request, StreamObserver<Status> out) {
+    privilegeGroups.operate(request, out);
+  }
+
+  @Override
+  public void listPrivilegeGroups(
+      ListPrivilegeGroupsRequest request, StreamObserver<ListPrivilegeGroupsResponse> out) {
+    privilegeGroups.list(out);
+  }
+
+  @Override
+  public void backupRBAC(
+      BackupRBACMetaRequest request, StreamObserver<BackupRBACMetaResponse> out) {
+    rbacBackups.backup(out);
+  }
+
+  @Override
+  public void restoreRBAC(RestoreRBACMetaRequest request, StreamObserver<Status> out) {
+    rbacBackups.restore(request, out);
+  }
+
+  // Collections.
+
+  @Override
+  public void createCollection(CreateCollectionRequest request, StreamObserver<Status> out) {
+    collections.createCollection(request, out);
+  }
+
+  @Override
+  public void dropCollection(DropCollectionRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.DropCollection(db(request.getDbName()), request.getCollectionName()), out);
+  }
+
+  @Override
+  public void truncateCollection(
+      TruncateCollectionRequest request, StreamObserver<TruncateCollectionResponse> out) {
+    collections.truncateCollection(request, out);
+  }
+
+  @Override
+  public void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> out) {
+    collections.hasCollection(request, out);
+  }
+
+  @Override
+  public void describeCollection(
+      DescribeCollectionRequest request, StreamObserver<DescribeCollectionResponse> out) {
+    collections.describeCollection(request, out);
+  }
+
+  @Override
+  public void batchDescribeCollection(
+      BatchDescribeCollectionRequest request, StreamObserver<BatchDescribeCollectionResponse> out) {
+    collections.batchDescribe(request, out);
+  }
+
+  @Override
+  public void showCollections(
+      ShowCollectionsRequest request, StreamObserver<ShowCollectionsResponse> out) {
+    collections.showCollections(request, out);
+  }
+
+  @Override
+  public void alterCollection(AlterCollectionRequest request, StreamObserver<Status> out) {
+    collections.alterCollection(request, out);
+  }
+
+  @Override
+  public void alterCollectionField(
+      AlterCollectionFieldRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.AlterField(
+            db(request.getDbName()),
+            request.getCollectionName(),
+            request.getFieldName(),
+            KeyValuePairs.toMap(request.getPropertiesList()),
+            request.getDeleteKeysList()),
+        out);
+  }
+
+  @Override
+  public void addCollectionField(AddCollectionFieldRequest request, StreamObserver<Status> out) {
+    var context = CallContextInterceptor.current();
+    String database = db(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        out,
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.AddField(
+                    database,
+                    request.getCollectionName(),
+                    SchemaConverter.readField(request.getSchema()))));
+  }
+
+  @Override
+  public void addCollectionFunction(
+      AddCollectionFunctionRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.AddFunction(
+            db(request.getDbName()),
+            request.getCollectionName(),
+            SchemaConverter.readFunction(request.getFunctionSchema())),
+        out);
+  }
+
+  @Override
+  public void alterCollectionFunction(
+      AlterCollectionFunctionRequest request, StreamObserver<Status> out) {
+    collections.alterFunction(request, out);
+  }
+
+  @Override
+  public void dropCollectionFunction(
+      DropCollectionFunctionRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.DropFunction(
+            db(request.getDbName()), request.getCollectionName(), request.getFunctionName()),
+        out);
+  }
+
+  @Override
+  public void renameCollection(RenameCollectionRequest request, StreamObserver<Status> out) {
+    String database = db(request.getDbName());
+    String target = request.getNewDBName().isEmpty() ? database : request.getNewDBName();
+    collections.ddl(
+        new DdlRequest.RenameCollection(
+            database, request.getOldName(), target, request.getNewName()),
+        out);
+  }
+
+  @Override
+  public void getCollectionStatistics(
+      GetCollectionStatisticsRequest request, StreamObserver<GetCollectionStatisticsResponse> out) {
+    system.collectionStatistics(request, out);
+  }
+
+  // Partitions.
+
+  @Override
+  public void createPartition(CreatePartitionRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.CreatePartition(
+            db(request.getDbName()), request.getCollectionName(), request.getPartitionName()),
+        out);
+  }
+
+  @Override
+  public void dropPartition(DropPartitionRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.DropPartition(
+            db(request.getDbName()), request.getCollectionName(), request.getPartitionName()),
+        out);
+  }
+
+  @Override
+  public void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> out) {
+    collections.hasPartition(request, out);
+  }
+
+  @Override
+  public void showPartitions(
+      ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> out) {
+    collections.showPartitions(request, out);
+  }
+
+  @Override
+  public void getPartitionStatistics(
+      GetPartitionStatisticsRequest request, StreamObserver<GetPartitionStatisticsResponse> out) {
+    system.partitionStatistics(request, out);
+  }
+
+  // Aliases.
+
+  @Override
+  public void createAlias(CreateAliasRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.CreateAlias(
+            db(request.getDbName()), request.getCollectionName(), request.getAlias()),
+        out);
+  }
+
+  @Override
+  public void alterAlias(AlterAliasRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.AlterAlias(
+            db(request.getDbName()), request.getCollectionName(), request.getAlias()),
+        out);
+  }
+
+  @Override
+  public void dropAlias(DropAliasRequest request, StreamObserver<Status> out) {
+    collections.ddl(new DdlRequest.DropAlias(db(request.getDbName()), request.getAlias()), out);
+  }
+
+  @Override
+  public void describeAlias(
+      DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> out) {
+    collections.describeAlias(request, out);
+  }
+
+  @Override
+  public void listAliases(ListAliasesRequest request, StreamObserver<ListAliasesResponse> out) {
+    collections.listAliases(request, out);
+  }
+
+  // Indexes and loads.
+
+  @Override
+  public void createIndex(CreateIndexRequest request, StreamObserver<Status> out) {
+    indexes.createIndex(request, out);
+  }
+
+  @Override
+  public void alterIndex(AlterIndexRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.AlterIndex(
+            db(request.getDbName()),
+            request.getCollectionName(),
+            request.getIndexName(),
+            KeyValuePairs.toMap(request.getExtraParamsList()),
+            request.getDeleteKeysList()),
+        out);
+  }
+
+  @Override
+  public void dropIndex(DropIndexRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.DropIndex(
+            db(request.getDbName()), request.getCollectionName(), request.getIndexName()),
+        out);
+  }
+
+  @Override
+  public void describeIndex(
+      DescribeIndexRequest request, StreamObserver<DescribeIndexResponse> out) {
+    indexes.describeIndex(request, out);
+  }
+
+  @Override
+  public void getIndexStatistics(
+      GetIndexStatisticsRequest request, StreamObserver<GetIndexStatisticsResponse> out) {
+    indexes.indexStatistics(request, out);
+  }
+
+  @Override
+  public void getIndexState(
+      GetIndexStateRequest request, StreamObserver<GetIndexStateResponse> out) {
+    indexes.indexState(request, out);
+  }
+
+  @Override
+  public void getIndexBuildProgress(
+      GetIndexBuildProgressRequest request, StreamObserver<GetIndexBuildProgressResponse> out) {
+    indexes.indexBuildProgress(request, out);
+  }
+
+  @Override
+  public void loadCollection(LoadCollectionRequest request, StreamObserver<Status> out) {
+    indexes.loadCollection(request, out);
+  }
+
+  @Override
+  public void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> out) {
+    indexes.loadPartitions(request, out);
+  }
+
+  @Override
+  public void releaseCollection(ReleaseCollectionRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.Release(db(request.getDbName()), request.getCollectionName(), List.of()),
+        out);
+  }
+
+  @Override
+  public void releasePartitions(ReleasePartitionsRequest request, StreamObserver<Status> out) {
+    if (request.getPartitionNamesCount() == 0) {
+      GrpcResponses.send(
+          out,
+          WireStatus.of(
+              DbException.invalid("due to no partition specified"),
+              CallContextInterceptor.current().requestId()));
+      return;
+    }
+    collections.ddl(
+        new DdlRequest.Release(
+            db(request.getDbName()), request.getCollectionName(), request.getPartitionNamesList()),
+        out);
+  }
+
+  @Override
+  public void getLoadingProgress(
+      GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> out) {
+    indexes.loadingProgress(request, out);
+  }
+
+  @Override
+  public void getLoadState(GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> out) {
+    indexes.loadState(request, out);
+  }
+
+  // Data.
+
+  @Override
+  public void insert(InsertRequest request, StreamObserver<MutationResult> out) {
+    data.insert(new BulkRequest<>(request, List.of(), request.getSerializedSize()), out);
+  }
+
+  @Override
+  public void upsert(UpsertRequest request, StreamObserver<MutationResult> out) {
+    data.upsert(new BulkRequest<>(request, List.of(), request.getSerializedSize()), out);
+  }
+
+  @Override
+  public void delete(DeleteRequest request, StreamObserver<MutationResult> out) {
+    data.delete(request, out);
+  }
+
+  @Override
+  public void search(SearchRequest request, StreamObserver<SearchResults> out) {
+    data.search(request, out);
+  }
+
+  @Override
+  public void hybridSearch(HybridSearchRequest request, StreamObserver<SearchResults> out) {
+    data.hybridSearch(request, out);
+  }
+
+  @Override
+  public void query(QueryRequest request, StreamObserver<QueryResults> out) {
+    data.query(request, out);
+  }
+
+  @Override
+  public void import_(ImportRequest request, StreamObserver<ImportResponse> out) {
+    imports.start(request, out);
+  }
+
+  @Override
+  public void getImportState(
+      GetImportStateRequest request, StreamObserver<GetImportStateResponse> out) {
+    imports.state(request, out);
+  }
+
+  @Override
+  public void listImportTasks(
+      ListImportTasksRequest request, StreamObserver<ListImportTasksResponse> out) {
+    imports.list(request, out);
+  }
+
+  @Override
+  public void runAnalyzer(RunAnalyzerRequest request, StreamObserver<RunAnalyzerResponse> out) {
+    analyzers.run(request, out);
+  }
+
+  // Operations.
+
+  @Override
+  public void connect(ConnectRequest request, StreamObserver<ConnectResponse> out) {
+    system.connect(out);
+  }
+
+  @Override
+  public void getVersion(GetVersionRequest request, StreamObserver<GetVersionResponse> out) {
+    system.version(out);
+  }
+
+  @Override
+  public void createResourceGroup(CreateResourceGroupRequest request, StreamObserver<Status> out) {
+    resourceGroups.create(request, out);
+  }
+
+  @Override
+  public void updateResourceGroups(
+      UpdateResourceGroupsRequest request, StreamObserver<Status> out) {
+    resourceGroups.update(request, out);
+  }
+
+  @Override
+  public void dropResourceGroup(DropResourceGroupRequest request, StreamObserver<Status> out) {
+    collections.ddl(new DdlRequest.DropResourceGroup(request.getResourceGroup()), out);
+  }
+
+  @Override
+  public void listResourceGroups(
+      ListResourceGroupsRequest request, StreamObserver<ListResourceGroupsResponse> out) {
+    resourceGroups.list(out);
+  }
+
+  @Override
+  public void describeResourceGroup(
+      DescribeResourceGroupRequest request, StreamObserver<DescribeResourceGroupResponse> out) {
+    resourceGroups.describe(request, out);
+  }
+
+  @Override
+  public void transferNode(TransferNodeRequest request, StreamObserver<Status> out) {
+    collections.ddl(
+        new DdlRequest.TransferNode(
+            request.getSourceResourceGroup(),
+            request.getTargetResourceGroup(),
+            request.getNumNode()),
+        out);
+  }
+
+  @Override
+  public void transferReplica(TransferReplicaRequest request, StreamObserver<Status> out) {
+    resourceGroups.transferReplica(request, out);
+  }
+
+  @Override
+  public void loadBalance(LoadBalanceRequest request, StreamObserver<Status> out) {
+    resourceGroups.balance(request, out);
+  }
+
+  @Override
+  public void dummy(DummyRequest request, StreamObserver<DummyResponse> out) {
+    dummy.run(request, out);
+  }
+
+  @Override
+  public void checkHealth(CheckHealthRequest request, StreamObserver<CheckHealthResponse> out) {
+    system.checkHealth(out);
+  }
+
+  @Override
+  public void getComponentStates(
+      GetComponentStatesRequest request, StreamObserver<ComponentStates> out) {
+    system.componentStates(out);
+  }
+
+  @Override
+  public void getMetrics(GetMetricsRequest request, StreamObserver<GetMetricsResponse> out) {
+    system.metrics(request, out);
+  }
+
+  @Override
+  public void flush(FlushRequest request, StreamObserver<FlushResponse> out) {
+    system.flush(request, out);
+  }
+
+  @Override
+  public void flushAll(FlushAllRequest request, StreamObserver<FlushAllResponse> out) {
+    flushAll.flushAll(out);
+  }
+
+  @Override
+  public void getFlushAllState(
+      GetFlushAllStateRequest request, StreamObserver<GetFlushAllStateResponse> out) {
+    flushAll.flushAllState(request, out);
+  }
+
+  @Override
+  public void getFlushState(
+      GetFlushStateRequest request, StreamObserver<GetFlushStateResponse> out) {
+    system.flushState(request, out);
+  }
+
+  @Override
+  public void getPersistentSegmentInfo(
+      GetPersistentSegmentInfoRequest request,
+      StreamObserver<GetPersistentSegmentInfoResponse> out) {
+    system.persistentSegments(request, out);
+  }
+
+  @Override
+  public void getQuerySegmentInfo(
+      GetQuerySegmentInfoRequest request, StreamObserver<GetQuerySegmentInfoResponse> out) {
+    system.querySegments(request, out);
+  }
+
+  @Override
+  public void getReplicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> out) {
+    system.replicas(request, out);
+  }
+
+  @Override
+  public void manualCompaction(
+      ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> out) {
+    system.compact(request, out);
+  }
+
+  @Override
+  public void getCompactionState(
+      GetCompactionStateRequest request, StreamObserver<GetCompactionStateResponse> out) {
+    system.compactionState(request, out);
+  }
+
+  @Override
+  public void getCompactionStateWithPlans(
+      GetCompactionPlansRequest request, StreamObserver<GetCompactionPlansResponse> out) {
+    system.compactionPlans(request, out);
+  }
+
+  @Override
+  public void allocTimestamp(
+      AllocTimestampRequest request, StreamObserver<AllocTimestampResponse> out) {
+    var context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        out,
+        () -> proxy.allocTimestamp(context),
+        timestamp ->
+            AllocTimestampResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setTimestamp(timestamp.value())
+                .build(),
+        status -> AllocTimestampResponse.newBuilder().setStatus(status).build());
+  }
+
+  // Files that analyzers use.
+
+  @Override
+  public void addFileResource(AddFileResourceRequest request, StreamObserver<Status> out) {
+    files.add(request, out);
+  }
+
+  @Override
+  public void removeFileResource(RemoveFileResourceRequest request, StreamObserver<Status> out) {
+    files.remove(request, out);
+  }
+
+  @Override
+  public void listFileResources(
+      ListFileResourcesRequest request, StreamObserver<ListFileResourcesResponse> out) {
+    files.list(out);
+  }
+
+  // Stubs of the contract.
+
+  private static Status unavailable(String reason) {
+    return WireStatus.of(
+        DbException.described(ErrorCode.SERVICE_UNAVAILABLE, reason),
+        CallContextInterceptor.current().requestId());
+  }
+
+  @Override
+  public void calcDistance(CalcDistanceRequest request, StreamObserver<CalcDistanceResults> out) {
+    GrpcResponses.send(
+        out,
+        CalcDistanceResults.newBuilder().setStatus(unavailable("CalcDistance deprecated")).build());
+  }
+
+  @Override
+  public void listIndexedSegment(
+      Feder.ListIndexedSegmentRequest request,
+      StreamObserver<Feder.ListIndexedSegmentResponse> out) {
+    GrpcResponses.send(
+        out, Feder.ListIndexedSegmentResponse.newBuilder().setStatus(unavailable("unimp")).build());
+  }
+
+  @Override
+  public void describeSegmentIndexData(
+      Feder.DescribeSegmentIndexDataRequest request,
+      StreamObserver<Feder.DescribeSegmentIndexDataResponse> out) {
+    GrpcResponses.send(
+        out,
+        Feder.DescribeSegmentIndexDataResponse.newBuilder()
+            .setStatus(unavailable("unimp"))
+            .build());
+  }
+
+  @Override
+  public void updateReplicateConfiguration(
+      UpdateReplicateConfigurationRequest request, StreamObserver<Status> out) {
+    replication.update(request, out);
+  }
+
+  @Override
+  public void getReplicateConfiguration(
+      GetReplicateConfigurationRequest request,
+      StreamObserver<GetReplicateConfigurationResponse> out) {
+    replication.get(out);
+  }
+
+  @Override
+  public void replicateMessage(
+      ReplicateMessageRequest request, StreamObserver<ReplicateMessageResponse> out) {
+    GrpcResponses.send(
+        out,
+        ReplicateMessageResponse.newBuilder()
+            .setStatus(unavailable("not supported in streaming mode"))
+            .build());
+  }
+
+  @Override
+  public void registerLink(RegisterLinkRequest request, StreamObserver<RegisterLinkResponse> out) {
+    GrpcResponses.send(
+        out,
+        RegisterLinkResponse.newBuilder()
+            .setStatus(WireStatus.success().toBuilder().setReason("STANDALONE"))
+            .build());
+  }
+}

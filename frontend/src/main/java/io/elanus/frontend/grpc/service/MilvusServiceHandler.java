@@ -1,0 +1,93 @@
+package io.elanus.frontend.grpc.service;
+
+import com.google.protobuf.Message;
+import com.google.protobuf.Parser;
+import io.elanus.frontend.grpc.ProxyInfo;
+import io.elanus.frontend.grpc.convert.BulkMarshaller;
+import io.elanus.frontend.grpc.convert.BulkRequest;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.proto.milvus.InsertRequest;
+import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
+import io.elanus.wire.proto.milvus.MutationResult;
+import io.elanus.wire.proto.milvus.UpsertRequest;
+import io.grpc.BindableService;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.stub.ServerCalls;
+import java.util.ArrayList;
+import java.util.List;
+
+/// The Milvus service, ready to be bound to a gRPC server behind
+/// [io.elanus.frontend.grpc.interceptor.CallContextInterceptor]: the generated service with inserts
+/// and upserts read by [BulkMarshaller], and with what newer clients call.
+///
+/// Thread-safe: stateless. Runs on event loops and never blocks them.
+public final class MilvusServiceHandler implements BindableService {
+  private final MilvusCalls calls;
+  private final List<BindableService> extensions;
+  private final DataCalls data;
+
+  public MilvusServiceHandler(ProxyApi proxy, ProxyInfo localNode) {
+    this.data = new DataCalls(proxy);
+    this.calls = new MilvusCalls(proxy, data, localNode);
+    this.extensions = List.of(new SchemaCalls(proxy), new SnapshotCalls(proxy));
+  }
+
+  @Override
+  public ServerServiceDefinition bindService() {
+    ServerServiceDefinition generated = calls.bindService();
+    List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
+    for (ServerMethodDefinition<?, ?> method : generated.getMethods()) {
+      String name = method.getMethodDescriptor().getFullMethodName();
+      if (name.equals(MilvusServiceGrpc.getInsertMethod().getFullMethodName())) {
+        methods.add(
+            withBulkMarshaller(
+                MilvusServiceGrpc.getInsertMethod(), InsertRequest.parser(), data::insert));
+      } else if (name.equals(MilvusServiceGrpc.getUpsertMethod().getFullMethodName())) {
+        methods.add(
+            withBulkMarshaller(
+                MilvusServiceGrpc.getUpsertMethod(), UpsertRequest.parser(), data::upsert));
+      } else {
+        methods.add(method);
+      }
+    }
+    for (BindableService service : extensions) {
+      service.bindService().getMethods().forEach(method -> methods.add(inMilvusService(method)));
+    }
+    ServiceDescriptor.Builder descriptor =
+        ServiceDescriptor.newBuilder(generated.getServiceDescriptor().getName())
+            .setSchemaDescriptor(generated.getServiceDescriptor().getSchemaDescriptor());
+
+    methods.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
+    ServerServiceDefinition.Builder definition =
+        ServerServiceDefinition.builder(descriptor.build());
+    methods.forEach(definition::addMethod);
+    return definition.build();
+  }
+
+  /// Newer clients call the method by its name in the service of the contract.
+  private static <Q, R> ServerMethodDefinition<Q, R> inMilvusService(
+      ServerMethodDefinition<Q, R> extensions) {
+    MethodDescriptor<Q, R> descriptor = extensions.getMethodDescriptor();
+    return ServerMethodDefinition.create(
+        descriptor.toBuilder()
+            .setFullMethodName(
+                MethodDescriptor.generateFullMethodName(
+                    MilvusServiceGrpc.SERVICE_NAME, String.valueOf(descriptor.getBareMethodName())))
+            .build(),
+        extensions.getServerCallHandler());
+  }
+
+  private static <T extends Message>
+      ServerMethodDefinition<BulkRequest<T>, MutationResult> withBulkMarshaller(
+          MethodDescriptor<T, MutationResult> generated,
+          Parser<T> parser,
+          ServerCalls.UnaryMethod<BulkRequest<T>, MutationResult> call) {
+    return ServerMethodDefinition.create(
+        generated.toBuilder(new BulkMarshaller<>(parser), generated.getResponseMarshaller())
+            .build(),
+        ServerCalls.asyncUnaryCall(call));
+  }
+}

@@ -1,0 +1,83 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.proto.common.ErrorCode;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.CreatePrivilegeGroupRequest;
+import io.elanus.wire.proto.milvus.DropPrivilegeGroupRequest;
+import io.elanus.wire.proto.milvus.ListPrivilegeGroupsResponse;
+import io.elanus.wire.proto.milvus.OperatePrivilegeGroupRequest;
+import io.elanus.wire.proto.milvus.OperatePrivilegeGroupType;
+import io.elanus.wire.proto.milvus.PrivilegeEntity;
+import io.elanus.wire.proto.milvus.PrivilegeGroupInfo;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+
+/// Privileges under one name.
+///
+/// Thread-safe: stateless.
+@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+final class PrivilegeGroupCalls {
+  private final ProxyApi proxy;
+
+  PrivilegeGroupCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  private void runDdl(DdlRequest request, ErrorCode legacyCode, StreamObserver<Status> observer) {
+    var context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(observer, legacyCode, () -> proxy.ddl(context, request));
+  }
+
+  void create(CreatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
+    runDdl(
+        new DdlRequest.CreatePrivilegeGroup(request.getGroupName()),
+        ErrorCode.CreatePrivilegeGroupFailure,
+        observer);
+  }
+
+  void drop(DropPrivilegeGroupRequest request, StreamObserver<Status> observer) {
+    runDdl(
+        new DdlRequest.DropPrivilegeGroup(request.getGroupName()),
+        ErrorCode.DropPrivilegeGroupFailure,
+        observer);
+  }
+
+  void operate(OperatePrivilegeGroupRequest request, StreamObserver<Status> observer) {
+    runDdl(
+        new DdlRequest.OperatePrivilegeGroup(
+            request.getGroupName(),
+            request.getPrivilegesList().stream().map(PrivilegeEntity::getName).toList(),
+            request.getType() == OperatePrivilegeGroupType.AddPrivilegesToGroup),
+        ErrorCode.OperatePrivilegeGroupFailure,
+        observer);
+  }
+
+  void list(StreamObserver<ListPrivilegeGroupsResponse> observer) {
+    var context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.users(context),
+        access -> {
+          ListPrivilegeGroupsResponse.Builder response = ListPrivilegeGroupsResponse.newBuilder();
+          access.groups().values().forEach(group -> response.addPrivilegeGroups(toInfo(group)));
+          access.builtIn().forEach(group -> response.addPrivilegeGroups(toInfo(group)));
+          return response.setStatus(WireStatus.success()).build();
+        },
+        status ->
+            ListPrivilegeGroupsResponse.newBuilder()
+                .setStatus(WireStatus.withOldCode(status, ErrorCode.ListPrivilegeGroupsFailure))
+                .build());
+  }
+
+  static PrivilegeGroupInfo toInfo(PrivilegeGroupMeta group) {
+    PrivilegeGroupInfo.Builder info = PrivilegeGroupInfo.newBuilder().setGroupName(group.name());
+    group
+        .privileges()
+        .forEach(name -> info.addPrivileges(PrivilegeEntity.newBuilder().setName(name)));
+    return info.build();
+  }
+}

@@ -1,0 +1,118 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.secret.Bcrypt;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.proto.common.ErrorCode;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.BackupRBACMetaResponse;
+import io.elanus.wire.proto.milvus.GrantEntity;
+import io.elanus.wire.proto.milvus.PrivilegeEntity;
+import io.elanus.wire.proto.milvus.RBACMeta;
+import io.elanus.wire.proto.milvus.RestoreRBACMetaRequest;
+import io.elanus.wire.proto.milvus.RoleEntity;
+import io.elanus.wire.proto.milvus.UserInfo;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+
+/// All users, roles, grants and privilege groups as one message, without what every server has.
+///
+/// Thread-safe: stateless.
+@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+final class RbacBackupCalls {
+  private final ProxyApi proxy;
+
+  RbacBackupCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  void backup(StreamObserver<BackupRBACMetaResponse> observer) {
+    var context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.users(context),
+        access ->
+            BackupRBACMetaResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setRBACMeta(toProto(access))
+                .build(),
+        status -> BackupRBACMetaResponse.newBuilder().setStatus(status).build());
+  }
+
+  private static RBACMeta toProto(AccessMeta access) {
+    RBACMeta.Builder backup = RBACMeta.newBuilder();
+    for (UserMeta user : access.users().values()) {
+      if (!user.name().equals(UserMeta.ROOT)) {
+        UserInfo.Builder info =
+            UserInfo.newBuilder().setUser(user.name()).setPassword(user.passwordHash());
+        user.roles().forEach(role -> info.addRoles(RoleEntity.newBuilder().setName(role)));
+        backup.addUsers(info);
+      }
+    }
+    for (RoleMeta role : access.roles().values()) {
+      if (!RoleMeta.isDefault(role.name())) {
+        backup.addRoles(RoleCalls.toEntity(role));
+        access.grantsOf(role.name()).forEach(grant -> backup.addGrants(GrantCalls.toEntity(grant)));
+      }
+    }
+    access
+        .groups()
+        .values()
+        .forEach(group -> backup.addPrivilegeGroups(PrivilegeGroupCalls.toInfo(group)));
+    return backup.build();
+  }
+
+  void restore(RestoreRBACMetaRequest request, StreamObserver<Status> observer) {
+    var context = CallContextInterceptor.current();
+    RBACMeta backup = request.getRBACMeta();
+    GrpcResponses.respondWithStatus(
+        observer,
+        ErrorCode.OperatePrivilegeFailure,
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.RestoreRBAC(
+                    backup.getUsersList().stream().map(RbacBackupCalls::toUser).toList(),
+                    backup.getRolesList().stream()
+                        .map(role -> new RoleMeta(role.getName(), role.getDescription()))
+                        .toList(),
+                    backup.getGrantsList().stream().map(RbacBackupCalls::toGrant).toList(),
+                    backup.getPrivilegeGroupsList().stream()
+                        .map(group ->
+                            new PrivilegeGroupMeta(
+                                group.getGroupName(),
+                                group.getPrivilegesList().stream()
+                                    .map(PrivilegeEntity::getName)
+                                    .toList()))
+                        .toList())));
+  }
+
+  private static UserMeta toUser(UserInfo info) {
+    int cost = Bcrypt.cost(info.getPassword());
+    if (cost > Bcrypt.MAX_COST) {
+      throw DbException.outOfRange(
+          "invalid bcrypt cost of a password hash", cost, Bcrypt.MIN_COST, Bcrypt.MAX_COST);
+    }
+    return new UserMeta(
+        info.getUser(),
+        info.getPassword(),
+        "",
+        info.getRolesList().stream().map(RoleEntity::getName).toList());
+  }
+
+  private static GrantMeta toGrant(GrantEntity entity) {
+    return new GrantMeta(
+        entity.getRole().getName(),
+        new GrantMeta.Scope(
+            entity.getDbName(), entity.getObject().getName(), entity.getObjectName()),
+        entity.getGrantor().getPrivilege().getName(),
+        entity.getGrantor().getUser().getName());
+  }
+}

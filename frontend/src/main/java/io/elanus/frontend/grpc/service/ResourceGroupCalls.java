@@ -1,0 +1,235 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.frontend.grpc.ProxyInfo;
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.proto.common.NodeInfo;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.CreateResourceGroupRequest;
+import io.elanus.wire.proto.milvus.DescribeResourceGroupRequest;
+import io.elanus.wire.proto.milvus.DescribeResourceGroupResponse;
+import io.elanus.wire.proto.milvus.ListResourceGroupsResponse;
+import io.elanus.wire.proto.milvus.LoadBalanceRequest;
+import io.elanus.wire.proto.milvus.ResourceGroup;
+import io.elanus.wire.proto.milvus.TransferReplicaRequest;
+import io.elanus.wire.proto.milvus.UpdateResourceGroupsRequest;
+import io.elanus.wire.proto.rg.ResourceGroupConfig;
+import io.elanus.wire.proto.rg.ResourceGroupLimit;
+import io.elanus.wire.proto.rg.ResourceGroupNodeFilter;
+import io.elanus.wire.proto.rg.ResourceGroupTransfer;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.ResourceGroupView;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.QueryCoordService.LoadedSegment;
+import io.elanus.wire.service.QueryCoordService.Shard;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/// Which nodes serve what: resource groups, replicas in them, balance.
+///
+/// Thread-safe: stateless.
+final class ResourceGroupCalls {
+  private final ProxyApi proxy;
+  private final ProxyInfo localNode;
+
+  ResourceGroupCalls(ProxyApi proxy, ProxyInfo localNode) {
+    this.proxy = proxy;
+    this.localNode = localNode;
+  }
+
+  void create(CreateResourceGroupRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String name = request.getResourceGroup();
+    GrpcResponses.respondWithStatus(
+        observer,
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.CreateResourceGroup(
+                    name,
+                    request.hasConfig()
+                        ? readConfig(name, request.getConfig())
+                        : ResourceGroupMeta.Config.EMPTY)));
+  }
+
+  void update(UpdateResourceGroupsRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(
+        observer,
+        () -> {
+          Map<String, ResourceGroupMeta.Config> configs = new TreeMap<>();
+          request
+              .getResourceGroupsMap()
+              .forEach((name, config) -> configs.put(name, readConfig(name, config)));
+          return proxy.ddl(context, new DdlRequest.UpdateResourceGroups(configs));
+        });
+  }
+
+  private static ResourceGroupMeta.Config readConfig(String name, ResourceGroupConfig message) {
+    if (!message.hasRequests() || !message.hasLimits()) {
+      throw DbException.withFields(ErrorCode.RESOURCE_GROUP_ILLEGAL_CONFIG, "rg", name)
+          .inContext("requests or limits is required");
+    }
+    return new ResourceGroupMeta.Config(
+        message.getRequests().getNodeNum(),
+        message.getLimits().getNodeNum(),
+        message.getTransferFromList().stream()
+            .map(ResourceGroupTransfer::getResourceGroup)
+            .toList(),
+        message.getTransferToList().stream().map(ResourceGroupTransfer::getResourceGroup).toList(),
+        KeyValuePairs.toMap(message.getNodeFilter().getNodeLabelsList()));
+  }
+
+  void list(StreamObserver<ListResourceGroupsResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.resourceGroups(context, ""),
+        list -> {
+          ListResourceGroupsResponse.Builder out =
+              ListResourceGroupsResponse.newBuilder().setStatus(WireStatus.success());
+          list.groups().forEach(group -> out.addResourceGroups(group.meta().name()));
+          return out.build();
+        },
+        status -> ListResourceGroupsResponse.newBuilder().setStatus(status).build());
+  }
+
+  void describe(
+      DescribeResourceGroupRequest request,
+      StreamObserver<DescribeResourceGroupResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String name = request.getResourceGroup();
+    GrpcResponses.respond(
+        observer,
+        () -> {
+          if (name.isEmpty()) { // An empty name would ask for all.
+            throw DbException.withFields(ErrorCode.RESOURCE_GROUP_NOT_FOUND, "rg", name);
+          }
+          return proxy.resourceGroups(context, name);
+        },
+        found ->
+            DescribeResourceGroupResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setResourceGroup(toProto(found.groups().getFirst()))
+                .build(),
+        status -> DescribeResourceGroupResponse.newBuilder().setStatus(status).build());
+  }
+
+  private ResourceGroup toProto(ResourceGroupView view) {
+    ResourceGroupMeta.Config config = view.meta().config();
+    ResourceGroupConfig.Builder configMessage =
+        ResourceGroupConfig.newBuilder()
+            .setRequests(ResourceGroupLimit.newBuilder().setNodeNum(config.requests()))
+            .setLimits(ResourceGroupLimit.newBuilder().setNodeNum(config.limits()));
+    config
+        .transferFrom()
+        .forEach(name ->
+            configMessage.addTransferFrom(
+                ResourceGroupTransfer.newBuilder().setResourceGroup(name)));
+    config
+        .transferTo()
+        .forEach(name ->
+            configMessage.addTransferTo(ResourceGroupTransfer.newBuilder().setResourceGroup(name)));
+    if (!config.nodeLabels().isEmpty()) {
+      configMessage.setNodeFilter(
+          ResourceGroupNodeFilter.newBuilder()
+              .addAllNodeLabels(KeyValuePairs.toList(config.nodeLabels())));
+    }
+    // The default group's capacity never changes.
+    int capacity =
+        view.meta().isDefault() ? ResourceGroupMeta.DEFAULT.config().limits() : config.requests();
+    return ResourceGroup.newBuilder()
+        .setName(view.meta().name())
+        .setCapacity(capacity)
+        .setNumAvailableNode(view.nodes().size())
+        .putAllNumLoadedReplica(view.replicas())
+        .putAllNumOutgoingNode(view.outgoing())
+        .putAllNumIncomingNode(view.incoming())
+        .setConfig(configMessage)
+        .addAllNodes(view.nodes().stream().map(this::toNodeInfo).toList())
+        .build();
+  }
+
+  /// Only this process's own address is known here.
+  private NodeInfo toNodeInfo(NodeId id) {
+    return NodeInfo.newBuilder()
+        .setNodeId(id.value())
+        .setAddress(id.value() == localNode.nodeId() ? localNode.address() : "")
+        .build();
+  }
+
+  void transferReplica(TransferReplicaRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.TransferReplica(
+                    database,
+                    request.getCollectionName(),
+                    request.getSourceResourceGroup(),
+                    request.getTargetResourceGroup(),
+                    Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE))));
+  }
+
+  /// Segments are where the hash of both ids puts them, evenly in their group; so what is asked for
+  /// is true already, or can't be had.
+  void balance(LoadBalanceRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String collection = request.getCollectionName();
+    GrpcResponses.respondWithStatus(
+        observer,
+        () ->
+            proxy
+                .shards(context, database, collection)
+                .thenCombine(
+                    proxy.loadedSegments(context, database, collection),
+                    (shards, segments) ->
+                        checkBalance(request, shards.shards(), segments.segments())));
+  }
+
+  private static boolean checkBalance(
+      LoadBalanceRequest request, List<Shard> shards, List<LoadedSegment> segments) {
+    TreeSet<Long> nodes = new TreeSet<>();
+    shards.forEach(shard -> nodes.add(shard.leader().value()));
+    segments.forEach(segment -> nodes.add(segment.node().value()));
+    long source = request.getSrcNodeID();
+    if (!nodes.contains(source)) {
+      throw nodeNotFound(source, "source node not found in any replica of the collection");
+    }
+    for (long target : request.getDstNodeIDsList()) {
+      if (!nodes.contains(target)) {
+        throw nodeNotFound(target, "destination node not found in the same replica");
+      }
+    }
+    for (long segmentId : request.getSealedSegmentIDsList()) {
+      if (segments.stream()
+          .noneMatch(there -> there.id().value() == segmentId && there.node().value() == source)) {
+        throw DbException.withFields(ErrorCode.SEGMENT_NOT_FOUND, "segment", segmentId)
+            .inContext("segment not found in source node");
+      }
+    }
+    if (request.getDstNodeIDsList().stream().anyMatch(target -> target != source)) {
+      throw DbException.described(
+          ErrorCode.OPERATION_UNSUPPORTED,
+          "segments are spread over the nodes of their resource groups");
+    }
+    return true;
+  }
+
+  private static DbException nodeNotFound(long node, String reason) {
+    return DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", node).inContext(reason);
+  }
+}

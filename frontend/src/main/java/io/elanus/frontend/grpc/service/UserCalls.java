@@ -1,0 +1,99 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.AccessApi.UserUpdate;
+import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.proto.common.ErrorCode;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.CreateCredentialRequest;
+import io.elanus.wire.proto.milvus.DeleteCredentialRequest;
+import io.elanus.wire.proto.milvus.ListCredUsersResponse;
+import io.elanus.wire.proto.milvus.UpdateCredentialRequest;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.nio.charset.StandardCharsets;
+import java.util.Base64;
+
+/// Users and their passwords, which come in base64. Failures have old codes of their own
+/// (errors.md, section 4).
+///
+/// Thread-safe: stateless.
+@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+final class UserCalls {
+  private final ProxyApi proxy;
+
+  UserCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  void create(CreateCredentialRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(
+        observer,
+        ErrorCode.CreateCredentialFailure,
+        () ->
+            proxy.createUser(
+                context,
+                new Credentials(
+                    request.getUsername(),
+                    decodePassword(request.getPassword(), "decode password fail")),
+                request.getDescription()));
+  }
+
+  void update(UpdateCredentialRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+
+    GrpcResponses.respondWithStatus(
+        observer,
+        ErrorCode.UpdateCredentialFailure,
+        () -> {
+          boolean changed = !request.getNewPassword().isEmpty();
+          String oldPassword =
+              decodePassword(request.getOldPassword(), "decode old password failed");
+          return proxy.updateUser(
+              context,
+              new UserUpdate(
+                  new Credentials(request.getUsername(), oldPassword),
+                  changed
+                      ? decodePassword(request.getNewPassword(), "decode password failed")
+                      : null,
+                  request.hasDescription() ? request.getDescription() : null));
+        });
+  }
+
+  void delete(DeleteCredentialRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(
+        observer,
+        ErrorCode.DeleteCredentialFailure,
+        () -> proxy.ddl(context, new DdlRequest.DeleteCredential(request.getUsername().strip())));
+  }
+
+  void list(StreamObserver<ListCredUsersResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.users(context),
+        access ->
+            ListCredUsersResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addAllUsernames(access.users().keySet())
+                .build(),
+        status ->
+            ListCredUsersResponse.newBuilder()
+                .setStatus(WireStatus.withOldCode(status, ErrorCode.ListCredUsersFailure))
+                .build());
+  }
+
+  private static String decodePassword(String base64, String errorMessage) {
+    try {
+      return new String(Base64.getDecoder().decode(base64), StandardCharsets.UTF_8);
+    } catch (IllegalArgumentException e) {
+      throw DbException.invalid(errorMessage).causedBy(e);
+    }
+  }
+}

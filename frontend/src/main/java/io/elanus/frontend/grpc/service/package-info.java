@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.frontend.grpc.service;
+
+import org.jspecify.annotations.NullMarked;

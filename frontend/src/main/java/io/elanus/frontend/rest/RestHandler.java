@@ -1,0 +1,280 @@
+package io.elanus.frontend.rest;
+
+import static io.elanus.frontend.rest.convert.RestJson.JSON;
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.time.Clock;
+import io.elanus.base.trace.Span;
+import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.accesslog.AccessLog;
+import io.elanus.frontend.rest.convert.JsonChunks;
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.route.AnalyzerRoutes;
+import io.elanus.frontend.rest.route.CollectionRoutes;
+import io.elanus.frontend.rest.route.EntityRoutes;
+import io.elanus.frontend.rest.route.ExplainHandler;
+import io.elanus.frontend.rest.route.FileResourceRoutes;
+import io.elanus.frontend.rest.route.ImportRoutes;
+import io.elanus.frontend.rest.route.IndexRoutes;
+import io.elanus.frontend.rest.route.QuotaRoutes;
+import io.elanus.frontend.rest.route.RestV1Routes;
+import io.elanus.frontend.rest.route.RoleRoutes;
+import io.elanus.frontend.rest.route.RouteHandler;
+import io.elanus.frontend.rest.route.SegmentRoutes;
+import io.elanus.frontend.rest.route.SnapshotRoutes;
+import io.elanus.frontend.rest.route.UserRoutes;
+import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpHandler;
+import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.rows.JsonWeight;
+import io.elanus.wire.status.WireStatus;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Routes of REST v2 under `/v2/vectordb` (rest-v2.md): parses the body, finds the route, renders
+/// its answer or its error; those of REST v1 too. `/openapi.json` describes the former. Bodies
+/// above [#INLINE_BYTES] are parsed off the event loop.
+///
+/// Thread-safe: the routes are fixed.
+public final class RestHandler implements HttpHandler {
+
+  private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
+  private static final String PREFIX = "/v2/vectordb";
+  private static final String OPEN_API_PATH = "/openapi.json";
+  private static final String CONTENT_TYPE = "application/json; charset=utf-8";
+  private static final int INLINE_BYTES = 64 * 1024;
+
+  private static final Map<String, String> FIXED_HEADERS =
+      Map.of("X-Content-Type-Options", "nosniff");
+
+  final Map<String, RouteHandler> routes = new TreeMap<>();
+  private final RestV1Routes v1Routes;
+  private final byte[] openApiDocument;
+  private final ProxyApi proxy;
+  private final RestAuthenticator authenticator;
+  private final AccessLog accessLog;
+  private final Clock clock;
+  private final Tracer tracer;
+  private final Executor offloadExecutor;
+  private final boolean int64AsNumber;
+
+  /// `offloadExecutor` takes requests whose bodies are too big for an event loop.
+  public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor offloadExecutor) {
+    this(proxy, tracer, clock, offloadExecutor, AccessLog.DISABLED, true);
+  }
+
+  /// The same with an access log. `int64AsNumber` applies to requests without a valid
+  /// `Accept-Type-Allow-Int64` header.
+  public RestHandler(
+      ProxyApi proxy,
+      Tracer tracer,
+      Clock clock,
+      Executor offloadExecutor,
+      AccessLog accessLog,
+      boolean int64AsNumber) {
+    this.int64AsNumber = int64AsNumber;
+    this.tracer = tracer;
+    this.clock = clock;
+    this.accessLog = accessLog;
+    this.offloadExecutor = offloadExecutor;
+    this.proxy = proxy;
+    this.authenticator = new RestAuthenticator(proxy.access());
+    new CollectionRoutes(proxy).register(routes);
+    new IndexRoutes(proxy).register(routes);
+    EntityRoutes entities = new EntityRoutes(proxy, new ExplainHandler(clock));
+    entities.register(routes);
+    new ImportRoutes(proxy).register(routes);
+    new SnapshotRoutes(proxy).register(routes);
+    new FileResourceRoutes(proxy).register(routes);
+    new UserRoutes(proxy).register(routes);
+    new RoleRoutes(proxy).register(routes);
+    new AnalyzerRoutes(proxy).register(routes);
+    new SegmentRoutes(proxy).register(routes);
+    new QuotaRoutes(proxy).register(routes);
+    routes.replaceAll(this::withCaller);
+    this.v1Routes =
+        new RestV1Routes(routes, withCaller("/entities/delete", entities::deleteByKeys));
+    this.openApiDocument = JSON.writeValueAsBytes(new OpenApi().document(PREFIX, routes.keySet()));
+  }
+
+  @Override
+  public CompletableFuture<HttpReply> handle(HttpCall call) {
+    if (call.method().equals("OPTIONS")) {
+      return CompletableFuture.completedFuture(
+          new HttpReply(204, "text/plain", FIXED_HEADERS, new byte[0]));
+    }
+    if (call.path().equals(OPEN_API_PATH) && call.method().equals("GET")) {
+      return CompletableFuture.completedFuture(json(200, openApiDocument));
+    }
+    RouteHandler route = findHandler(call.method(), call.path());
+    if (route == null) {
+      return CompletableFuture.completedFuture(HttpReply.text(404, "404 page not found"));
+    }
+    Span span = tracer.begin(call.path(), call.header("traceparent"));
+    HttpCall traced = call.within(span);
+    RestAccessLogEntry logEntry = new RestAccessLogEntry(accessLog, clock, traced);
+    return span.until(
+        authenticator
+            .authenticate(traced)
+            .thenCompose(user -> run(route, traced, user, logEntry))
+            .handle((members, failure) -> {
+              ObjectNode body = failure == null ? successBody(members) : errorBody(traced, failure);
+              HttpReply reply =
+                  PermissionDenied.isCauseOf(failure)
+                      ? json(403, JSON.writeValueAsBytes(body))
+                      : toHttpReply(body);
+              logEntry.finish(reply, failure, body);
+              return reply;
+            }));
+  }
+
+  /// Adds the user and the route's operation to the context, by which the proxy authorizes it.
+  private RouteHandler withCaller(String path, RouteHandler route) {
+    if (!proxy.access().isLoginRequired()) {
+      return route;
+    }
+    Operation operation = RouteOperations.of(path);
+    return call -> {
+      RestCall identified = call.withOperation(operation);
+      return proxy
+          .precheck(identified.context(), call.database())
+          .thenCompose(_ -> route.handle(identified));
+    };
+  }
+
+  private @Nullable RouteHandler findHandler(String method, String path) {
+    return path.startsWith(PREFIX) && method.equals("POST")
+        ? routes.get(path.substring(PREFIX.length()))
+        : v1Routes.findHandler(method, path);
+  }
+
+  private CompletableFuture<ObjectNode> run(
+      RouteHandler route, HttpCall call, String user, RestAccessLogEntry logEntry) {
+    Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : offloadExecutor;
+    return CompletableFuture.supplyAsync(
+            () -> call.context().reserve(parsedBytes(call.body())), executor)
+        .thenCompose(granted ->
+            granted.thenComposeAsync(
+                _ -> route.handle(logEntry.captureFields(parse(call, user))),
+                granted.isDone() ? executor : offloadExecutor));
+  }
+
+  /// Estimates the heap taken by the tree of a body, the parser's buffers and the columns read from
+  /// it.
+  private static long parsedBytes(byte[] body) {
+    return JsonWeight.of(body, 0, body.length) + 2L * body.length;
+  }
+
+  /// Returns the response to a request that was not admitted.
+  public static HttpReply rejection(DbException error) {
+    return toHttpReply(
+        NODES.objectNode().put("code", error.code().number()).put("message", error.getMessage()));
+  }
+
+  private static HttpReply toHttpReply(ObjectNode body) {
+    int code = body.get("code").intValue();
+    int status =
+        code == ErrorCode.DEADLINE_EXCEEDED.number()
+            ? 408
+            : code == ErrorCode.NEED_AUTHENTICATE.number() ? 401 : 200;
+    JsonChunks chunks = new JsonChunks(body);
+    return new HttpReply(status, CONTENT_TYPE, FIXED_HEADERS, chunks.next(), chunks);
+  }
+
+  private static HttpReply json(int status, byte[] body) {
+    return new HttpReply(status, CONTENT_TYPE, FIXED_HEADERS, body);
+  }
+
+  private static ObjectNode successBody(ObjectNode members) {
+    ObjectNode body = NODES.objectNode();
+    body.put("code", 0);
+    body.setAll(members);
+    return body;
+  }
+
+  private static ObjectNode errorBody(HttpCall call, Throwable failure) {
+    DbException error = WireStatus.classify(failure);
+    if (error.isBug()) {
+      log.atError()
+          .setCause(failure)
+          .addKeyValue("request", call.context().requestId())
+          .addKeyValue("path", call.path())
+          .log("REST call failed unexpectedly");
+    }
+    ObjectNode body = NODES.objectNode();
+    body.put("code", error.code().number());
+    body.put(
+        "message",
+        error.code() == ErrorCode.DEADLINE_EXCEEDED
+            ? "request timeout"
+            : String.valueOf(error.getMessage()));
+    body.put("requestId", call.context().requestId());
+    return body;
+  }
+
+  private RestCall parse(HttpCall call, String user) {
+    JsonNode body =
+        call.method().equals("GET") ? queryToJson(call.query()) : parseObject(call.body());
+    MemberNameNormalizer.normalize(body);
+    String database = RestCall.getString(body, "dbName", "");
+    if (database.isEmpty()) {
+      @Nullable String header = call.header("db-name");
+      database = header == null || header.isEmpty() ? DatabaseMeta.DEFAULT_NAME : header;
+    }
+    boolean numbers =
+        Objects.requireNonNullElse(
+            Booleans.parse(call.header("accept-type-allow-int64")), int64AsNumber);
+    return new RestCall(body, database, numbers, user, call.context());
+  }
+
+  private static ObjectNode queryToJson(Map<String, String> query) {
+    ObjectNode members = NODES.objectNode();
+    query.forEach(members::put);
+    return members;
+  }
+
+  /// The members of a body. `null` has none: some clients send it for nothing.
+  static JsonNode parseObject(byte[] text) {
+    if (text.length == 0) {
+      throw malformedBody("the request body should be nil, however {} is valid");
+    }
+    JsonNode body = parseTree(text);
+    if (body.isNull()) {
+      return NODES.objectNode();
+    }
+    if (!body.isObject()) {
+      throw malformedBody("the request body should be a JSON object");
+    }
+    return body;
+  }
+
+  private static JsonNode parseTree(byte[] body) {
+    try {
+      return JSON.readTree(body);
+    } catch (JacksonException e) {
+      throw malformedBody(e.getOriginalMessage()).causedBy(e);
+    }
+  }
+
+  private static DbException malformedBody(String reason) {
+    return DbException.verbatim(
+        ErrorCode.INCORRECT_PARAMETER_FORMAT,
+        ErrorCode.INCORRECT_PARAMETER_FORMAT.text() + ", error: " + reason);
+  }
+}

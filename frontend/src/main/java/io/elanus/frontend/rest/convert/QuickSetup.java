@@ -1,0 +1,115 @@
+package io.elanus.frontend.rest.convert;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.role.proxy.check.IndexRules;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.node.ObjectNode;
+
+/// What `/collections/create` makes without a schema: `id`, `vector` and its index, dynamic field
+/// on. The metric is checked here, so that a wrong one leaves no collection behind.
+///
+/// Immutable.
+public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
+  private static final String VECTOR_TYPES =
+      "FloatVector, BinaryVector, Float16Vector, BFloat16Vector, SparseFloatVector";
+
+  public static QuickSetup of(RestCall call, String name) {
+    @Nullable ObjectNode params = RestCall.getObject(call.body(), "params");
+    FieldSchema vector = vectorField(call);
+    boolean dynamic = params == null || RestCall.getBoolean(params, "enableDynamicField", true);
+    return new QuickSetup(
+        new CollectionSchema(
+            name,
+            call.getString("description", ""),
+            dynamic,
+            0,
+            List.of(primaryKeyField(call, params), vector)),
+        indexParams(vector, call.getString("metricType", "")));
+  }
+
+  private static FieldSchema primaryKeyField(RestCall call, @Nullable ObjectNode params) {
+    String idType = call.getString("idType", "Int64");
+    boolean isString =
+        switch (idType) {
+          case "", "Int64", "int64" -> false;
+          case "VarChar", "Varchar" -> true;
+          default ->
+              throw DbException.invalid(
+                  "idType can only be [Int64, VarChar], default: Int64", "Int64, Varchar", idType);
+        };
+    Map<String, String> keyParams = new TreeMap<>();
+    if (isString) {
+      String length =
+          params == null ? "" : RestCall.getString(params, TypeParamKeys.MAX_LENGTH, "");
+      if (length.isEmpty()) {
+        throw RestCall.missing(TypeParamKeys.MAX_LENGTH);
+      }
+      keyParams.put(TypeParamKeys.MAX_LENGTH, length);
+    }
+    boolean autoId = call.getBoolean("autoID", false);
+    return FieldSchema.of(
+            0,
+            call.getString("primaryFieldName", "id"),
+            isString ? DataType.VARCHAR : DataType.INT64)
+        .withFlags(new FieldSchema.Flags(true, autoId, false, false, false, false, false))
+        .withTypeParams(keyParams);
+  }
+
+  private static FieldSchema vectorField(RestCall call) {
+    String typeName = call.getString("vectorFieldType", "");
+    DataType type =
+        switch (typeName) {
+          case "", "FloatVector" -> DataType.FLOAT_VECTOR;
+          case "BinaryVector" -> DataType.BINARY_VECTOR;
+          case "Float16Vector" -> DataType.FLOAT16_VECTOR;
+          case "BFloat16Vector" -> DataType.BFLOAT16_VECTOR;
+          case "SparseFloatVector" -> DataType.SPARSE_FLOAT_VECTOR;
+          default ->
+              throw DbException.invalid(
+                  "vectorFieldType can only be [" + VECTOR_TYPES + "], default: FloatVector",
+                  VECTOR_TYPES,
+                  typeName);
+        };
+    FieldSchema field = FieldSchema.of(0, call.getString("vectorFieldName", "vector"), type);
+    long dim = call.getLong("dimension", 0);
+    if (type == DataType.SPARSE_FLOAT_VECTOR) {
+      if (dim != 0) {
+        throw DbException.invalid(
+            "dimension should not be specified for SparseFloatVector quick create", 0, dim);
+      }
+      return field;
+    }
+    if (dim == 0) {
+      throw DbException.invalid(
+          "dimension is required for quickly create collection(default metric type: COSINE)",
+          "collectionName & dimension",
+          "collectionName");
+    }
+    if (dim != (int) dim) { // Its limits are checked with the schema, after the index.
+      throw DbException.invalid("invalid dimension: " + dim);
+    }
+    return field.withTypeParams(Map.of(TypeParamKeys.DIM, Long.toString(dim)));
+  }
+
+  private static Map<String, String> indexParams(FieldSchema vector, String metric) {
+    Map<String, String> params = new TreeMap<>(Map.of(IndexParamKeys.INDEX_TYPE, "AUTOINDEX"));
+    if (!metric.isEmpty()) {
+      // The other metrics of bits are those of indexes that have to be asked for.
+      if (vector.type() == DataType.BINARY_VECTOR
+          && !metric.equals("HAMMING")
+          && !metric.equals("JACCARD")) {
+        throw DbException.invalid("binary vector index does not support metric type: " + metric);
+      }
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
+    }
+    return IndexRules.resolve(vector, params).userParams();
+  }
+}

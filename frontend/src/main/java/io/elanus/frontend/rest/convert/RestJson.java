@@ -1,0 +1,26 @@
+package io.elanus.frontend.rest.convert;
+
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// The JSON mapper of the REST API, and factories for common response bodies.
+///
+/// Thread-safe.
+public final class RestJson {
+  public static final JsonMapper JSON = JsonMapper.builder().build();
+  public static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+  private RestJson() {}
+
+  /// Returns the response `{"data": data}`.
+  public static ObjectNode data(JsonNode data) {
+    return NODES.objectNode().set("data", data);
+  }
+
+  /// Returns the response `{"data": {}}`.
+  public static ObjectNode empty() {
+    return data(NODES.objectNode());
+  }
+}

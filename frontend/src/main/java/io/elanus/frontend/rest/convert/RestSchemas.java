@@ -1,0 +1,253 @@
+package io.elanus.frontend.rest.convert;
+
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.StructSchema;
+import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.base.time.TimestampText;
+import io.elanus.role.proxy.check.StructRules;
+import io.elanus.wire.rows.JsonText;
+import io.elanus.wire.rows.RestValues;
+import io.elanus.wire.rows.StringEncodedTypes;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Schemas between their REST form and the domain.
+///
+/// Thread-safe: stateless.
+public final class RestSchemas {
+  private RestSchemas() {}
+
+  /// A full schema object.
+  public static CollectionSchema readSchema(String name, String description, JsonNode object) {
+    boolean autoId = RestCall.getBoolean(object, "autoID", false);
+    List<FieldSchema> fields = new ArrayList<>();
+    RestCall.getObjects(object, "fields").forEach(node -> fields.add(readField(node, autoId)));
+    List<StructSchema> structs = new ArrayList<>();
+    for (ObjectNode node : RestCall.getObjects(object, "structFields")) {
+      StructSchema struct = readStruct(node);
+      structs.add(struct);
+      fields.addAll(readStructFields(struct, node));
+    }
+    return new CollectionSchema(
+        name,
+        description,
+        RestCall.getBoolean(object, "enableDynamicField", false),
+        0,
+        fields,
+        structs,
+        RestCall.getObjects(object, "functions").stream().map(RestSchemas::readFunction).toList());
+  }
+
+  /// Whether a field is an array of structs, in either of its two spellings.
+  public static boolean isStruct(JsonNode field) {
+    return RestCall.getString(field, "dataType", "").equals(DataType.ARRAY_OF_STRUCT.wireName())
+        || RestCall.getString(field, "elementDataType", "").equals("Struct");
+  }
+
+  /// An array of structs, without its [#readStructFields].
+  public static StructSchema readStruct(JsonNode node) {
+    String name = RestCall.getString(node, "fieldName", "");
+    if (name.isEmpty()) {
+      throw RestCall.missing("fieldName");
+    }
+    String params = node.has("typeParams") ? "typeParams" : "elementTypeParams";
+    return new StructSchema(
+        new FieldId(0),
+        name,
+        RestCall.getString(node, "description", ""),
+        RestCall.getProperties(node, params));
+  }
+
+  /// The members hold as many elements as their struct says, unless they say so themselves.
+  public static List<FieldSchema> readStructFields(StructSchema struct, JsonNode node) {
+    boolean isNullable = RestCall.getBoolean(node, "nullable", false);
+    List<FieldSchema> fields = new ArrayList<>();
+    for (ObjectNode fieldJson : RestCall.getObjects(node, "fields")) {
+      FieldSchema member = readField(fieldJson, false);
+      Map<String, String> params = new TreeMap<>(struct.typeParams());
+      params.keySet().retainAll(Set.of(TypeParamKeys.MAX_CAPACITY));
+      params.putAll(member.clientParams());
+      fields.add(StructRules.fieldOf(struct, member, isNullable).withTypeParams(params));
+    }
+    return fields;
+  }
+
+  /// An entry of `structFields` in a description.
+  public static ObjectNode toJson(StructSchema struct, CollectionSchema schema, ZoneId zone) {
+    ObjectNode out = NODES.objectNode();
+    out.put("name", struct.name());
+    out.put("id", struct.id().value());
+    out.put("description", struct.description());
+    out.put("nullable", schema.isNullable(struct));
+    out.put("type", DataType.ARRAY_OF_STRUCT.wireName());
+    ArrayNode members = out.putArray("fields");
+    for (FieldSchema member : schema.membersOf(struct)) {
+      members.add(toJson(member, zone).put("name", struct.memberOf(member)));
+    }
+    putParams(out, struct.typeParams());
+    return out;
+  }
+
+  private static void putParams(ObjectNode out, Map<String, String> typeParams) {
+    if (!typeParams.isEmpty()) {
+      ArrayNode params = out.putArray("params");
+      typeParams.forEach((key, text) -> params.addObject().put("key", key).put("value", text));
+    }
+  }
+
+  public static FunctionSchema readFunction(ObjectNode node) {
+    return new FunctionSchema(
+        0,
+        RestCall.getString(node, "name", ""),
+        RestCall.getString(node, "description", ""),
+        FunctionType.ofName(RestCall.getString(node, "type", "")),
+        RestCall.getStrings(node, "inputFieldNames"),
+        RestCall.getStrings(node, "outputFieldNames"),
+        RestCall.getProperties(node, "params"));
+  }
+
+  /// An entry of `functions` in a description.
+  public static ObjectNode toJson(FunctionSchema function) {
+    ObjectNode out = NODES.objectNode();
+    out.put("name", function.name());
+    out.put("description", function.description());
+    out.put("type", function.type().number());
+    out.put("id", function.id());
+    ArrayNode inputs = out.putArray("inputFieldNames");
+    function.inputs().forEach(inputs::add);
+    ArrayNode outputs = out.putArray("outputFieldNames");
+    function.outputs().forEach(outputs::add);
+    ArrayNode params = out.putArray("params");
+    function.params().forEach((key, text) -> params.addObject().put("key", key).put("value", text));
+    return out;
+  }
+
+  public static FieldSchema readField(JsonNode node, boolean autoId) {
+    String name = RestCall.getString(node, "fieldName", "");
+    if (name.isEmpty()) {
+      throw RestCall.missing("fieldName");
+    }
+    if (RestCall.getString(node, "dataType", "").isEmpty()) {
+      throw RestCall.missing("dataType");
+    }
+    DataType type = typeOf(node, "dataType");
+    @Nullable DataType element =
+        RestCall.getString(node, "elementDataType", "").isEmpty()
+            ? null
+            : typeOf(node, "elementDataType");
+    boolean primary = RestCall.getBoolean(node, "isPrimary", false);
+    FieldSchema.Flags flags =
+        new FieldSchema.Flags(
+            primary,
+            primary && autoId,
+            RestCall.getBoolean(node, "isPartitionKey", false),
+            RestCall.getBoolean(node, "isClusteringKey", false),
+            false,
+            RestCall.getBoolean(node, "nullable", false),
+            false);
+    return new FieldSchema(
+        new FieldId(0),
+        name,
+        RestCall.getString(node, "description", ""),
+        type,
+        element,
+        flags,
+        RestCall.getProperties(node, "elementTypeParams"),
+        readDefaultValue(type, node.get("defaultValue")));
+  }
+
+  private static FieldSchema.@Nullable DefaultValue readDefaultValue(
+      DataType type, @Nullable JsonNode node) {
+    if (node == null || node.isNull()) {
+      return null;
+    }
+    if (type == DataType.BOOL && node.isBoolean()) {
+      return new FieldSchema.DefaultValue.Bool(node.booleanValue());
+    }
+    if (type.isInteger() && RestValues.integral(node).isIntegralNumber()) {
+      return new FieldSchema.DefaultValue.Whole(
+          RestCall.getLong("defaultValue", RestValues.integral(node)));
+    }
+    if (type.isFloating() && node.isNumber()) {
+      return new FieldSchema.DefaultValue.Real(JsonText.real(node));
+    }
+    if ((type == DataType.VARCHAR || StringEncodedTypes.has(type)) && node.isString()) {
+      return new FieldSchema.DefaultValue.Text(node.stringValue());
+    }
+    throw DbException.invalid("convert defaultValue fail", type.wireName(), node);
+  }
+
+  /// An entry of `fields` in a description.
+  public static ObjectNode toJson(FieldSchema field, ZoneId zone) {
+    ObjectNode out = NODES.objectNode();
+    out.put("name", field.name());
+    out.put("type", field.type().wireName());
+    out.put("primaryKey", field.isPrimaryKey());
+    out.put("partitionKey", field.flags().partitionKey());
+    out.put("clusteringKey", field.flags().clusteringKey());
+    out.put("autoId", field.isAutoId());
+    out.put("nullable", field.isNullable());
+    out.put("description", field.description());
+    out.put("id", field.id().value());
+    out.put("isFunctionOutput", field.flags().functionOutput());
+    DataType element = field.elementType();
+    if (element != null) {
+      out.put("elementType", element.wireName());
+    }
+    FieldSchema.DefaultValue value = field.defaultValue();
+    if (value != null) {
+      putDefaultValue(out.putObject("defaultValue"), field.type(), value, zone);
+    }
+    putParams(out, field.clientParams());
+    return out;
+  }
+
+  /// The wire's oneof as JSON, e.g. `{"Data":{"IntData":5}}`.
+  private static void putDefaultValue(
+      ObjectNode out, DataType type, FieldSchema.DefaultValue value, ZoneId zone) {
+    ObjectNode data = out.putObject("Data");
+    switch (value) {
+      case FieldSchema.DefaultValue.Bool bool -> data.put("BoolData", bool.value());
+      case FieldSchema.DefaultValue.Whole integer -> {
+        if (type == DataType.TIMESTAMPTZ) {
+          data.put("StringData", TimestampText.of(integer.value(), zone));
+        } else {
+          data.put(type == DataType.INT64 ? "LongData" : "IntData", integer.value());
+        }
+      }
+      case FieldSchema.DefaultValue.Real real ->
+          data.put(type == DataType.DOUBLE ? "DoubleData" : "FloatData", real.value());
+      case FieldSchema.DefaultValue.Text text -> data.put("StringData", text.value());
+    }
+  }
+
+  /// The type with this exact wire name; 1100 otherwise.
+  private static DataType typeOf(JsonNode object, String key) {
+    String name = RestCall.getString(object, key, "");
+    for (DataType type : DataType.values()) {
+      if (type.wireName().equals(name)) {
+        return type;
+      }
+    }
+    throw DbException.verbatim(
+        ErrorCode.PARAMETER_INVALID,
+        "invalid parameter, data type " + name + " is invalid(case sensitive).");
+  }
+}

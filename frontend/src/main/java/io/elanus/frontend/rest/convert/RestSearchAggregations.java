@@ -1,0 +1,206 @@
+package io.elanus.frontend.rest.convert;
+
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
+import io.elanus.base.error.DbException;
+import io.elanus.role.proxy.api.Bucket;
+import io.elanus.role.proxy.api.BucketRequest;
+import io.elanus.role.proxy.api.SearchReply;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// `searchAggregation` of a search, and the buckets that answer it.
+///
+/// Thread-safe: stateless.
+public final class RestSearchAggregations {
+  private static final String KEY = "searchAggregation";
+
+  private RestSearchAggregations() {}
+
+  /// Null when the call wants hits; 1100 for what doesn't go with buckets.
+  public static @Nullable BucketRequest read(RestCall call) {
+    ObjectNode spec = RestCall.getObject(call.body(), KEY);
+    if (spec == null) {
+      return null;
+    }
+    rejectIf(call.body().has("ids"), "ids and searchAggregation cannot be used simultaneously");
+    rejectIf(call.getLong("offset", 0) != 0, "offset is not supported with searchAggregation");
+    rejectIf(
+        hasSearchParam(call, "offset"),
+        "searchParams.offset is not supported with searchAggregation");
+    rejectIf(
+        !call.getString("groupingField", "").isEmpty()
+            || call.getLong("groupSize", 0) != 0
+            || call.getBoolean("strictGroupSize", false),
+        "groupingField/groupSize/strictGroupSize and searchAggregation cannot be used"
+            + " simultaneously");
+    rejectIf(
+        hasSearchParam(call, "group_by_field") || hasSearchParam(call, "group_by_fields"),
+        "searchParams.group_by_field(s) and searchAggregation cannot be used simultaneously");
+    rejectIf(
+        !call.getStrings("orderByFields").isEmpty(),
+        "orderByFields and searchAggregation cannot be used simultaneously");
+    return readSpec(spec);
+  }
+
+  /// Hits of several searches come in no buckets.
+  public static void rejectInHybridSearch(JsonNode hybrid) {
+    rejectIf(
+        RestCall.getObject(hybrid, KEY) != null,
+        "searchAggregation is not supported for hybrid search");
+  }
+
+  private static boolean hasSearchParam(RestCall call, String key) {
+    ObjectNode params = RestCall.getObject(call.body(), "searchParams");
+    if (params == null) {
+      return false;
+    }
+    return params.has(key) || (params.get("params") instanceof ObjectNode inner && inner.has(key));
+  }
+
+  private static void rejectIf(boolean condition, String reason) {
+    if (condition) {
+      throw DbException.invalid(reason);
+    }
+  }
+
+  private static BucketRequest readSpec(ObjectNode spec) {
+    List<String> fields = RestCall.getStrings(spec, "fields").stream().map(String::strip).toList();
+    rejectIf(fields.isEmpty(), KEY + ".fields must be non-empty");
+    rejectIf(fields.contains(""), KEY + ".fields must contain non-empty field names");
+    long size = longOrZero(spec, "size");
+    long searchSize = longOrZero(spec, "searchSize");
+    rejectIf(size <= 0, KEY + ".size must be positive");
+    rejectIf(searchSize < 0, KEY + ".searchSize must be non-negative");
+    rejectIf(
+        searchSize > 0 && searchSize < size,
+        KEY + ".searchSize must be greater than or equal to size");
+    ObjectNode inner = RestCall.getObject(spec, "subAggregation");
+    return new BucketRequest(
+        fields,
+        size,
+        searchSize,
+        readMetrics(spec),
+        readOrders(spec, "order", "key", KEY + ".order"),
+        readTopHits(spec),
+        inner == null ? null : readSpec(inner));
+  }
+
+  private static long longOrZero(ObjectNode object, String key) {
+    JsonNode node = object.get(key);
+    return node == null || node.isNull() ? 0 : RestCall.getLong(key, node);
+  }
+
+  private static Map<String, BucketRequest.Metric> readMetrics(ObjectNode spec) {
+    Map<String, BucketRequest.Metric> metrics = new TreeMap<>();
+    ObjectNode json = RestCall.getObject(spec, "metrics");
+    if (json != null) {
+      json.properties()
+          .forEach(entry -> {
+            String name = entry.getKey().strip();
+            rejectIf(name.isEmpty(), KEY + ".metrics alias must be non-empty");
+            metrics.put(
+                name,
+                new BucketRequest.Metric(
+                    nonEmptyString(entry.getValue(), "op", KEY + ".metrics." + name + ".op"),
+                    nonEmptyString(
+                        entry.getValue(), "fieldName", KEY + ".metrics." + name + ".fieldName")));
+          });
+    }
+    return metrics;
+  }
+
+  private static List<BucketRequest.Order> readOrders(
+      ObjectNode object, String member, String key, String path) {
+    return RestCall.getObjects(object, member).stream()
+        .map(order ->
+            new BucketRequest.Order(
+                nonEmptyString(order, key, path + " " + key),
+                nonEmptyString(order, "direction", path + " direction"),
+                false))
+        .toList();
+  }
+
+  private static BucketRequest.@Nullable Hits readTopHits(ObjectNode spec) {
+    ObjectNode hits = RestCall.getObject(spec, "topHits");
+    if (hits == null) {
+      return null;
+    }
+    long size = longOrZero(hits, "size");
+    rejectIf(size <= 0, KEY + ".topHits.size must be positive");
+    return new BucketRequest.Hits(
+        size, readOrders(hits, "sort", "fieldName", KEY + ".topHits.sort"));
+  }
+
+  private static String nonEmptyString(JsonNode object, String key, String path) {
+    String text = RestCall.getString(object, key, "").strip();
+    rejectIf(text.isEmpty(), path + " must be non-empty");
+    return text;
+  }
+
+  /// `data` has an object with `buckets` for each query, `aggTopks` their numbers.
+  public static ObjectNode toResponse(SearchReply reply, boolean int64AsNumber) {
+    ArrayNode queries = NODES.arrayNode();
+    ArrayNode counts = NODES.arrayNode();
+    for (List<Bucket> buckets : reply.fields().buckets()) {
+      counts.add(buckets.size());
+      queries
+          .addObject()
+          .set("buckets", writeBuckets(buckets, reply.fields().primaryField(), int64AsNumber));
+    }
+    ObjectNode members = RestJson.data(queries);
+    members.put("cost", 0);
+    members.set("aggTopks", counts);
+    return members;
+  }
+
+  private static ArrayNode writeBuckets(
+      List<Bucket> buckets, String primary, boolean int64AsNumber) {
+    List<JsonNode> out = new ArrayList<>();
+    for (Bucket bucket : buckets) {
+      ObjectNode node = NODES.objectNode();
+      ArrayNode key = node.putArray("key");
+      for (Bucket.Value value : bucket.key()) {
+        ObjectNode part = key.addObject().put("fieldName", value.name());
+        part.set("fieldId", writeValue(value.field().value(), int64AsNumber));
+        part.set("value", writeValue(value.value(), int64AsNumber));
+      }
+      node.set("count", writeValue(bucket.count(), int64AsNumber));
+      ObjectNode metrics = node.putObject("metrics");
+      bucket
+          .metrics()
+          .forEach((name, value) -> metrics.set(name, writeValue(value, int64AsNumber)));
+      ArrayNode hits = node.putArray("hits");
+      for (Bucket.Hit hit : bucket.hits()) {
+        ObjectNode row = hits.addObject();
+        row.set(primary, writeValue(hit.key(), int64AsNumber));
+        row.put("distance", hit.score());
+        hit.fields()
+            .forEach(field -> row.set(field.name(), writeValue(field.value(), int64AsNumber)));
+      }
+      node.set("subGroups", writeBuckets(bucket.inner(), primary, int64AsNumber));
+      out.add(node);
+    }
+    return NODES.arrayNode().addAll(out);
+  }
+
+  private static JsonNode writeValue(@Nullable Object value, boolean int64AsNumber) {
+    return switch (value) {
+      case null -> NODES.nullNode();
+      case Boolean bool -> NODES.booleanNode(bool);
+      case String text -> NODES.stringNode(text);
+      case Float number -> NODES.numberNode(number);
+      case Double number -> NODES.numberNode(number);
+      case Long number -> RestRowWriter.longNode(number, int64AsNumber);
+      case byte[] json -> NODES.stringNode(new String(json, StandardCharsets.UTF_8));
+      default -> NODES.stringNode(value.toString());
+    };
+  }
+}

@@ -1,0 +1,205 @@
+package io.elanus.frontend.rest.convert;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.role.proxy.api.FunctionScore;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.wire.rows.JsonText;
+import io.elanus.wire.rows.RestValues;
+import io.elanus.wire.rows.VectorJson;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// `searchParams` and query vectors of a REST search in the wire's form.
+///
+/// Thread-safe: stateless.
+public final class RestSearchParams {
+  /// Keys that stand beside `params` on the wire; every other one belongs inside.
+  private static final List<String> TOP_LEVEL_KEYS =
+      List.of(
+          IndexParamKeys.METRIC_TYPE,
+          "round_decimal",
+          "ignore_growing",
+          "hints",
+          "offset",
+          PropertyKeys.TIMEZONE,
+          "time_fields",
+          "analyzer_name",
+          "group_by_field",
+          "group_size",
+          "strict_group_size",
+          IndexParamKeys.JSON_PATH,
+          "json_type",
+          "strict_cast");
+
+  private RestSearchParams() {}
+
+  /// Flattens the member `name`, `{"metricType": .., "params": {..}, "ef": ..}`.
+  public static void flatten(Map<String, String> out, JsonNode object, String name) {
+    ObjectNode inner = RestJson.NODES.objectNode();
+    @Nullable ObjectNode json = RestCall.getObject(object, name);
+    if (json != null) {
+      json.properties()
+          .forEach(e -> {
+            String key = e.getKey();
+            JsonNode value = e.getValue();
+            if (key.equals("params")) {
+              @Nullable ObjectNode members = RestCall.getObject(json, key);
+              if (members != null) {
+                inner.setAll(members);
+              }
+            } else if (key.equals("metricType")) {
+              out.put(IndexParamKeys.METRIC_TYPE, RestCall.asString(value));
+            } else if (key.equals("ignoreGrowing")) {
+              out.put("ignore_growing", RestCall.asString(value));
+            } else if (TOP_LEVEL_KEYS.contains(key)) {
+              out.put(key, RestCall.asString(value));
+            } else {
+              inner.set(key, value);
+            }
+          });
+    }
+    out.put("params", inner.toString());
+  }
+
+  /// The member `functionScore`, `{"functions": [{"type": .., "params": {..}}], "params": {..}}`.
+  public static FunctionScore readFunctionScore(JsonNode object) {
+    @Nullable ObjectNode score = RestCall.getObject(object, "functionScore");
+    if (score == null) {
+      return FunctionScore.NONE;
+    }
+    List<FunctionScore.Function> functions = new ArrayList<>();
+    for (ObjectNode function : RestCall.getObjects(score, "functions")) {
+      functions.add(
+          new FunctionScore.Function(
+              RestCall.getString(function, "type", ""),
+              RestCall.getStrings(function, "inputFieldNames"),
+              RestCall.getStrings(function, "outputFieldNames"),
+              stringParams(function)));
+    }
+    return new FunctionScore(functions, stringParams(score));
+  }
+
+  private static Map<String, String> stringParams(ObjectNode object) {
+    Map<String, String> values = new TreeMap<>();
+    @Nullable ObjectNode params = RestCall.getObject(object, "params");
+    if (params != null) {
+      params.properties().forEach(e -> values.put(e.getKey(), RestCall.asString(e.getValue())));
+    }
+    return values;
+  }
+
+  /// The queries as vectors of the field that is searched: `annsField`, or the only one. Texts for
+  /// a sparse one, or one that a function fills, stay texts. For a field of lists, a list of
+  /// vectors is one query, and a vector one for single elements.
+  public static SearchRequest.Queries readQueries(
+      JsonNode data, CollectionSchema schema, String annsField) {
+    @Nullable FieldSchema field = schema.field(annsField);
+    if (annsField.isEmpty() && !schema.vectorFields().isEmpty()) {
+      field = schema.vectorFields().getFirst();
+    }
+    if (field == null || !field.type().isVector() || field.type() == DataType.FLOAT_VECTOR) {
+      return readQueries(data);
+    }
+    checkQueries(data);
+    boolean acceptsText =
+        field.flags().functionOutput()
+            || (field.type() == DataType.SPARSE_FLOAT_VECTOR
+                && !RestValues.canonical(field.type(), data.get(0)).isObject());
+    if (acceptsText && data.get(0).isString()) {
+      return readQueries(data);
+    }
+    if (field.type() == DataType.ARRAY_OF_VECTOR) {
+      return readEmbeddingLists(data, field.element());
+    }
+    List<byte[]> values = new ArrayList<>(data.size());
+    for (JsonNode query : data) {
+      values.add(readVector(field, query));
+    }
+    return new SearchRequest.Queries(field.type(), values, values.size());
+  }
+
+  private static byte[] readVector(FieldSchema field, JsonNode query) {
+    byte[] vector =
+        field.type() == DataType.FLOAT_VECTOR
+            ? readVector(query)
+            : VectorJson.bytes(field, RestValues.canonical(field.type(), query));
+    if (vector == null) {
+      throw DbException.invalid(
+          "a query is no vector of its field", field.type().wireName(), query);
+    }
+    return vector;
+  }
+
+  private static SearchRequest.Queries readEmbeddingLists(JsonNode data, FieldSchema element) {
+    JsonNode first = data.get(0);
+    boolean areLists = first.isArray() && !first.isEmpty() && !first.get(0).isNumber();
+    List<byte[]> values = new ArrayList<>(data.size());
+    for (JsonNode query : data) {
+      ByteArrayOutputStream vectors = new ByteArrayOutputStream();
+      for (JsonNode item : areLists ? query : List.of(query)) {
+        vectors.writeBytes(readVector(element, item));
+      }
+      if (vectors.size() == 0) {
+        throw DbException.invalid(
+            "a query is no list of vectors", element.type().wireName(), query);
+      }
+      values.add(vectors.toByteArray());
+    }
+    return areLists
+        ? new SearchRequest.Queries(DataType.ARRAY_OF_VECTOR, element.type(), values, values.size())
+        : new SearchRequest.Queries(element.type(), values, values.size());
+  }
+
+  private static void checkQueries(JsonNode data) {
+    if (!data.isArray() || data.isEmpty()) {
+      throw DbException.invalid("data should be a non-empty array of vectors or texts");
+    }
+  }
+
+  /// Arrays of numbers become float vectors, strings stay texts.
+  public static SearchRequest.Queries readQueries(JsonNode data) {
+    checkQueries(data);
+    List<byte[]> values = new ArrayList<>(data.size());
+    boolean isText = data.get(0).isString();
+    for (JsonNode query : data) {
+      values.add(isText ? readText(query) : readVector(query));
+    }
+    return new SearchRequest.Queries(
+        isText ? DataType.VARCHAR : DataType.FLOAT_VECTOR, values, values.size());
+  }
+
+  private static byte[] readText(JsonNode node) {
+    if (!node.isString()) {
+      throw DbException.invalid("data should hold texts only, got " + node);
+    }
+    return node.stringValue().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private static byte[] readVector(JsonNode node) {
+    if (!node.isArray()) {
+      throw DbException.invalid("data should hold vectors, each an array of numbers, got " + node);
+    }
+    ByteBuffer bytes = ByteBuffer.allocate(4 * node.size()).order(ByteOrder.LITTLE_ENDIAN);
+    for (JsonNode value : node) {
+      if (!value.isNumber()) {
+        throw DbException.invalid("a query vector should hold numbers, got " + value);
+      }
+      bytes.putFloat((float) JsonText.real(value));
+    }
+    return bytes.array();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.frontend.rest.convert;
+
+import org.jspecify.annotations.NullMarked;

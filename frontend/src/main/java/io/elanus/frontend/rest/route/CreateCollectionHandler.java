@@ -1,0 +1,171 @@
+package io.elanus.frontend.rest.route;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.frontend.rest.convert.QuickSetup;
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.convert.RestSchemas;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.check.SafetyOptions;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// `/collections/create`: the quick form (dimension only) and the full one, with indexes and load.
+/// As in the contract the steps are not one transaction: a failing index leaves the collection
+/// behind.
+///
+/// Thread-safe: stateless.
+final class CreateCollectionHandler {
+  /// Members of `params` that are properties under their own name.
+  private static final List<String> PASS_THROUGH_PROPERTIES =
+      List.of(
+          PropertyKeys.MMAP,
+          PropertyKeys.WARMUP_SCALAR_FIELD,
+          PropertyKeys.WARMUP_SCALAR_INDEX,
+          PropertyKeys.WARMUP_VECTOR_FIELD,
+          PropertyKeys.WARMUP_VECTOR_INDEX);
+
+  private final ProxyApi proxy;
+
+  CreateCollectionHandler(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  CompletableFuture<ObjectNode> create(RestCall call) {
+    String name = call.requireString("collectionName");
+    @Nullable ObjectNode schemaJson = RestCall.getObject(call.body(), "schema");
+    CollectionSchema schema;
+    List<DdlRequest.CreateIndex> indexes;
+    if (schemaJson == null
+        || schemaJson.isEmpty()
+        || (call.body().has("dimension") && RestCall.getObjects(schemaJson, "fields").isEmpty())) {
+      QuickSetup quick = QuickSetup.of(call, name);
+      schema = quick.schema();
+      indexes = List.of(index(call, name, schema.fields().getLast().name(), "", quick.index()));
+    } else {
+      schema = RestSchemas.readSchema(name, call.getString("description", ""), schemaJson);
+      indexes = indexesOf(call, name, schema);
+    }
+    CompletableFuture<CatalogService.DdlReply> done =
+        proxy.ddl(call.context(), createRequest(call, schema));
+    for (DdlRequest.CreateIndex index : indexes) {
+      done = done.thenCompose(_ -> proxy.ddl(call.context(), index));
+    }
+    if (!indexes.isEmpty()) {
+      DdlRequest load = new DdlRequest.Load(call.database(), name, List.of(), 0, List.of());
+      done = done.thenCompose(_ -> proxy.ddl(call.context(), load));
+    }
+    return done.thenApply(_ -> RestJson.empty());
+  }
+
+  private static DdlRequest createRequest(RestCall call, CollectionSchema schema) {
+    @Nullable ObjectNode params = RestCall.getObject(call.body(), "params");
+    int shards = 1;
+    int partitions = 0;
+    Map<String, String> properties =
+        new TreeMap<>(RestCall.getProperties(call.body(), "properties"));
+    SafetyOptions.check(RestCall.getProperties(call.body(), "params"));
+    if (params != null) {
+      shards = intParam(params, "shardsNum", 1);
+      partitions = intParam(params, "partitionsNum", 0);
+      copyIfSet(params, "ttlSeconds", properties, PropertyKeys.TTL_SECONDS);
+      copyIfSet(params, "partitionKeyIsolation", properties, PropertyKeys.PARTITION_KEY_ISOLATION);
+      for (String key : PASS_THROUGH_PROPERTIES) {
+        copyIfSet(params, key, properties, key);
+      }
+    }
+    return new DdlRequest.CreateCollection(
+        call.database(),
+        schema,
+        shards,
+        partitions,
+        new DdlRequest.CreateCollection.Options(consistency(call, params), properties));
+  }
+
+  /// Given beside `params` or in it.
+  private static ConsistencyLevel consistency(RestCall call, @Nullable ObjectNode params) {
+    String topLevel = call.getString("consistencyLevel", "");
+    String nested = params == null ? "" : RestCall.getString(params, "consistencyLevel", "");
+    if (!topLevel.isEmpty() && !nested.isEmpty() && !topLevel.equals(nested)) {
+      throw DbException.invalid(
+          "top-level consistencyLevel conflicts with params.consistencyLevel",
+          "same consistencyLevel",
+          nested);
+    }
+    String level = topLevel.isEmpty() ? nested : topLevel;
+    return level.isEmpty() ? ConsistencyLevel.BOUNDED : EntityRoutes.parseConsistencyLevel(level);
+  }
+
+  private static int intParam(JsonNode params, String key, int defaultValue) {
+    String text = RestCall.getString(params, key, "");
+    try {
+      return text.isEmpty() ? defaultValue : Integer.parseInt(text);
+    } catch (NumberFormatException e) {
+      throw DbException.invalid(key, "an integer", text).causedBy(e);
+    }
+  }
+
+  private static void copyIfSet(
+      JsonNode params, String from, Map<String, String> properties, String to) {
+    String text = RestCall.getString(params, from, "");
+    if (!text.isEmpty()) {
+      properties.put(to, text);
+    }
+  }
+
+  private static List<DdlRequest.CreateIndex> indexesOf(
+      RestCall call, String collection, CollectionSchema schema) {
+    List<DdlRequest.CreateIndex> indexes = new ArrayList<>();
+    for (JsonNode node : RestCall.getObjects(call.body(), "indexParams")) {
+      String field = RestCall.getString(node, "fieldName", "");
+      if (schema.field(field) == null) {
+        throw DbException.verbatim(
+            ErrorCode.MISSING_REQUIRED_PARAMETERS,
+            ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
+                + ", error: `"
+                + field
+                + "` hasn't defined in schema");
+      }
+      indexes.add(
+          index(call, collection, field, RestCall.getString(node, "indexName", ""), params(node)));
+    }
+    return indexes;
+  }
+
+  /// The index parameters of an `indexParams` entry. Its `params` stay one text, as clients of gRPC
+  /// send them and find them again.
+  static Map<String, String> params(JsonNode node) {
+    Map<String, String> params = new TreeMap<>();
+    ObjectNode nested = RestCall.getObject(node, "params");
+    if (nested != null && !nested.isEmpty()) {
+      params.put("params", nested.toString());
+    }
+    String metric = RestCall.getString(node, "metricType", "");
+    if (!metric.isEmpty()) {
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
+    }
+    String type = RestCall.getString(node, "indexType", "");
+    if (!type.isEmpty()) {
+      params.put(IndexParamKeys.INDEX_TYPE, type);
+    }
+    return params;
+  }
+
+  static DdlRequest.CreateIndex index(
+      RestCall call, String collection, String field, String name, Map<String, String> params) {
+    return new DdlRequest.CreateIndex(call.database(), collection, field, name, params, Map.of());
+  }
+}

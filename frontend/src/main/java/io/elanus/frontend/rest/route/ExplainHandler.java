@@ -1,0 +1,48 @@
+package io.elanus.frontend.rest.route;
+
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
+import io.elanus.base.time.Clock;
+import io.elanus.base.trace.RecordedSpan;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Reads with `"explain": true` answer what they did beside their rows: the steps of the request's
+/// trace, with how long each took and what is known of it (docs/guides/operations.md).
+///
+/// Thread-safe: immutable.
+public record ExplainHandler(Clock clock) {
+  RouteHandler when(RouteHandler read) {
+    return call -> {
+      if (!call.getBoolean("explain", false)) {
+        return read.handle(call);
+      }
+      RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
+      return root.until(read.handle(call.within(root)))
+          .thenApply(members -> members.set("explain", toJson(root.step())));
+    };
+  }
+
+  private static ObjectNode toJson(RecordedSpan.Step step) {
+    ObjectNode node = NODES.objectNode();
+    node.put("step", step.name());
+    node.put("startUs", step.startUs());
+    node.put("us", step.us());
+    step.facts()
+        .forEach((key, value) -> {
+          if (value instanceof Long number) {
+            node.put(key, number);
+          } else {
+            node.put(key, value.toString());
+          }
+        });
+    if (step.failure() != null) {
+      node.put("failure", step.failure());
+    }
+    if (!step.steps().isEmpty()) {
+      ArrayNode steps = node.putArray("steps");
+      step.steps().forEach(child -> steps.add(toJson(child)));
+    }
+    return node;
+  }
+}

@@ -1,0 +1,138 @@
+package io.elanus.frontend.rest.route;
+
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.frontend.rest.convert.RestCall;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// `/v1/vector/...`, the API before the present one (rest-v2.md, section 5): each call is put into
+/// the words of a present route, which does the work. Success has code 200.
+///
+/// Immutable.
+public final class RestV1Routes {
+  private static final int SUCCESS = 200;
+
+  private final Map<String, RouteHandler> v2Handlers;
+  private final RouteHandler deleteByKeys;
+  private final Map<String, RouteHandler> handlers = new TreeMap<>();
+
+  /// @param v2Handlers the routes of version 2
+  /// @param deleteByKeys deletes the rows whose keys are in `id`
+  public RestV1Routes(Map<String, RouteHandler> v2Handlers, RouteHandler deleteByKeys) {
+    this.v2Handlers = v2Handlers;
+    this.deleteByKeys = deleteByKeys;
+    add("GET /v1/vector/collections", "/collections/list", List.of(), body -> body);
+    add(
+        "GET /v1/vector/collections/describe",
+        "/collections/describe",
+        List.of("collectionName"),
+        body -> body);
+    add(
+        "POST /v1/vector/collections/create",
+        "/collections/create",
+        List.of("collectionName", "dimension"),
+        RestV1Routes::translateCreate);
+    handlers.put("POST /v1/vector/collections/drop", this::drop);
+    add("POST /v1/vector/insert", "/entities/insert", List.of("collectionName", "data"), b -> b);
+    add("POST /v1/vector/upsert", "/entities/upsert", List.of("collectionName", "data"), b -> b);
+    add("POST /v1/vector/query", "/entities/query", List.of("collectionName", "filter"), b -> b);
+    add("POST /v1/vector/get", "/entities/get", List.of("collectionName", "id"), body -> body);
+    handlers.put("POST /v1/vector/delete", this::delete);
+    add(
+        "POST /v1/vector/search",
+        "/entities/search",
+        List.of("collectionName", "vector"),
+        RestV1Routes::translateSearch);
+  }
+
+  /// Null when there is none.
+  public @Nullable RouteHandler findHandler(String method, String path) {
+    return handlers.get(method + " " + path);
+  }
+
+  private void add(
+      String v1Route, String v2Path, List<String> required, UnaryOperator<ObjectNode> translator) {
+    handlers.put(
+        v1Route,
+        call -> {
+          require(call, required);
+          return run(v2Path, call, translator.apply((ObjectNode) call.body()));
+        });
+  }
+
+  private static void require(RestCall call, List<String> names) {
+    for (String name : names) {
+      JsonNode value = call.body().get(name);
+      if (value == null || value.isNull() || (value.isString() && value.stringValue().isEmpty())) {
+        throw DbException.verbatim(
+            ErrorCode.MISSING_REQUIRED_PARAMETERS,
+            ErrorCode.MISSING_REQUIRED_PARAMETERS.text()
+                + ", required parameters: ["
+                + String.join(", ", names)
+                + "]");
+      }
+    }
+  }
+
+  private CompletableFuture<ObjectNode> run(String v2Path, RestCall call, ObjectNode body) {
+    RouteHandler route = Objects.requireNonNull(v2Handlers.get(v2Path), v2Path);
+    return route.handle(call.withBody(body)).thenApply(RestV1Routes::withV1Code);
+  }
+
+  private static ObjectNode withV1Code(ObjectNode members) {
+    return members.put("code", SUCCESS);
+  }
+
+  private static ObjectNode translateCreate(ObjectNode v1Body) {
+    ObjectNode body = NODES.objectNode();
+    body.set("collectionName", v1Body.get("collectionName"));
+    body.set("dimension", v1Body.get("dimension"));
+    body.put("description", RestCall.getString(v1Body, "description", ""));
+    body.put("autoID", true);
+    body.put("metricType", RestCall.getString(v1Body, "metricType", "L2"));
+    body.put("primaryFieldName", RestCall.getString(v1Body, "primaryField", "id"));
+    body.put("vectorFieldName", RestCall.getString(v1Body, "vectorField", "vector"));
+    body.putObject("params")
+        .put("enableDynamicField", RestCall.getBoolean(v1Body, "enableDynamicField", true));
+    return body;
+  }
+
+  /// Unlike its successor it says when there is nothing to drop.
+  private CompletableFuture<ObjectNode> drop(RestCall call) {
+    require(call, List.of("collectionName"));
+    ObjectNode body = (ObjectNode) call.body();
+    return run("/collections/describe", call, body)
+        .thenCompose(_ -> run("/collections/drop", call, body));
+  }
+
+  private CompletableFuture<ObjectNode> delete(RestCall call) {
+    ObjectNode body = (ObjectNode) call.body();
+    if (!body.hasNonNull("id")) {
+      require(call, List.of("collectionName", "filter"));
+      return run("/entities/delete", call, body);
+    }
+    require(call, List.of("collectionName"));
+    return deleteByKeys.handle(call).thenApply(RestV1Routes::withV1Code);
+  }
+
+  private static ObjectNode translateSearch(ObjectNode v1Body) {
+    ObjectNode body = v1Body.deepCopy();
+    body.remove(List.of("vector", "params"));
+    body.putArray("data").add(v1Body.get("vector"));
+    ObjectNode params = RestCall.getObject(v1Body, "params");
+    if (params != null) {
+      body.putObject("searchParams").set("params", params);
+    }
+    return body;
+  }
+}

@@ -1,0 +1,91 @@
+package io.elanus.frontend.rest.route;
+
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.ProxyApi.CollectionTarget;
+import io.elanus.role.proxy.check.SnapshotRules;
+import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.service.CatalogService.RestoreStatus;
+import io.elanus.wire.service.DdlRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Snapshots that leave the server and come back, and the jobs that restore them (newer clients).
+///
+/// Thread-safe: stateless.
+public final class SnapshotRoutes {
+
+  private final ProxyApi proxy;
+
+  public SnapshotRoutes(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  public void register(Map<String, RouteHandler> routes) {
+    routes.put("/jobs/snapshot/export", this::export);
+    routes.put("/jobs/snapshot/restore_external", this::restore);
+    routes.put("/jobs/snapshot/describe", this::describe);
+    routes.put("/jobs/snapshot/list", this::list);
+  }
+
+  private CompletableFuture<ObjectNode> export(RestCall call) {
+    CollectionTarget target =
+        new CollectionTarget(call.database(), call.requireString("collectionName"), List.of());
+    String name = call.requireString("snapshotName");
+    String directory = call.requireString("targetS3Path");
+    SnapshotRules.refuseExternal(call.getString("externalSpec", ""));
+    return proxy
+        .exportSnapshot(call.context(), target, name, directory)
+        .thenApply(exported ->
+            RestJson.data(NODES.objectNode().put("snapshotMetadataURI", exported.uri())));
+  }
+
+  private CompletableFuture<ObjectNode> restore(RestCall call) {
+    String target = call.requireString("targetCollectionName");
+    String uri = call.requireString("snapshotMetadataURI");
+    SnapshotRules.refuseExternal(call.getString("externalSpec", ""));
+    return proxy
+        .ddl(call.context(), new DdlRequest.RestoreExternalSnapshot(uri, call.database(), target))
+        .thenApply(reply -> RestJson.data(NODES.objectNode().put("jobId", reply.jobId())));
+  }
+
+  private CompletableFuture<ObjectNode> describe(RestCall call) {
+    return proxy
+        .restoreStatus(call.context(), ImportRoutes.jobId(call))
+        .thenApply(job -> RestJson.data(summary(job)));
+  }
+
+  private CompletableFuture<ObjectNode> list(RestCall call) {
+    return proxy
+        .restores(call.context(), call.database(), call.getString("collectionName", ""))
+        .thenApply(found -> {
+          ObjectNode data = NODES.objectNode();
+          ArrayNode records = data.putArray("records");
+          found.restores().stream()
+              .filter(job -> job.database().equals(call.database()))
+              .forEach(job -> records.add(summary(job)));
+          return RestJson.data(data);
+        });
+  }
+
+  private static ObjectNode summary(RestoreStatus restore) {
+    ImportStatus job = restore.job();
+    return NODES
+        .objectNode()
+        .put("jobId", job.jobId())
+        .put("snapshotName", restore.snapshot())
+        .put("dbName", restore.database())
+        .put("collectionName", job.target().name())
+        .put("state", restore.state())
+        .put("progress", job.progress())
+        .put("reason", job.reason())
+        .put("startTime", job.times().createdMs())
+        .put("timeCost", job.times().tookMs());
+  }
+}

@@ -1,0 +1,87 @@
+package io.elanus.frontend.accesslog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
+import io.elanus.testkit.TestThreads;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class AccessLogTest {
+  private final List<String> lines = new ArrayList<>();
+
+  private static AccessLogEntry entry(String method, String expression) {
+    return new AccessLogEntry(
+        method,
+        new AccessLogEntry.Client("ann", "tcp-10.0.0.1:5", "", "r1"),
+        new AccessLogEntry.Outcome("Failed", 1100, "bad\nfilter", true, 12),
+        1_000,
+        2_500_000,
+        name -> name.equals("expr") ? expression : "");
+  }
+
+  private AccessLog log(Map<String, String> settings) {
+    return new AccessLog(
+        ConfigBinder.bind(AccessLogConfig.Formats.class, Settings.of(settings)), lines::add);
+  }
+
+  @Test
+  void selectsFormatByMethod() {
+    AccessLog log =
+        log(
+            Map.of(
+                "proxy.accessLog.formatters.base.format", "$method_name $user_name",
+                "proxy.accessLog.formatters.query.format", "$method_expr: $error_msg $unknown",
+                "proxy.accessLog.formatters.query.methods", "Query, /v2/query"));
+
+    log.write(entry("Insert", ""));
+    log.write(entry("Query", "id > 3"));
+    log.write(entry("/v2/query", ""));
+
+    assertThat(lines)
+        .containsExactly(
+            "Insert ann", "id > 3: bad\\nfilter $unknown", "Unknown: bad\\nfilter $unknown");
+  }
+
+  @Test
+  void defaultFormatShowsClientMethodAndOutcome() {
+    log(Map.of()).write(entry("Insert", ""));
+
+    assertThat(lines.getFirst())
+        .isEqualTo(
+            "[1970/01/01 00:00:01.002 +00:00] [ACCESS] <ann: tcp-10.0.0.1:5> Insert"
+                + " [status: Failed] [code: 1100] [sdk: Unknown] [msg: bad\\nfilter] [traceID: r1]"
+                + " [timeCost: 2.500ms]");
+  }
+
+  @Test
+  void rotatesFullFile(@TempDir Path directory) throws IOException {
+    TestThreads threads = new TestThreads();
+    AccessLogConfig.Output config =
+        ConfigBinder.bind(
+            AccessLogConfig.Output.class,
+            Settings.of(
+                Map.of(
+                    "proxy.accessLog.localPath", directory.resolve("new").toString(),
+                    "proxy.accessLog.filename", "access.log",
+                    "proxy.accessLog.maxSize", "1")));
+    AccessLogWriter file = new AccessLogWriter(config, threads.loop("log", 10), threads.clock());
+
+    file.accept("x".repeat(1 << 20));
+    file.accept("next");
+    threads.pump();
+    file.close();
+
+    assertThat(directory.resolve("new/access.log")).hasContent("next\n");
+    try (var files = Files.list(directory.resolve("new"))) {
+      assertThat(files).hasSize(2);
+    }
+  }
+}

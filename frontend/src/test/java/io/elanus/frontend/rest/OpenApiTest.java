@@ -1,0 +1,120 @@
+package io.elanus.frontend.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.service.CallContext;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// What the document says of the routes is what they do.
+class OpenApiTest {
+  private static final String PREFIX = "/v2/vectordb";
+
+  private final RestHandler handler =
+      new RestHandler(emptyProxy(), Tracer.NONE, new TestThreads().clock(), Runnable::run);
+  private final OpenApi api = new OpenApi();
+
+  /// A database without anything in it.
+  private static ProxyApi emptyProxy() {
+    InvocationHandler behavior =
+        (_, method, _) ->
+            switch (method.getName()) {
+              case "access" ->
+                  stub(
+                      AccessApi.class,
+                      (_, called, _) ->
+                          called.getReturnType() == boolean.class ? (Object) false : notFound());
+              default -> notFound();
+            };
+    return stub(ProxyApi.class, behavior);
+  }
+
+  private static CompletableFuture<?> notFound() {
+    return CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_NOT_FOUND));
+  }
+
+  private static <T> T stub(Class<T> type, InvocationHandler behavior) {
+    return type.cast(
+        Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, behavior));
+  }
+
+  private HttpReply call(String method, String path, JsonNode body) {
+    return handler
+        .handle(
+            new HttpCall(
+                method,
+                path,
+                Map.of(),
+                Map.of(),
+                RestJson.JSON.writeValueAsBytes(body),
+                CallContext.background("test")))
+        .join();
+  }
+
+  private JsonNode post(String path, JsonNode body) {
+    HttpReply reply = call("POST", PREFIX + path, body);
+    assertThat(reply.status()).as(path).isEqualTo(200);
+    return RestJson.JSON.readTree(reply.body());
+  }
+
+  @Test
+  void documentsEveryRoute() {
+    HttpReply reply = call("GET", "/openapi.json", RestJson.NODES.objectNode());
+
+    assertThat(RestJson.JSON.readTree(reply.body()).get("paths").propertyNames())
+        .containsExactlyElementsOf(handler.routes.keySet().stream().map(PREFIX::concat).toList());
+  }
+
+  @Test
+  void enforcesDocumentedRequiredMembers() {
+    for (String path : handler.routes.keySet()) {
+      OpenApi.Operation operation = Objects.requireNonNull(api.operations().get(path), path);
+      JsonNode completeResponse = post(path, body(operation.names()));
+      assertThat(completeResponse.get("code").intValue())
+          .as("%s: %s", path, completeResponse)
+          .isNotEqualTo(1802);
+
+      for (String name : operation.required()) {
+        ObjectNode incomplete = body(operation.required());
+        incomplete.remove(name);
+        JsonNode response = post(path, incomplete);
+        assertThat(response.get("code").intValue())
+            .as("%s %s: %s", path, incomplete, response)
+            .isEqualTo(1802);
+        assertThat(response.get("message").stringValue())
+            .containsIgnoringCase("Key: '" + name + "'");
+      }
+    }
+  }
+
+  private ObjectNode body(List<String> members) {
+    ObjectNode body = RestJson.NODES.objectNode();
+    members.forEach(name -> body.set(name, example(api.typeOf(name))));
+    return body;
+  }
+
+  private static JsonNode example(String type) {
+    return switch (type) {
+      case "array" -> RestJson.NODES.arrayNode();
+      case "object" -> RestJson.NODES.objectNode().put("fieldName", "f").put("dataType", "Bool");
+      case "integer" -> RestJson.NODES.numberNode(1);
+      default -> RestJson.NODES.stringNode("x");
+    };
+  }
+}

@@ -1,0 +1,102 @@
+package io.elanus.frontend.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.trace.Tracer;
+import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.http.HttpCall;
+import io.elanus.wire.http.HttpReply;
+import io.elanus.wire.service.CallContext;
+import java.lang.reflect.Proxy;
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
+
+class RestAuthenticatorTest {
+
+  private boolean passwordMatches;
+
+  private final AccessApi access =
+      stub(
+          AccessApi.class,
+          (call, args) ->
+              switch (call) {
+                case "isLoginRequired" -> true;
+                case "logIn" -> CompletableFuture.completedFuture(passwordMatches);
+
+                default -> throw new AssertionError(call);
+              });
+  private final ProxyApi proxy =
+      stub(
+          ProxyApi.class,
+          (call, _) ->
+              switch (call) {
+                case "access" -> access;
+                case "precheck" ->
+                    CompletableFuture.failedFuture(PermissionDenied.error("ann", "Load", "d"));
+                default -> throw new AssertionError(call + " was reached");
+              });
+
+  private final RestHandler handler =
+      new RestHandler(proxy, Tracer.NONE, new TestThreads().clock(), Runnable::run);
+
+  private static <T> T stub(Class<T> type, BiFunction<String, Object[], Object> behavior) {
+    return type.cast(
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (self, method, args) -> behavior.apply(method.getName(), args)));
+  }
+
+  private HttpReply post(String path, Map<String, String> headers) {
+    return post(path, headers, "{}");
+  }
+
+  private HttpReply post(String path, Map<String, String> headers, String body) {
+    return handler
+        .handle(
+            new HttpCall(
+                "POST",
+                "/v2/vectordb" + path,
+                Map.of(),
+                headers,
+                body.getBytes(StandardCharsets.UTF_8),
+                CallContext.background("test")))
+        .join();
+  }
+
+  private void assertUnauthorized(String path, Map<String, String> headers) {
+    HttpReply reply = post(path, headers);
+    assertThat(reply.status()).as(path).isEqualTo(401);
+    assertThat(new String(reply.body(), StandardCharsets.UTF_8)).contains("\"code\":1800");
+  }
+
+  @Test
+  void everyRouteRequiresAuthentication() {
+    assertThat(handler.routes).isNotEmpty();
+    for (String path : handler.routes.keySet()) {
+      assertUnauthorized(path, Map.of());
+      assertUnauthorized(path, Map.of("authorization", "Bearer root:guess"));
+      assertUnauthorized(path, Map.of("authorization", "Basic no base64"));
+      assertUnauthorized(path, Map.of("authorization", "Bearer key"));
+    }
+  }
+
+  @Test
+  void everyRouteHasAnOperationAndReportsDenials() {
+    passwordMatches = true;
+    for (String path : handler.routes.keySet()) {
+      assertThat(RouteOperations.of(path)).as(path).isNotEqualTo(Operation.UNKNOWN);
+      HttpReply reply = post(path, Map.of("authorization", "Bearer ann:secret"));
+      assertThat(reply.status()).as(path).isEqualTo(403);
+      assertThat(new String(reply.body(), StandardCharsets.UTF_8))
+          .contains("\"code\":65535", "PrivilegeLoad: permission deny to ann in the `d` database");
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.elanus.frontend.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.convert.RestSearchAggregations;
+import io.elanus.role.proxy.api.BucketRequest;
+import io.elanus.wire.service.CallContext;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/// `searchAggregation` as clients write it.
+class RestBucketsTest {
+  private static @Nullable BucketRequest read(String body) {
+    return RestSearchAggregations.read(
+        new RestCall(
+            RestJson.JSON.readTree(body.replace('\'', '"')),
+            "default",
+            false,
+            "",
+            CallContext.background("test")));
+  }
+
+  @Test
+  void parsesNestedAggregation() {
+    BucketRequest outer =
+        read(
+            "{'searchAggregation':{'fields':[' a '],'size':2,'metrics':{'n':{'op':'count',"
+                + "'fieldName':'*'}},'order':[{'key':'n','direction':'desc'}],"
+                + "'subAggregation':{'fields':['b'],'size':1,'topHits':{'size':3}}}}");
+
+    assertThat(outer)
+        .isEqualTo(
+            new BucketRequest(
+                List.of("a"),
+                2,
+                0,
+                Map.of("n", new BucketRequest.Metric("count", "*")),
+                List.of(new BucketRequest.Order("n", "desc", false)),
+                null,
+                new BucketRequest(
+                    List.of("b"),
+                    1,
+                    0,
+                    Map.of(),
+                    List.of(),
+                    new BucketRequest.Hits(3, List.of()),
+                    null)));
+    assertThat(read("{'limit':3}")).isNull();
+  }
+
+  @Test
+  void rejectsIncompatibleOptions() {
+    String buckets = "'searchAggregation':{'fields':['a'],'size':2}";
+
+    assertThatThrownBy(() -> read("{'ids':[1]," + buckets + "}"))
+        .hasMessageStartingWith("ids and searchAggregation");
+    assertThatThrownBy(() -> read("{'offset':1," + buckets + "}"))
+        .hasMessageStartingWith("offset is not supported");
+    assertThatThrownBy(() -> read("{'searchParams':{'params':{'offset':1}}," + buckets + "}"))
+        .hasMessageStartingWith("searchParams.offset is not supported");
+    assertThatThrownBy(() -> read("{'searchAggregation':{'fields':['a'],'size':0}}"))
+        .hasMessageStartingWith("searchAggregation.size must be positive");
+  }
+}

@@ -1,0 +1,28 @@
+package io.elanus.frontend.rest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
+import io.elanus.frontend.rest.convert.RestRowWriter;
+import io.elanus.wire.rows.NamedColumn;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class RowWriterTest {
+  @Test
+  void schemaFieldShadowsDynamicKey() {
+    ColumnBuilder year = new ColumnBuilder(DataType.INT64, 0, 1);
+    year.addInteger(1999);
+    ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, 1);
+    dynamic.addText("{\"year\":1998}");
+    List<NamedColumn> columns =
+        List.of(
+            new NamedColumn("year", false, year.build()),
+            new NamedColumn("$meta", true, dynamic.build()));
+
+    assertThat(new RestRowWriter(columns, true).row(0).toString()).isEqualTo("{\"year\":1999}");
+    assertThat(new RestRowWriter(columns.reversed(), true).row(0).toString())
+        .isEqualTo("{\"year\":1999}");
+  }
+}
