@@ -65,6 +65,7 @@ public record MemoryConfig(
     return maxHeapBytes > totalBytes / 10 * 9;
   }
 
+  /// Creates the memory pools for this budget and the JVM's maximum heap size.
   public MemoryBudget newBudget() {
     return divide(totalBytes(), Runtime.getRuntime().maxMemory());
   }

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 public final class LocalLinks<S> implements NodeLinks<S> {
   private final Map<NodeId, S> services = new ConcurrentSkipListMap<>();
 
+  /// Registers the service of node `id`.
   public void add(NodeId id, S service) {
     services.put(id, service);
   }

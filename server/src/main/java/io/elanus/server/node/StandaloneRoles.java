@@ -66,6 +66,7 @@ public final class StandaloneRoles implements AutoCloseable {
   private final ProxyNode proxy;
   private final FileResourceCache.Registration fileReading;
 
+  /// Creates the roles without starting them. The caller keeps ownership of `engines`.
   public StandaloneRoles(Host host, Engines engines, NodeSettings settings) {
     Threads threads = host.threads();
     LocalLinks<StreamingService> streamingLinks = new LocalLinks<>();

@@ -47,6 +47,9 @@ public final class RemoteLink implements AutoCloseable {
   private final Clock clock;
   private final Executor executor;
 
+  /// Creates a link that connects on the first call.
+  ///
+  /// @param maxReceiveBytes the maximum size of a response
   public RemoteLink(
       String host,
       int port,

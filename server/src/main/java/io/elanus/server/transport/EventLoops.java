@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 public final class EventLoops implements AutoCloseable {
   private final EventLoopGroup group;
 
+  /// Creates `threads` daemon event loops whose thread names start with `node`.
   public EventLoops(String node, int threads) {
     group =
         new MultiThreadIoEventLoopGroup(

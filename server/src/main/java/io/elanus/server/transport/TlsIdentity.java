@@ -55,6 +55,7 @@ public final class TlsIdentity {
     this("tls", config);
   }
 
+  /// Loads the files of settings that start with `settingPrefix` instead of `tls`.
   public TlsIdentity(String settingPrefix, TlsConfig config) throws IOException {
     this.settingPrefix = settingPrefix;
     this.config = config;

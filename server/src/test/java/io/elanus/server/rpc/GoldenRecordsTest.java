@@ -27,9 +27,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// Records encoded by earlier builds still decode with no value lost. Java names are part of the
+/// Checks that records encoded by earlier builds decode without loss. Java names are part of the
 /// formats and unknown JSON members are ignored, so a rename would otherwise lose data silently.
-/// docs/internals/format/README.md says how to change a format.
+/// See docs/internals/format/README.md for how to change a format.
 class GoldenRecordsTest {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 

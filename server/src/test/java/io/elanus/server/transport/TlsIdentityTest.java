@@ -9,8 +9,10 @@ import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.interfaces.ECPrivateKey;
 import java.util.Arrays;
 import java.util.Base64;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,7 +71,19 @@ class TlsIdentityTest {
     assertRejected(directory, rsa.key(), "tls.serverPemPath", "can't be read");
     assertRejected(empty, rsa.key(), "tls.serverPemPath", "has no certificate");
     assertRejected(rsa.certificate(), empty, "tls.serverKeyPath", "has no private key");
-    assertRejected(rsa.certificate(), old, "tls.serverKeyPath", "openssl pkcs8");
+    assertRejected(rsa.certificate(), old, "tls.serverKeyPath", "corrupt private key");
+    Path encrypted =
+        Files.writeString(
+            directory.resolve("encrypted.key"),
+            """
+            -----BEGIN RSA PRIVATE KEY-----
+            Proc-Type: 4,ENCRYPTED
+            DEK-Info: AES-128-CBC,00000000000000000000000000000000
+
+            AA==
+            -----END RSA PRIVATE KEY-----
+            """);
+    assertRejected(rsa.certificate(), encrypted, "tls.serverKeyPath", "openssl pkcs8");
     assertRejected(
         certificates.authority(), rsa.key(), "tls.serverKeyPath", "is not the key of", "authority");
   }
@@ -98,5 +112,27 @@ class TlsIdentityTest {
     Files.writeString(key, Files.readString(next.key()));
     identity.refresh();
     assertThat(identity.context()).isNotSameAs(first);
+  }
+
+  /// SEC 1 is the format of `openssl ecparam -genkey`.
+  @Test
+  void acceptsSec1KeyAfterCertificate() throws IOException {
+    Pair pair = certificates.issue("sec1", "EC");
+    ECPrivateKey key = (ECPrivateKey) PemFile.read("key", pair.key().toString()).privateKey();
+    var curve =
+        PrivateKeyInfo.getInstance(key.getEncoded()).getPrivateKeyAlgorithm().getParameters();
+    byte[] sec1 =
+        new org.bouncycastle.asn1.sec.ECPrivateKey(
+                key.getParams().getOrder().bitLength(), key.getS(), curve)
+            .getEncoded();
+    Path combined =
+        Files.writeString(
+            directory.resolve("combined.pem"),
+            Files.readString(pair.certificate())
+                + "\n-----BEGIN EC PRIVATE KEY-----\n"
+                + Base64.getMimeEncoder().encodeToString(sec1)
+                + "\n-----END EC PRIVATE KEY-----\n");
+
+    assertThat(identity(1, pair.certificate(), combined).context().isServer()).isTrue();
   }
 }
