@@ -16,11 +16,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public final class JsonPathNode extends FilterNode {
-  private final Rows documents;
+  private final DocumentNode documents;
   private final boolean knownWhenNull;
 
   public JsonPathNode(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
-    this.documents = new Rows(slot, path, test);
+    this.documents = new DocumentNode(slot, path, test);
     this.knownWhenNull = test instanceof JsonPredicates.Exists;
   }
 
@@ -43,11 +43,11 @@ public final class JsonPathNode extends FilterNode {
     return documents.cost();
   }
 
-  private static final class Rows extends StringNodes.VariableWidthNode {
+  private static final class DocumentNode extends StringNodes.VariableWidthNode {
     private final List<String> path;
     private final JsonPathReader.ValuePredicate test;
 
-    Rows(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
+    DocumentNode(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
       super(slot);
       this.path = path;
       this.test = test;

@@ -286,7 +286,7 @@ public final class RandomFilters {
     };
   }
 
-  private String arithmetic(DataType type, String place) {
+  private String arithmetic(DataType type, String target) {
     String[] ariths =
         type.isFloating()
             ? new String[] {"+", "-", "*", "/"}
@@ -298,7 +298,7 @@ public final class RandomFilters {
             ? Integer.toString(rng.nextInt(2) == 0 ? -1 : 2 + rng.nextInt(3))
             : Long.toString(edge(Long.MIN_VALUE + 1, Long.MAX_VALUE));
     DataType valueType = type == DataType.JSON ? DataType.INT64 : type;
-    return "(" + place + " " + arith + " " + operand + ") " + op() + " " + constant(valueType);
+    return "(" + target + " " + arith + " " + operand + ") " + op() + " " + constant(valueType);
   }
 
   private @Nullable String range(DataType type, String operand) {

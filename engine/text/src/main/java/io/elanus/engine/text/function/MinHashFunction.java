@@ -17,7 +17,7 @@ import java.util.Objects;
 ///
 /// Immutable.
 public final class MinHashFunction extends TextFunction {
-  private final MinHashParams params;
+  private final MinHashFunctionParams params;
   private final Analyzer analyzer;
   private final long[] factors;
   private final long[] offsets;
@@ -25,10 +25,10 @@ public final class MinHashFunction extends TextFunction {
   /// A checked function of a schema.
   MinHashFunction(FunctionSchema function, CollectionSchema schema) {
     super(function, schema);
-    this.params = MinHashParams.read(function, output());
+    this.params = MinHashFunctionParams.read(function, output());
     this.analyzer = FieldAnalyzer.of(input()).defaultAnalyzer();
-    this.factors = new long[params.hashes()];
-    this.offsets = new long[params.hashes()];
+    this.factors = new long[params.numHashes()];
+    this.offsets = new long[params.numHashes()];
     MersenneTwister random = new MersenneTwister(params.seed());
     for (int i = 0; i < factors.length; i++) {
       factors[i] = Long.remainderUnsigned(random.next(), MinHasher.PRIME - 1) + 1;

@@ -19,7 +19,7 @@ final class MinHasher {
   /// 2^61 - 1.
   static final long PRIME = (1L << 61) - 1;
 
-  private final MinHashParams params;
+  private final MinHashFunctionParams params;
   private final Analyzer analyzer;
   private final long[] factors;
   private final long[] offsets;
@@ -34,7 +34,7 @@ final class MinHasher {
 
   private long[] hashes = new long[64];
 
-  MinHasher(MinHashParams params, Analyzer analyzer, long[] factors, long[] offsets) {
+  MinHasher(MinHashFunctionParams params, Analyzer analyzer, long[] factors, long[] offsets) {
     this.params = params;
     this.analyzer = analyzer;
     this.factors = factors;
@@ -48,7 +48,7 @@ final class MinHasher {
 
   /// The bytes of a BINARY_VECTOR, each number little-endian.
   byte[] signature(String text) {
-    int shingles = params.ofBytes() ? hashBytes(text) : hashTerms(text);
+    int shingles = params.isByteLevel() ? hashBytes(text) : hashTerms(text);
     ByteBuffer out = ByteBuffer.allocate(4 * factors.length).order(ByteOrder.LITTLE_ENDIAN);
     for (int i = 0; i < factors.length; i++) {
       cancellation.check();
@@ -71,7 +71,7 @@ final class MinHasher {
   /// Hashes all runs of `shingle` bytes, or all bytes when there are fewer.
   private int hashBytes(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    int length = Math.min(params.shingle(), bytes.length);
+    int length = Math.min(params.shingleSize(), bytes.length);
     int shingles = bytes.length == 0 ? 0 : bytes.length - length + 1;
     ensureHashes(shingles);
     for (int i = 0; i < shingles; i++) {
@@ -84,7 +84,7 @@ final class MinHasher {
   private int hashTerms(String text) {
     count = 0;
     analyzer.tokenize(text, token -> add(token.term().getBytes(StandardCharsets.UTF_8)));
-    int length = Math.min(params.shingle(), count);
+    int length = Math.min(params.shingleSize(), count);
     int shingles = count == 0 ? 0 : count - length + 1;
     ensureHashes(shingles);
     for (int i = 0; i < shingles; i++) {

@@ -8,7 +8,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
-import io.elanus.engine.text.function.MinHashParams;
+import io.elanus.engine.text.function.MinHashFunctionParams;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -198,7 +198,7 @@ public final class FunctionRules {
               + output.type().wireName());
     }
     if (isMinHash) {
-      MinHashParams.read(function, output);
+      MinHashFunctionParams.read(function, output);
     }
   }
 }

@@ -6,37 +6,38 @@ import io.elanus.base.schema.FunctionSchema;
 import java.util.Locale;
 import java.util.Map;
 
-/// How a MinHash function makes signatures of `hashes` 32-bit numbers: shingles of `shingle`
-/// neighbouring terms or, when `ofBytes`, of so many bytes of UTF-8.
+/// How a MinHash function makes signatures of `numHashes` 32-bit numbers: shingles of `shingleSize`
+/// neighbouring terms or, when `isByteLevel`, of so many bytes of UTF-8.
 ///
 /// Immutable.
-public record MinHashParams(int hashes, int shingle, boolean ofBytes, boolean isSha1, long seed) {
+public record MinHashFunctionParams(
+    int numHashes, int shingleSize, boolean isByteLevel, boolean isSha1, long seed) {
   private static final int HASH_BITS = 32;
   private static final int DEFAULT_SHINGLE = 3;
   private static final long DEFAULT_SEED = 1234;
 
   /// Reads a function's parameters, by its output field; error 1100 for what can't be. Names may be
   /// in any case; unknown ones are ignored.
-  public static MinHashParams read(FunctionSchema function, FieldSchema output) {
-    int hashes = 0;
-    int shingle = DEFAULT_SHINGLE;
-    boolean ofBytes = false;
+  public static MinHashFunctionParams read(FunctionSchema function, FieldSchema output) {
+    int numHashes = 0;
+    int shingleSize = DEFAULT_SHINGLE;
+    boolean isByteLevel = false;
     boolean isSha1 = false;
     long seed = DEFAULT_SEED;
     for (Map.Entry<String, String> param : function.params().entrySet()) {
       String name = param.getKey().toLowerCase(Locale.ROOT);
       String value = param.getValue();
       switch (name) {
-        case "num_hashes" -> hashes = positive(name, value);
-        case "shingle_size" -> shingle = positive(name, value);
+        case "num_hashes" -> numHashes = positive(name, value);
+        case "shingle_size" -> shingleSize = positive(name, value);
         case "hash_function" -> isSha1 = isSha1(value);
-        case "token_level" -> ofBytes = ofBytes(value);
+        case "token_level" -> isByteLevel = isByteLevel(value);
         case "seed" -> seed = number(name, value);
         default -> {}
       }
     }
     int dim = output.dim();
-    if (hashes == 0 && (dim <= 0 || dim % HASH_BITS != 0)) {
+    if (numHashes == 0 && (dim <= 0 || dim % HASH_BITS != 0)) {
       throw DbException.invalid(
           String.format(
               Locale.ROOT,
@@ -45,7 +46,7 @@ public record MinHashParams(int hashes, int shingle, boolean ofBytes, boolean is
               output.name(),
               dim));
     }
-    if (hashes != 0 && dim != (long) hashes * HASH_BITS) {
+    if (numHashes != 0 && dim != (long) numHashes * HASH_BITS) {
       throw DbException.invalid(
           String.format(
               Locale.ROOT,
@@ -53,10 +54,10 @@ public record MinHashParams(int hashes, int shingle, boolean ofBytes, boolean is
                   + " %d * one minhash signature size of 32bit)",
               output.name(),
               dim,
-              (long) hashes * HASH_BITS,
-              hashes));
+              (long) numHashes * HASH_BITS,
+              numHashes));
     }
-    return new MinHashParams(dim / HASH_BITS, shingle, ofBytes, isSha1, seed);
+    return new MinHashFunctionParams(dim / HASH_BITS, shingleSize, isByteLevel, isSha1, seed);
   }
 
   private static boolean isSha1(String value) {
@@ -69,7 +70,7 @@ public record MinHashParams(int hashes, int shingle, boolean ofBytes, boolean is
     };
   }
 
-  private static boolean ofBytes(String value) {
+  private static boolean isByteLevel(String value) {
     return switch (value.toLowerCase(Locale.ROOT)) {
       case "char", "character" -> true;
       case "word" -> false;
