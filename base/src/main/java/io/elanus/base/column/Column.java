@@ -163,31 +163,14 @@ public final class Column {
     return data.get(ValueLayout.JAVA_BYTE, row) != 0;
   }
 
-  /// The integer value of an INT8 to INT64 or TIMESTAMPTZ row, widened.
+  /// Returns the value of an [integer-backed][DataType#isIntegerBacked] column, widened to `long`.
   public long integerAt(int row) {
-    return switch (type) {
-      case INT64, TIMESTAMPTZ -> data.get(LONG, 8L * row);
+    return switch (type.physicalType()) {
+      case INT64 -> data.get(LONG, 8L * row);
       case INT32 -> data.get(INT, 4L * row);
       case INT16 -> data.get(SHORT, 2L * row);
       case INT8 -> data.get(ValueLayout.JAVA_BYTE, row);
-      case BOOL,
-          FLOAT,
-          DOUBLE,
-          STRING,
-          VARCHAR,
-          ARRAY,
-          JSON,
-          GEOMETRY,
-          TEXT,
-          BINARY_VECTOR,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
-          throw new IllegalStateException(type + " is not an integer column");
+      default -> throw new IllegalStateException(type + " is not an integer column");
     };
   }
 

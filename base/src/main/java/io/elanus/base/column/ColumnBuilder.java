@@ -127,7 +127,8 @@ public final class ColumnBuilder {
     endRow(true);
   }
 
-  /// For INT8 to INT64 and TIMESTAMPTZ; the value must fit the type.
+  /// Appends a value to an [integer-backed][DataType#isIntegerBacked] column. The value must fit
+  /// the type.
   public void addInteger(long value) {
     room(width);
     switch (width) {

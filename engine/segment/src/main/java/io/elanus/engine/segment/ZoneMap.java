@@ -59,11 +59,7 @@ final class ZoneMap {
 
   /// Whether columns of this type have zones.
   static boolean supports(DataType type) {
-    return type.isInteger()
-        || type.isFloating()
-        || type == DataType.TIMESTAMPTZ
-        || type == DataType.BOOL
-        || type == DataType.VARCHAR;
+    return type.isOrderable();
   }
 
   /// The first eight bytes of a text as a number: never larger for a smaller text.

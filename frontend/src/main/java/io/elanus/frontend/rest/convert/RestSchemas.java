@@ -16,7 +16,6 @@ import io.elanus.base.time.TimestampText;
 import io.elanus.role.proxy.check.StructRules;
 import io.elanus.wire.rows.JsonText;
 import io.elanus.wire.rows.RestValues;
-import io.elanus.wire.rows.StringEncodedTypes;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -188,7 +187,7 @@ public final class RestSchemas {
     if (type.isFloating() && node.isNumber()) {
       return new FieldSchema.DefaultValue.Real(JsonText.real(node));
     }
-    if ((type == DataType.VARCHAR || StringEncodedTypes.has(type)) && node.isString()) {
+    if (type.clientType() == DataType.VARCHAR && node.isString()) {
       return new FieldSchema.DefaultValue.Text(node.stringValue());
     }
     throw DbException.invalid("convert defaultValue fail", type.wireName(), node);

@@ -81,7 +81,7 @@ public final class RowAssembly {
       } else if (field.type() == DataType.ARRAY_OF_VECTOR
           && values.type() == DataType.ARRAY_OF_VECTOR) {
         values = ArrayValues.lists(field, column);
-      } else if (StringEncodedTypes.has(field.type()) && values.type() == DataType.VARCHAR) {
+      } else if (field.type().isStringEncoded() && values.type() == DataType.VARCHAR) {
         values = StringEncodedTypes.stored(field, values, rules.zone);
       }
       if (given.put(name, NullForms.normalize(field, values)) != null) {

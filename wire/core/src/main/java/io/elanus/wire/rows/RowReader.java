@@ -139,7 +139,7 @@ public record RowReader(List<NamedColumn> columns, int rows) {
   }
 
   private static ColumnBuilder column(FieldSchema field, List<JsonNode> rows, Mode mode) {
-    DataType form = StringEncodedTypes.has(field.type()) ? DataType.VARCHAR : field.type();
+    DataType form = field.type().clientType();
     ColumnBuilder out = new ColumnBuilder(form, field.dim(), rows.size());
     boolean mayBeNull = field.isNullable() || field.defaultValue() != null;
     for (JsonNode row : rows) {

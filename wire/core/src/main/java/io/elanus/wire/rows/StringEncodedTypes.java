@@ -41,10 +41,6 @@ public final class StringEncodedTypes {
 
   private StringEncodedTypes() {}
 
-  public static boolean has(DataType type) {
-    return type == DataType.TIMESTAMPTZ || type == DataType.GEOMETRY;
-  }
-
   /// The texts of such a field as they are stored; error 1100 for one that can't be read. A
   /// timestamp without an offset is local time of `zone`.
   static Column stored(FieldSchema field, Column texts, ZoneId zone) {

@@ -45,16 +45,7 @@ public final class Values {
         VectorValues.check(column.elements(field.arrayElement()));
         ArrayValues.checkLengths(field, column);
       }
-      case BOOL,
-          INT8,
-          INT16,
-          INT32,
-          INT64,
-          STRING,
-          GEOMETRY,
-          TEXT,
-          TIMESTAMPTZ,
-          ARRAY_OF_STRUCT -> {}
+      default -> {}
     }
   }
 
@@ -183,7 +174,7 @@ public final class Values {
           case SPARSE_FLOAT_VECTOR -> "sparse float vector";
           case ARRAY -> field.arrayElement().wireName() + " array";
           case GEOMETRY -> "geometry array";
-          case TIMESTAMPTZ, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT -> field.type().wireName();
+          default -> field.type().wireName();
         };
     String prefix =
         switch (field.type()) {
@@ -198,19 +189,7 @@ public final class Values {
               BINARY_VECTOR,
               SPARSE_FLOAT_VECTOR ->
               kind + " field";
-          case BOOL,
-              INT8,
-              INT16,
-              INT32,
-              INT64,
-              FLOAT,
-              DOUBLE,
-              STRING,
-              TEXT,
-              TIMESTAMPTZ,
-              ARRAY_OF_VECTOR,
-              ARRAY_OF_STRUCT ->
-              "field";
+          default -> "field";
         };
     return DbException.invalid(
         prefix + " '" + field.name() + "' is illegal, array type mismatch",

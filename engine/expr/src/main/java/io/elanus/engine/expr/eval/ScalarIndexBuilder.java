@@ -163,7 +163,7 @@ public final class ScalarIndexBuilder {
       forEachValue(column, (row, text) -> sink.add(row, text, 0, text.length));
       return;
     }
-    boolean isWhole = type == DataType.BOOL || type.isInteger() || type == DataType.TIMESTAMPTZ;
+    boolean isWhole = type == DataType.BOOL || type.isIntegerBacked();
     if (!isWhole && !type.isFloating()) {
       throw DbException.described(
           ErrorCode.INDEX_NOT_SUPPORTED, "scalar index over " + type.wireName());

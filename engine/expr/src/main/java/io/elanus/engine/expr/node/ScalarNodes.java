@@ -35,17 +35,17 @@ public final class ScalarNodes {
   }
 
   public static FilterNode compare(int slot, DataType type, CompareOp op, Value value) {
-    return switch (type) {
-      case BOOL -> {
+    return switch (type.physicalType()) {
+      case BOOLEAN -> {
         boolean expected = booleanValue(value);
         yield new NumberNodes.BoolIn(
             slot,
             op.holds(Boolean.compare(false, expected)),
             op.holds(Boolean.compare(true, expected)));
       }
-      case INT8, INT16, INT32, INT64, TIMESTAMPTZ -> compareLong(slot, op, longValue(value));
-      case FLOAT -> compareFloat(slot, op, (float) value.asDouble());
-      case DOUBLE -> compareDouble(slot, op, value.asDouble());
+      case INT8, INT16, INT32, INT64 -> compareLong(slot, op, longValue(value));
+      case FLOAT32 -> compareFloat(slot, op, (float) value.asDouble());
+      case FLOAT64 -> compareDouble(slot, op, value.asDouble());
       default -> compareString(slot, op, utf8(value));
     };
   }
@@ -140,7 +140,7 @@ public final class ScalarNodes {
       return new NumberNodes.BoolIn(
           slot, values.contains(Value.of(false)), values.contains(Value.of(true)));
     }
-    if (type.isInteger() || type == DataType.TIMESTAMPTZ) {
+    if (type.isIntegerBacked()) {
       long[] expected = new long[values.size()];
       for (int i = 0; i < expected.length; i++) {
         expected[i] = longValue(values.get(i));

@@ -46,7 +46,7 @@ final class TypeChecker {
     boolean fits =
         switch (value) {
           case Value.Bool _ -> type == DataType.BOOL;
-          case Value.Int _ -> type.isInteger() || type == DataType.TIMESTAMPTZ;
+          case Value.Int _ -> type.isIntegerBacked();
           case Value.Real _ -> type.isFloating();
           case Value.Text _ -> isText(type);
           case Value.ListOf _ -> type == DataType.ARRAY;

@@ -62,8 +62,8 @@ final class ParquetTypes {
   }
 
   private static boolean acceptsBytes(DataType type) {
-    return switch (type) {
-      case VARCHAR, JSON, GEOMETRY, TIMESTAMPTZ, SPARSE_FLOAT_VECTOR -> true;
+    return switch (type.clientType()) {
+      case VARCHAR, JSON, SPARSE_FLOAT_VECTOR -> true;
       case BINARY_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, INT8_VECTOR -> true;
       default -> false;
     };

@@ -189,8 +189,7 @@ final class FieldValidator {
           case FieldSchema.DefaultValue.Bool v -> type == DataType.BOOL;
           case FieldSchema.DefaultValue.Whole v -> type.isInteger();
           case FieldSchema.DefaultValue.Real v -> type.isFloating();
-          case FieldSchema.DefaultValue.Text v ->
-              type == DataType.VARCHAR || type == DataType.GEOMETRY || type == DataType.TIMESTAMPTZ;
+          case FieldSchema.DefaultValue.Text v -> type.clientType() == DataType.VARCHAR;
         };
     if (!fits) {
       throw DbException.invalid(
@@ -246,26 +245,9 @@ final class FieldValidator {
 
   static void checkSupported(FieldSchema field) {
     switch (field.type()) {
-      case BOOL,
-          INT8,
-          INT16,
-          INT32,
-          INT64,
-          FLOAT,
-          DOUBLE,
-          VARCHAR,
-          JSON,
-          ARRAY,
-          TIMESTAMPTZ,
-          GEOMETRY,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          INT8_VECTOR,
-          BINARY_VECTOR,
-          SPARSE_FLOAT_VECTOR -> {}
       case STRING, TEXT, ARRAY_OF_VECTOR, ARRAY_OF_STRUCT ->
           throw unsupported("data type " + field.type().wireName(), field);
+      default -> {}
     }
     TextRules.check(field);
   }

@@ -320,7 +320,7 @@ public final class IndexRules {
           case "BITMAP" ->
               data == DataType.BOOL || data.isInteger() || text || data == DataType.JSON;
           case "STL_SORT", "Asceneding" ->
-              number || text || data == DataType.TIMESTAMPTZ || data == DataType.JSON;
+              (data.isOrderable() && data != DataType.BOOL) || data == DataType.JSON;
           case "RTREE" -> data == DataType.GEOMETRY;
           case "TRIE", "Trie", "marisa-trie" -> text;
           case "NGRAM" -> text || data == DataType.JSON;

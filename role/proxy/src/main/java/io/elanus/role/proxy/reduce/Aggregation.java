@@ -209,7 +209,7 @@ public final class Aggregation {
             case INT8, INT16, INT32, INT64, FLOAT, DOUBLE -> true;
             default -> false;
           };
-      case MIN, MAX -> RowOrder.isOrdered(field.type()) && field.type() != DataType.BOOL;
+      case MIN, MAX -> field.type().isOrderable() && field.type() != DataType.BOOL;
     };
   }
 }

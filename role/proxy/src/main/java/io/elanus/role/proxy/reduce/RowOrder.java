@@ -118,27 +118,6 @@ public final class RowOrder {
     return groups != null && GroupKey.valueAt(groups, a).equals(GroupKey.valueAt(groups, b));
   }
 
-  /// Whether columns of a type have an order.
-  public static boolean isOrdered(DataType type) {
-    return switch (type) {
-      case BOOL, INT8, INT16, INT32, INT64, FLOAT, DOUBLE, VARCHAR, TIMESTAMPTZ -> true;
-      case STRING,
-          ARRAY,
-          JSON,
-          GEOMETRY,
-          TEXT,
-          BINARY_VECTOR,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
-          false;
-    };
-  }
-
   /// Compares two values that are there.
   static int compareValues(Column column, int a, int b) {
     if (column.offsets() != null) {

@@ -2,10 +2,10 @@ package io.elanus.role.proxy.task;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.reduce.Aggregation;
-import io.elanus.role.proxy.reduce.RowOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -70,12 +70,11 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
     if (field == null) {
       throw DbException.invalid("field " + name + " not exist");
     }
-    return switch (field.type()) {
-      case INT8, INT16, INT32, INT64, VARCHAR, TIMESTAMPTZ -> field;
-      default ->
-          throw DbException.invalid(
-              "group by field " + name + " has unsupported data type " + field.type().wireName());
-    };
+    if (!field.type().isGroupable() || field.type() == DataType.BOOL) {
+      throw DbException.invalid(
+          "group by field " + name + " has unsupported data type " + field.type().wireName());
+    }
+    return field;
   }
 
   private static @Nullable Aggregate aggregate(String output, CollectionSchema schema) {
@@ -120,7 +119,7 @@ record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, Li
       throw DbException.invalid(
           "order_by field '" + next.name() + "' does not exist in collection schema");
     }
-    if (!RowOrder.isOrdered(field.type())) {
+    if (!field.type().isOrderable()) {
       throw DbException.invalid(
           "order_by field '"
               + next.name()

@@ -12,7 +12,6 @@ import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.Aggregation;
 import io.elanus.role.proxy.reduce.BucketTree;
-import io.elanus.role.proxy.reduce.RowOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -160,7 +159,7 @@ record BucketPlan(List<BucketTree.Level> levels, GroupPlan grouping, int groups)
           name.equals(BucketTree.SCORE.name())
               ? BucketTree.SCORE
               : field(name, schema, "top_hits.sort field");
-      if (!RowOrder.isOrdered(field.type())) {
+      if (!field.type().isOrderable()) {
         throw DbException.invalid(
             "top_hits.sort field \"" + name + "\" has type " + field.type().wireName());
       }

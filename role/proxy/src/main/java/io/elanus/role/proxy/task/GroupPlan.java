@@ -14,7 +14,6 @@ import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// How a search groups its hits: by what, and how many a group has at most. A group always gets as
@@ -22,15 +21,6 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 record GroupPlan(GroupKey key, int size) {
-  private static final Set<DataType> TYPES =
-      Set.of(
-          DataType.BOOL,
-          DataType.INT8,
-          DataType.INT16,
-          DataType.INT32,
-          DataType.INT64,
-          DataType.VARCHAR,
-          DataType.TIMESTAMPTZ);
 
   /// Null when the parameters ask for no groups.
   static @Nullable GroupPlan read(
@@ -147,7 +137,7 @@ record GroupPlan(GroupKey key, int size) {
   }
 
   static void checkType(DataType type) {
-    if (!TYPES.contains(type)) {
+    if (!type.isGroupable()) {
       String name = type.name();
       String shown =
           name.endsWith("_VECTOR")

@@ -161,23 +161,15 @@ final class Rerankers {
     FieldSchema field = onlyInput(function, schema, "decay");
     String name = field.name();
     checkNotNull(field);
-    return switch (field.type()) {
-      case INT8, INT16, INT32, INT64, FLOAT, DOUBLE, TIMESTAMPTZ -> field;
-      case BOOL, STRING, VARCHAR, GEOMETRY, TEXT ->
-          throw DbException.invalid(
-              "decay input field " + name + " must be numeric, got " + field.type().wireName());
-      case ARRAY,
-          JSON,
-          BINARY_VECTOR,
-          FLOAT_VECTOR,
-          FLOAT16_VECTOR,
-          BFLOAT16_VECTOR,
-          SPARSE_FLOAT_VECTOR,
-          INT8_VECTOR,
-          ARRAY_OF_VECTOR,
-          ARRAY_OF_STRUCT ->
-          throw DbException.invalid("unsupported field type: " + field.type().wireName());
-    };
+    DataType type = field.type();
+    if (type.isIntegerBacked() || type.isFloating()) {
+      return field;
+    }
+    if (type.isVector() || type == DataType.ARRAY || type == DataType.JSON) {
+      throw DbException.invalid("unsupported field type: " + type.wireName());
+    }
+    throw DbException.invalid(
+        "decay input field " + name + " must be numeric, got " + type.wireName());
   }
 
   private static Decay decay(FieldSchema field, Map<String, String> params) {

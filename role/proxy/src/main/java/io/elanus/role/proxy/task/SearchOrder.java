@@ -33,7 +33,7 @@ record SearchOrder(List<Key> keys) {
 
   private static FieldRef place(String name, CollectionSchema schema) {
     FieldSchema field = schema.field(name);
-    if (field != null && !RowOrder.isOrdered(field.type())) {
+    if (field != null && !field.type().isOrderable()) {
       throw DbException.invalid(
           "order_by field '"
               + name

@@ -70,8 +70,7 @@ record TimeView(ZoneId zone, List<ChronoField> parts) {
       return new NamedColumn(field.name(), false, DataType.ARRAY, partsOf(stored), DataType.INT64);
     }
     return NamedColumn.of(
-        field,
-        StringEncodedTypes.has(field.type()) ? StringEncodedTypes.shown(stored, zone) : stored);
+        field, field.type().isStringEncoded() ? StringEncodedTypes.shown(stored, zone) : stored);
   }
 
   private Column partsOf(Column stored) {
