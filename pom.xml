@@ -12,12 +12,12 @@
   <artifactId>elanus</artifactId>
   <packaging>pom</packaging>
   <name>Elanus</name>
-  <description>A vector database that speaks the Milvus wire contract.</description>
+  <description>A vector database compatible with Milvus 2.6 clients.</description>
   <licenses>
     <license><name>Apache-2.0</name></license>
   </licenses>
 
-  <!-- Order is dependency order: a module uses only what stands above it (ARCHITECTURE.md). -->
+  <!-- In dependency order; see ARCHITECTURE.md. -->
   <modules>
     <module>bom</module>
     <module>base</module>
@@ -76,14 +76,14 @@
     <icu4j.version>77.1</icu4j.version>
     <jieba.version>1.0.2</jieba.version>
     <language.detector.version>0.6</language.detector.version>
-    <!-- From 1.29 on its library for Linux reports to Microsoft (docs/internals/decisions/0013). -->
+    <!-- Since 1.29, the Linux library sends telemetry (docs/internals/decisions/0013). -->
     <onnxruntime.version>1.28.0</onnxruntime.version>
     <tokenizers.version>0.40.0</tokenizers.version>
     <milvus.sdk.version>2.6.22</milvus.sdk.version>
     <jackson.annotations.version>2.22</jackson.annotations.version>
     <jetcd.version>0.8.7</jetcd.version>
     <kafka.version>4.3.1</kafka.version>
-    <!-- Codecs for files to import; the Kafka client uses them too. -->
+    <!-- Compression codecs for Parquet import, shared with the Kafka client. -->
     <brotli.version>0.1.2</brotli.version>
     <lz4.version>1.10.2</lz4.version>
     <snappy.version>1.1.10.7</snappy.version>
@@ -142,7 +142,7 @@
       <dependency>
         <groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><version>${tokenizers.version}</version>
         <exclusions>
-          <!-- For GPUs and for archives of models. -->
+          <!-- Needed only for GPUs and model archives. -->
           <exclusion><groupId>net.java.dev.jna</groupId><artifactId>jna</artifactId></exclusion>
           <exclusion><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId></exclusion>
         </exclusions>
@@ -200,10 +200,7 @@
           <configuration>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <arg>${lint.flags}</arg>
-              <arg>-Werror</arg>
               <arg>-parameters</arg>
-              <arg>-Xdoclint:reference,syntax,html</arg>
             </compilerArgs>
           </configuration>
         </plugin>
@@ -259,10 +256,10 @@
       <activation><property><name>test</name></property></activation>
       <properties><unit.excludedTags/></properties>
     </profile>
-    <!-- On JDK 25, javac runs inside Maven with the flags of .mvn/jvm.config. On any other it is forked from the toolchain and needs them here. -->
+    <!-- On JDK 25 or newer, javac runs inside Maven with the flags of .mvn/jvm.config. Otherwise it is forked from a toolchain. -->
     <profile>
       <id>forked-compiler</id>
-      <activation><jdk>!25</jdk></activation>
+      <activation><jdk>(,25)</jdk></activation>
       <build>
         <pluginManagement>
           <plugins>
@@ -298,14 +295,14 @@
             <executions>
               <execution>
                 <goals><goal>select-jdk-toolchain</goal></goals>
-                <configuration><version>[25,26)</version></configuration>
+                <configuration><version>[25,)</version></configuration>
               </execution>
             </executions>
           </plugin>
         </plugins>
       </build>
     </profile>
-    <!-- Static analysis; on unless -Dfast is given (a quick inner loop, never what is committed against). -->
+    <!-- Static analysis. -Dfast disables it, as the launcher does. -->
     <profile>
       <id>gates</id>
       <activation><property><name>!fast</name></property></activation>
@@ -320,6 +317,9 @@
                   <path><groupId>com.uber.nullaway</groupId><artifactId>nullaway</artifactId><version>${nullaway.version}</version></path>
                 </annotationProcessorPaths>
                 <compilerArgs combine.children="append">
+                  <arg>${lint.flags}</arg>
+                  <arg>-Werror</arg>
+                  <arg>-Xdoclint:reference,syntax,html</arg>
                   <arg>-XDcompilePolicy=simple</arg>
                   <arg>--should-stop=ifError=FLOW</arg>
                   <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
@@ -341,7 +341,7 @@
                     <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
                     <banDuplicatePomDependencyVersions/>
                     <bannedDependencies>
-                      <!-- Their tasks have one library here already, or none is wanted. -->
+                      <!-- These duplicate a library that is already used, or conflict with CONTRIBUTING.md. -->
                       <excludes>
                         <exclude>commons-logging</exclude>
                         <exclude>log4j</exclude>
@@ -351,7 +351,7 @@
                         <exclude>org.projectlombok</exclude>
                       </excludes>
                       <includes>
-                        <!-- A broker that tests start brings it. -->
+                        <!-- Transitive dependencies of the Kafka broker that tests start. -->
                         <include>com.fasterxml.jackson.core:jackson-databind:*:*:test</include>
                         <include>commons-logging:commons-logging:*:*:test</include>
                       </includes>
@@ -393,7 +393,7 @@
               <signaturesFiles><signaturesFile>${maven.multiModuleProjectDirectory}/config/forbidden-apis.txt</signaturesFile></signaturesFiles>
               <failOnMissingClasses>false</failOnMissingClasses>
               <excludes>
-                <!-- What the others get injected. -->
+                <!-- The system implementations of the injected interfaces. -->
                 <exclude>io/elanus/base/time/System*.class</exclude>
                 <exclude>io/elanus/base/loop/System*.class</exclude>
                 <!-- The shutdown hook. -->

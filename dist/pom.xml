@@ -30,7 +30,7 @@
     <dependency>
       <groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-otlp</artifactId>
       <exclusions>
-        <!-- The JDK's HTTP client and the gRPC that is here already do the same without another two libraries. -->
+        <!-- The JDK and gRPC senders below replace OkHttp and its dependencies. -->
         <exclusion><groupId>io.opentelemetry</groupId><artifactId>opentelemetry-exporter-sender-okhttp</artifactId></exclusion>
       </exclusions>
     </dependency>
@@ -44,8 +44,8 @@
         <artifactId>maven-jar-plugin</artifactId>
       </plugin>
       <!--
-        target/elanus/lib: what every command has on its class path. lib/cluster: what only the processes of a cluster
-        need besides; a standalone server starts sooner without it.
+        target/elanus/lib is on the class path of every command. lib/cluster has the additional libraries of the
+        cluster roles; leaving them out shortens the startup of a standalone server.
       -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -93,6 +93,21 @@
         <artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version>
         <executions>
           <execution>
+            <!-- For `elanus version`. The file is empty outside a Git checkout. -->
+            <id>record-commit</id>
+            <phase>process-classes</phase>
+            <goals><goal>run</goal></goals>
+            <configuration>
+              <target>
+                <exec executable="git" dir="${project.basedir}/.." failifexecutionfails="false" outputproperty="commit" errorproperty="git.error">
+                  <arg line="--git-dir=.git describe --always --dirty --abbrev=12 --exclude=*"/>
+                </exec>
+                <property name="commit" value=""/>
+                <echo file="${project.build.outputDirectory}/io/elanus/dist/commit.txt" message="${commit}"/>
+              </target>
+            </configuration>
+          </execution>
+          <execution>
             <!-- A library that is no longer used must not stay on the class path. -->
             <id>empty-lib</id>
             <phase>prepare-package</phase>
@@ -107,11 +122,14 @@
               <target>
                 <delete file="${project.build.directory}/elanus/elanus.jsa"/>
                 <copy file="${project.build.directory}/${project.build.finalName}.jar" todir="${project.build.directory}/elanus/lib" overwrite="true" preservelastmodified="true"/>
-                <touch file="${project.build.directory}/elanus/lib/.complete"/>
-                <!-- A training run writes the class archive; without it the server works too, it only starts slower. -->
+                <!-- Records the CDS archive. A failure is not fatal: the server only starts more slowly. -->
                 <exec executable="${project.basedir}/../bin/elanus" failonerror="false" output="${project.build.directory}/training.log" timeout="180000">
                   <env key="ELANUS_CDS_OUTPUT" value="${project.build.directory}/elanus/elanus.jsa"/>
                   <arg value="train"/>
+                </exec>
+                <!-- The launcher compares this checksum with the sources to decide whether to rebuild. -->
+                <exec executable="${project.basedir}/../bin/elanus" failonerror="true" output="${project.build.directory}/elanus/lib/.complete">
+                  <arg value="source-checksum"/>
                 </exec>
               </target>
             </configuration>

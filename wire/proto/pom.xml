@@ -22,8 +22,8 @@
       <extension><groupId>kr.motd.maven</groupId><artifactId>os-maven-plugin</artifactId><version>1.7.1</version></extension>
     </extensions>
     <plugins>
-      <!-- The contract comes from the official SDK's jar; only its Java packages are renamed, so that the SDK
-           and this server can live in one JVM. The wire names stay. -->
+      <!-- The .proto files come from the official SDK's jar. Only their Java packages are renamed, so that the
+           SDK and the server can be loaded in the same JVM. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
@@ -36,10 +36,11 @@
                 <artifactItem>
                   <groupId>io.milvus</groupId><artifactId>milvus-sdk-java</artifactId><version>${milvus.sdk.version}</version>
                   <includes>*.proto</includes>
-                  <outputDirectory>${project.build.directory}/proto</outputDirectory>
+                  <excludes>tokenizer.proto</excludes>
+                  <outputDirectory>${project.build.directory}/sdk-${milvus.sdk.version}</outputDirectory>
                 </artifactItem>
               </artifactItems>
-              <markersDirectory>${project.build.directory}/markers</markersDirectory>
+              <markersDirectory>${project.build.directory}/sdk-${milvus.sdk.version}/markers</markersDirectory>
             </configuration>
           </execution>
         </executions>
@@ -53,21 +54,16 @@
             <goals><goal>run</goal></goals>
             <configuration>
               <target>
-                <replaceregexp flags="g" byline="true" match="^option java_package.*$" replace="">
-                  <fileset dir="${project.build.directory}/proto" includes="*.proto"/>
-                </replaceregexp>
-                <!-- One Java package a file: msg.proto repeats message names of milvus.proto. -->
-                <replaceregexp flags="" match="^(syntax[^\n]*\n)(?!option java_package)" replace="\1option java_package = &quot;io.elanus.wire.proto.PKG&quot;;&#10;">
-                  <fileset dir="${project.build.directory}/proto" includes="*.proto"/>
-                </replaceregexp>
-                <replace file="${project.build.directory}/proto/milvus.proto" token="proto.PKG" value="proto.milvus"/>
-                <replace file="${project.build.directory}/proto/common.proto" token="proto.PKG" value="proto.common"/>
-                <replace file="${project.build.directory}/proto/schema.proto" token="proto.PKG" value="proto.schema"/>
-                <replace file="${project.build.directory}/proto/msg.proto" token="proto.PKG" value="proto.msg"/>
-                <replace file="${project.build.directory}/proto/feder.proto" token="proto.PKG" value="proto.feder"/>
-                <replace file="${project.build.directory}/proto/rg.proto" token="proto.PKG" value="proto.rg"/>
-                <replace file="${project.build.directory}/proto/tokenizer.proto" token="proto.PKG" value="proto.tokenizer"/>
-                <copy file="newer.proto" todir="${project.build.directory}/proto" overwrite="true"/>
+                <!-- Unchanged files are not copied again, so a rebuild skips generation and compilation. -->
+                <copy todir="${project.build.directory}/proto-${milvus.sdk.version}" encoding="UTF-8">
+                  <fileset dir="${project.build.directory}/sdk-${milvus.sdk.version}" includes="*.proto"/>
+                  <filterchain>
+                    <replaceregex pattern="^option java_package.*$" replace=""/>
+                    <!-- One Java package per file, because msg.proto repeats message names of milvus.proto. -->
+                    <replaceregex pattern="^package milvus\.proto\.(\w+);" replace="\0 option java_package = &quot;io.elanus.wire.proto.\1&quot;;"/>
+                  </filterchain>
+                </copy>
+                <copy file="newer.proto" todir="${project.build.directory}/proto-${milvus.sdk.version}"/>
               </target>
             </configuration>
           </execution>
@@ -76,8 +72,9 @@
       <plugin>
         <groupId>org.xolstice.maven.plugins</groupId><artifactId>protobuf-maven-plugin</artifactId><version>0.6.1</version>
         <configuration>
-          <protoSourceRoot>${project.build.directory}/proto</protoSourceRoot>
+          <protoSourceRoot>${project.build.directory}/proto-${milvus.sdk.version}</protoSourceRoot>
           <protocArtifact>com.google.protobuf:protoc:${protobuf.version}:exe:${os.detected.classifier}</protocArtifact>
+          <checkStaleness>true</checkStaleness>
           <pluginId>grpc-java</pluginId>
           <pluginArtifact>io.grpc:protoc-gen-grpc-java:1.82.0:exe:${os.detected.classifier}</pluginArtifact>
         </configuration>
@@ -98,7 +95,7 @@
   <profiles>
     <profile>
       <id>forked-compiler</id>
-      <activation><jdk>!25</jdk></activation>
+      <activation><jdk>(,25)</jdk></activation>
       <build>
         <plugins>
           <plugin>

@@ -1,6 +1,10 @@
 package io.elanus.dist;
 
 import io.elanus.server.config.SettingsPage;
+import io.elanus.server.node.BuildVersion;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 
@@ -9,22 +13,6 @@ import java.util.Optional;
 ///
 /// Confined to the main thread.
 public final class Main {
-  private static final String HELP =
-      """
-      Usage: elanus COMMAND [OPTIONS]
-      A vector database compatible with Milvus 2.6 clients.
-
-      Commands:
-        standalone     Runs a complete server in one process, without external services.
-        coordinator, proxy, streamingnode, querynode, datanode
-                       Runs one process of a cluster over etcd, Kafka and S3.
-        backup, restore
-                       Backs up or restores a stopped standalone server, or one collection of a running server.
-        settings       Prints every setting with its default, as Markdown.
-        version        Prints the version and the commit.
-
-      'elanus COMMAND --help' lists a server's options.\
-      """;
 
   private Main() {}
 
@@ -61,8 +49,8 @@ public final class Main {
           print(
               rest,
               SettingsPage.render(UserSettings.records(ClusterEngines.RECORDS)).stripTrailing());
-      case "version", "--version", "-V" -> print(rest, Version.text());
-      case "", "help", "--help", "-h" -> print(List.of(), HELP);
+      case "version", "--version", "-V" -> print(rest, version());
+      case "", "help", "--help", "-h" -> print(List.of(), resource("help.txt"));
 
       default -> throw new UsageException("unknown command '" + command + "'", "");
     }
@@ -86,5 +74,22 @@ public final class Main {
     return port < 0
         ? "no management port"
         : "http://" + address + ":" + port + " (status, metrics)";
+  }
+
+  private static String version() throws IOException {
+    String commit = resource("commit.txt");
+    return "elanus %s (commit %s, Milvus contract %s)\nJDK %s"
+        .formatted(
+            BuildVersion.PRODUCT,
+            commit.isEmpty() ? "unknown" : commit,
+            BuildVersion.CONTRACT,
+            Runtime.version());
+  }
+
+  /// Returns a text resource of this package, or an empty string if it is missing.
+  private static String resource(String name) throws IOException {
+    try (InputStream in = Main.class.getResourceAsStream(name)) {
+      return in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8).strip();
+    }
   }
 }
