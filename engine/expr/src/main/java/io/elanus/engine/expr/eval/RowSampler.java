@@ -1,5 +1,8 @@
 package io.elanus.engine.expr.eval;
 
+import com.dynatrace.hash4j.random.PseudoRandomGenerator;
+import com.dynatrace.hash4j.random.PseudoRandomGeneratorProvider;
+
 /// Thins out the rows that pass a filter to a share of them: of `n` rows it keeps `n × factor`,
 /// rounded down, but one at least. The rows are cut into as many runs of equal length, and each run
 /// gives the row at a place that a hash decides, so the sample is spread evenly. The same rows give
@@ -7,6 +10,8 @@ package io.elanus.engine.expr.eval;
 ///
 /// Confined to the caller.
 final class RowSampler {
+  private final PseudoRandomGenerator random =
+      PseudoRandomGeneratorProvider.splitMix64_V1().create();
   private final long rows;
   private final long sampleSize;
   private long state;
@@ -39,18 +44,12 @@ final class RowSampler {
     }
   }
 
-  private static long mix(long x) {
-    long z = (x ^ (x >>> 30)) * 0xbf58476d1ce4e5b9L;
-    z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
-    return z ^ (z >>> 31);
-  }
-
   private boolean selectNext() {
     long ordinal = visited++;
     if (ordinal == stratumEnd) {
       stratum++;
       stratumEnd = stratum * rows / sampleSize;
-      state = mix(state + 0x9e3779b97f4a7c15L);
+      state = random.reset(state).nextLong();
       selected = ordinal + (long) ((state >>> 11) * 0x1p-53 * (stratumEnd - ordinal));
     }
     return ordinal == selected;

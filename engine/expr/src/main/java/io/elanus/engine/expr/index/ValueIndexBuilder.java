@@ -3,6 +3,8 @@ package io.elanus.engine.expr.index;
 import static io.elanus.engine.expr.index.ValueIndex.INT;
 import static io.elanus.engine.expr.index.ValueIndex.LONG;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.IntArray;
@@ -20,6 +22,7 @@ import java.util.Arrays;
 ///
 /// Confined to the caller.
 public final class ValueIndexBuilder {
+  private static final Hasher64 HASHER = Hashing.komihash5_0();
   private static final VarHandle BIG_ENDIAN =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
   private static final int MAX_ARRAY = Integer.MAX_VALUE - 64;
@@ -199,13 +202,7 @@ public final class ValueIndexBuilder {
   }
 
   private static int hash(byte[] key, int from, int to) {
-    long h = (long) to - from;
-    for (int i = from; i < to; i += Long.BYTES) {
-      h = (h ^ prefix(key, i, to)) * 0x9E3779B97F4A7C15L;
-      h ^= h >>> 32;
-    }
-    h *= 0xBF58476D1CE4E5B9L; // Keys that differ in the upper half only must not end up together.
-    return (int) (h >>> 32);
+    return HASHER.hashBytesToInt(key, from, to - from);
   }
 
   private void append(byte[] key, int from, int to) {

@@ -1,5 +1,7 @@
 package io.elanus.engine.expr.node;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -10,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 final class BytesSet {
+  private static final Hasher64 HASHER = Hashing.komihash5_0();
   private final byte[] @Nullable [] table;
   private final int mask;
   private final int minBytes;
@@ -35,11 +38,7 @@ final class BytesSet {
   }
 
   private static int hash(byte[] bytes, int from, int to) {
-    int h = to - from;
-    for (int i = from; i < to; i++) {
-      h = 31 * h + bytes[i];
-    }
-    return h ^ (h >>> 15);
+    return HASHER.hashBytesToInt(bytes, from, to - from);
   }
 
   /// Each value once.

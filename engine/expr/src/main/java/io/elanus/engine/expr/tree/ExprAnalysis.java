@@ -281,22 +281,4 @@ public final class ExprAnalysis {
   private static boolean isPlain(FieldRef field, FieldId id) {
     return field.id().equals(id) && field.path().isEmpty();
   }
-
-  /// A text that is equal for equal filters and stable between releases of this module: a cache
-  /// key.
-  public static String canonicalText(Expr expr) {
-    StringBuilder out = new StringBuilder();
-    new CanonicalFormatter(out).write(expr);
-    return out.toString();
-  }
-
-  /// 64-bit FNV-1a hash of [#canonicalText], the same in every process.
-  public static long canonicalHash(Expr expr) {
-    String text = canonicalText(expr);
-    long hash = 0xcbf29ce484222325L;
-    for (int i = 0; i < text.length(); i++) {
-      hash = (hash ^ text.charAt(i)) * 0x100000001b3L;
-    }
-    return hash;
-  }
 }

@@ -7,8 +7,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.plan.IndexPlan;
 import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.expr.tree.CanonicalFormatter;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.FilterFormatter;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,9 +58,9 @@ final class FilterProperties {
             .as("%s bits past the end", replay)
             .isZero();
       }
-      assertThat(ExprAnalysis.canonicalText(table.parse("(" + text + ")")))
+      assertThat(CanonicalFormatter.format(table.parse("(" + text + ")")))
           .as(replay)
-          .isEqualTo(ExprAnalysis.canonicalText(expr));
+          .isEqualTo(CanonicalFormatter.format(expr));
       assertThat(table.parse(FilterFormatter.of(expr)))
           .as("%s, filter %s written as %s", replay, text, FilterFormatter.of(expr))
           .isEqualTo(expr);

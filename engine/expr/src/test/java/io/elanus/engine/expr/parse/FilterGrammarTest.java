@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
+import io.elanus.engine.expr.tree.CanonicalFormatter;
 import io.elanus.engine.expr.tree.Expr;
-import io.elanus.engine.expr.tree.ExprAnalysis;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,7 +23,7 @@ final class FilterGrammarTest {
           .dynamic();
 
   private String canonical(String filter) {
-    return ExprAnalysis.canonicalText(table.parse(filter));
+    return CanonicalFormatter.format(table.parse(filter));
   }
 
   @ParameterizedTest

@@ -67,16 +67,16 @@ final class ExprAnalysisTest {
 
   @Test
   void canonicalTextDependsOnMeaningOnly() {
-    String canonical = ExprAnalysis.canonicalText(table.parse("a>1   and s like 'x%'"));
-    String same = ExprAnalysis.canonicalText(table.parse("(1 < a) && (s LIKE \"x%%\")"));
-    String other = ExprAnalysis.canonicalText(table.parse("a > 1 and s like 'x_'"));
+    String canonical = CanonicalFormatter.format(table.parse("a>1   and s like 'x%'"));
+    String same = CanonicalFormatter.format(table.parse("(1 < a) && (s LIKE \"x%%\")"));
+    String other = CanonicalFormatter.format(table.parse("a > 1 and s like 'x_'"));
 
     assertThat(canonical).isEqualTo(same).isNotEqualTo(other);
-    assertThat(ExprAnalysis.canonicalHash(table.parse("a > 1")))
-        .isEqualTo(ExprAnalysis.canonicalHash(table.parse("1 < a")));
-    assertThat(ExprAnalysis.canonicalText(table.parse("s in ['a', 'b']")))
-        .isNotEqualTo(ExprAnalysis.canonicalText(table.parse("s in ['a 1:b']")));
-    assertThat(ExprAnalysis.canonicalText(table.parse("a == 1"))).isEqualTo("(== f101 1)");
+    assertThat(CanonicalFormatter.format(table.parse("a > 1")))
+        .isEqualTo(CanonicalFormatter.format(table.parse("1 < a")));
+    assertThat(CanonicalFormatter.format(table.parse("s in ['a', 'b']")))
+        .isNotEqualTo(CanonicalFormatter.format(table.parse("s in ['a 1:b']")));
+    assertThat(CanonicalFormatter.format(table.parse("a == 1"))).isEqualTo("(== f101 1)");
   }
 
   private @Nullable List<Value> allowedValues(String filter) {

@@ -1,5 +1,7 @@
 package io.elanus.engine.text.function;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.cancel.Cancellation;
 import io.elanus.base.work.WorkScope;
 import io.elanus.engine.text.analyzer.Analyzer;
@@ -18,6 +20,9 @@ import java.util.Arrays;
 final class MinHasher {
   /// 2^61 - 1.
   static final long PRIME = (1L << 61) - 1;
+
+  /// The hash behind `hash_function=xxhash64`. Despite that name, Milvus uses 64-bit XXH3.
+  static final Hasher64 XXH3 = Hashing.xxh3_64();
 
   private final MinHashFunctionParams params;
   private final Analyzer analyzer;
@@ -120,7 +125,7 @@ final class MinHasher {
   private long hash(byte[] bytes, int from, int length) {
     cancellation.check();
     if (!params.isSha1()) {
-      return Xxh3.hash(bytes, from, length) & 0xFFFFFFFFL;
+      return XXH3.hashBytesToLong(bytes, from, length) & 0xFFFFFFFFL;
     }
     sha1.update(bytes, from, length);
     // Signed, as Milvus computes it: signatures must be the same.

@@ -1,5 +1,7 @@
 package io.elanus.engine.text.jieba;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.error.DbException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable once built.
 final class JiebaDictionary {
+  private static final Hasher64 HASHER = Hashing.komihash5_0();
   private static final int ABSENT = -1;
   private static final int MAX_STANDARD_ENTRIES = 1 << 19;
 
@@ -137,10 +140,8 @@ final class JiebaDictionary {
 
   /// The hash of a word from that of the word without its last character; never 0.
   static long extendHash(long hash, int character) {
-    long z = (hash + character + 1) * 0x9e3779b97f4a7c15L;
-    z = (z ^ (z >>> 32)) * 0xbf58476d1ce4e5b9L;
-    z ^= z >>> 29;
-    return z == 0 ? 1 : z;
+    long extended = HASHER.hashLongIntToLong(hash, character);
+    return extended == 0 ? 1 : extended;
   }
 
   private int slot(long hash) {

@@ -36,6 +36,7 @@ class MinHasherTest {
       bytes[i + 3] = (byte) (i * i + 7 * i);
     }
 
-    assertThat(Xxh3.hash(bytes, 3, length)).isEqualTo(Long.parseUnsignedLong(hash, 16));
+    assertThat(MinHasher.XXH3.hashBytesToLong(bytes, 3, length))
+        .isEqualTo(Long.parseUnsignedLong(hash, 16));
   }
 }

@@ -187,4 +187,11 @@ class TermIndexTest {
       assertThat(merged).isEqualTo(expected);
     }
   }
+
+  /// Segment files store these hashes, so they may only change with [PackedTerms#VERSION].
+  @Test
+  void termHashesAreStable() {
+    assertThat(TermQuery.hash("fox")).isEqualTo(0x396ea47edd240eaaL);
+    assertThat(TermQuery.hash("数据库")).isEqualTo(0xf5c2e1427a711468L);
+  }
 }

@@ -5,14 +5,19 @@ import java.util.List;
 /// Writes a tree in prefix form with field ids in place of names.
 ///
 /// Confined to the caller.
-final class CanonicalFormatter {
-  private final StringBuilder out;
+public final class CanonicalFormatter {
+  private final StringBuilder out = new StringBuilder();
 
-  CanonicalFormatter(StringBuilder out) {
-    this.out = out;
+  private CanonicalFormatter() {}
+
+  /// Returns a string that is equal for equal trees.
+  public static String format(Expr expr) {
+    CanonicalFormatter formatter = new CanonicalFormatter();
+    formatter.write(expr);
+    return formatter.out.toString();
   }
 
-  void write(Expr expr) {
+  private void write(Expr expr) {
     switch (expr) {
       case Expr.Constant(boolean value) -> out.append(value);
       case Expr.And(List<Expr> operands) -> nested("and", operands);
