@@ -24,6 +24,7 @@
     <module>test/testkit</module>
     <module>wire/proto</module>
     <module>wire/core</module>
+    <module>common/ingest</module>
     <module>engine/text</module>
     <module>engine/expr</module>
     <module>engine/index</module>

@@ -14,6 +14,7 @@
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>

@@ -14,6 +14,7 @@
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-expr</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-index</artifactId></dependency>

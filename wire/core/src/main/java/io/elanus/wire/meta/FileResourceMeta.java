@@ -1,11 +1,14 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+
 /// A file that analyzers use, by a name that is the cluster's own: what lay at `path` of the object
 /// store when it was added. `content` is a copy, where nobody else writes; it ends with the
 /// SHA-256.
 ///
 /// Immutable.
-public record FileResourceMeta(long id, String name, String path, String content) {
+public record FileResourceMeta(
+    long id, String name, String path, @JsonProperty("content") String content) {
   /// Where all copies lie.
   public static final String FOLDER = "file-resources/";
 

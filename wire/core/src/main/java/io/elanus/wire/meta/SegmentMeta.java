@@ -1,5 +1,6 @@
 package io.elanus.wire.meta;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.column.SegmentStats;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
@@ -13,7 +14,7 @@ import java.util.List;
 /// Immutable.
 public record SegmentMeta(
     SegmentId id,
-    Place place,
+    @JsonProperty("place") Place place,
     SegmentState state,
     String path,
     SegmentStats stats,

@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
@@ -155,7 +156,7 @@ public interface CatalogService {
   }
 
   /// `content` is [io.elanus.wire.meta.FileResourceMeta#content].
-  record ReadFile(String content, long offset) {}
+  record ReadFile(@JsonProperty("content") String content, long offset) {}
 
   /// Nobody may write the bytes.
   record FilePart(byte[] bytes, boolean last) {}
@@ -193,7 +194,8 @@ public interface CatalogService {
     }
   }
 
-  record ExportSnapshot(CollectionId collectionId, String name, String folder) {}
+  record ExportSnapshot(
+      CollectionId collectionId, String name, @JsonProperty("folder") String folder) {}
 
   /// `uri` leads to all of it.
   record SnapshotExported(String uri) {}

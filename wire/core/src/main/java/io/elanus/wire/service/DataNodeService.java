@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
@@ -78,8 +79,8 @@ public interface DataNodeService {
     }
   }
 
-  /// What rows are read from: a unit of files (see [io.elanus.wire.rows.FileFormat]), as the client
-  /// named them, and the options of the import.
+  /// What rows are read from: a unit of files (see `FileFormat`), as the client named them, and the
+  /// options of the import.
   record FileUnit(List<String> paths, Map<String, String> options) {
     public FileUnit {
       paths = List.copyOf(paths);
@@ -120,7 +121,11 @@ public interface DataNodeService {
 
   /// Rows of `from` go to segment `id` at `place` of `collection`, all with timestamp `ts`.
   record RestoreSegment(
-      CollectionMeta collection, Origin from, SegmentId id, SegmentMeta.Place place, HybridTs ts) {
+      CollectionMeta collection,
+      Origin from,
+      SegmentId id,
+      @JsonProperty("place") SegmentMeta.Place place,
+      HybridTs ts) {
 
     /// Rows with timestamps up to `readTs` that no delete up to it covers and that had not expired
     /// by then in `collection`, as it was.

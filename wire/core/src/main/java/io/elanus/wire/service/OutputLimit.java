@@ -1,12 +1,13 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.error.DbException;
 
 /// The most bytes that a `read`, a query or a search, may answer. Whoever gathers the answer checks
 /// it before the memory is taken.
 ///
 /// Immutable.
-public record OutputLimit(String read, long bytes) {
+public record OutputLimit(@JsonProperty("read") String read, long bytes) {
   /// Much more fits neither an array nor a message.
   private static final long MOST = 2_000_000_000;
 

@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
@@ -35,7 +36,10 @@ public interface QueryCoordService {
   /// `progress` 0..100; `loadedPartitions` are those asked for by a load. `refusal` says why a node
   /// has no memory for what is being loaded, null when it has; that is tried again and again.
   record LoadStatus(
-      LoadState state, int progress, List<PartitionId> loadedPartitions, @Nullable String refusal) {
+      LoadState state,
+      int progress,
+      List<PartitionId> loadedPartitions,
+      @JsonProperty("refusal") @Nullable String refusal) {
     public LoadStatus(LoadState state, int progress, List<PartitionId> loadedPartitions) {
       this(state, progress, loadedPartitions, null);
     }

@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.PartitionId;
@@ -67,7 +68,7 @@ public interface QueryNodeService {
 
   record ListHeldSegments() {}
 
-  record HeldSegment(SegmentId id, SegmentMeta.Place place) {}
+  record HeldSegment(SegmentId id, @JsonProperty("place") SegmentMeta.Place place) {}
 
   record HeldSegments(List<HeldSegment> segments) {}
 
@@ -94,7 +95,8 @@ public interface QueryNodeService {
   /// it was altered. Rows with ticks up to `truncatedTo` are gone then.
   record Moment(HybridTs readTs, HybridTs truncatedTo, CollectionSchema schema, long ttlMs) {}
 
-  record SearchSegments(List<SegmentId> segments, Moment moment, ReadRequest.Search search) {}
+  record SearchSegments(
+      List<SegmentId> segments, @JsonProperty("moment") Moment moment, ReadRequest.Search search) {}
 
   /// Hits of all queries one after another (`counts[i]` for query `i`), best first; `rowTs` is the
   /// insert timestamp, by which duplicates of a key are told apart; `rows` locates each hit. With
@@ -115,7 +117,7 @@ public interface QueryNodeService {
   /// all).
   record QuerySegments(
       List<SegmentId> segments,
-      Moment moment,
+      @JsonProperty("moment") Moment moment,
       String filter,
       List<Long> partitionIds,
       long limit,
@@ -125,7 +127,9 @@ public interface QueryNodeService {
   record SegmentRows(PrimaryKeys keys, long[] rowTs, RowRef[] rows, long count) {}
 
   record CountSegmentTerms(
-      List<SegmentId> segments, Moment moment, ReadRequest.CountTerms request) {}
+      List<SegmentId> segments,
+      @JsonProperty("moment") Moment moment,
+      ReadRequest.CountTerms request) {}
 
   /// As in [ReadReply.TermCounts].
   record SegmentTerms(long rows, long length, long[] rowsWithTerm) {}

@@ -1,5 +1,6 @@
 package io.elanus.wire.service;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.id.CollectionId;
@@ -114,9 +115,9 @@ public sealed interface ReadRequest {
       List<String> path,
       @Nullable DataType jsonType,
       boolean strict,
-      List<FieldSchema> others,
+      @JsonProperty("others") List<FieldSchema> others,
       int size,
-      @Nullable Groups wanted) {
+      @JsonProperty("wanted") @Nullable Groups wanted) {
     public Grouping {
       path = List.copyOf(path);
       others = List.copyOf(others);
