@@ -1,5 +1,7 @@
 package io.elanus.role.coord.broadcast;
 
+import io.elanus.base.id.BroadcastId;
+import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Deadline;
@@ -52,6 +54,22 @@ final class AppendScheduler {
   void submit(BroadcastTask task) {
     waiting.add(task);
     startWaiting();
+  }
+
+  /// Lets the WAL drop the deduplication entries of a finished broadcast. Best effort: recovery
+  /// repeats the call.
+  void forget(BroadcastId id, List<VChannel> targets) {
+    wal.forgetBroadcast(
+            CallContext.background("forget-" + id),
+            new StreamingService.ForgetBroadcast(id, targets))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            log.atDebug()
+                .addKeyValue("broadcast", id)
+                .setCause(failure)
+                .log("failed to drop the WAL deduplication entries of a broadcast");
+          }
+        });
   }
 
   void stop() {

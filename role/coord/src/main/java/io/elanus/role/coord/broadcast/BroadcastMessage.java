@@ -5,6 +5,7 @@ import io.elanus.base.trace.Span;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.MessageType;
+import io.elanus.wire.message.ResourceKey;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -48,5 +49,29 @@ public record BroadcastMessage(
   public static BroadcastMessage of(Message.Broadcast body, List<VChannel> targets) {
     return new BroadcastMessage(
         body, targets, body.type().acks() == MessageType.Acks.SYNC_UP, Map.of());
+  }
+
+  /// Checks that the targets and the locked `keys` match the message type (rule B-05).
+  ///
+  /// @throws IllegalArgumentException if they do not
+  void validate(List<ResourceKey> keys) {
+    MessageType type = body.type();
+    if (!type.targets().fits(targets)) {
+      throw new IllegalArgumentException(
+          "broadcast of " + type + " must target " + type.targets() + ", not " + targets);
+    }
+    if (type.keys().stream().noneMatch(shape -> shape.fits(keys))) {
+      throw new IllegalArgumentException(
+          "broadcast of " + type + " must lock " + type.keys() + ", not " + keys);
+    }
+  }
+
+  VChannel controlChannel() {
+    for (VChannel target : targets) {
+      if (target.isControlChannel()) {
+        return target;
+      }
+    }
+    throw new IllegalArgumentException("broadcast does not target the control channel");
   }
 }

@@ -130,6 +130,31 @@ final class BroadcastTask {
     return new BroadcastTask(State.REPLICATED, copy.withHeader(header));
   }
 
+  /// Creates the task of a local broadcast, which takes ownership of `guard`.
+  static BroadcastTask pending(
+      BroadcastId id, BroadcastMessage message, ResourceLockTable.Request guard) {
+    BroadcastHeader broadcast =
+        new BroadcastHeader(id, message.targets(), guard.keys(), message.ackSyncUp());
+    MessageHeader header =
+        new MessageHeader(
+            message.controlChannel(),
+            HybridTs.ZERO,
+            MessageId.NONE,
+            0,
+            broadcast,
+            null,
+            message.properties());
+    BroadcastTask task = new BroadcastTask(State.PENDING, new WalMessage(header, message.body()));
+    task.guard = guard;
+    return task;
+  }
+
+  void releaseLocks() {
+    if (guard != null) {
+      guard.release();
+    }
+  }
+
   BroadcastId id() {
     return header.id();
   }

@@ -139,16 +139,6 @@ final class IdempotencyIndex {
     }
   }
 
-  /// The task is a tombstone from now on; answers its key, null without one.
-  @Nullable String finish(BroadcastTask task) {
-    remove(task);
-    String key = task.idempotencyKey();
-    if (key != null) {
-      tombstones.put(key, task.id());
-    }
-    return key;
-  }
-
   /// A tombstone that was found in the store.
   void addTombstone(String key, BroadcastId id) {
     tombstones.put(key, id);

@@ -1,0 +1,119 @@
+package io.elanus.role.coord.broadcast;
+
+import io.elanus.base.id.BroadcastId;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.context.FencedStore;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.service.Done;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/// Records which copies of each broadcast are acknowledged (rules B-13, B-31).
+///
+/// A FastAck stays in memory, because recovery can repeat the idempotent appends. A consumer's
+/// acknowledgement is persisted before it counts, because the consumer may never send it again.
+///
+/// Confined to the broadcaster's event loop.
+final class AckTracker {
+  private final FencedStore store;
+  private final Loop loop;
+  private final BroadcastTaskTable tasks;
+  private final Predicate<BroadcastId> isReplicatedTombstone;
+  private final Consumer<BroadcastTask> onProgress;
+
+  /// Creates a tracker that calls `onProgress` whenever a task may have new acknowledgements.
+  AckTracker(
+      FencedStore store,
+      Loop loop,
+      BroadcastTaskTable tasks,
+      Predicate<BroadcastId> isReplicatedTombstone,
+      Consumer<BroadcastTask> onProgress) {
+    this.store = store;
+    this.loop = loop;
+    this.tasks = tasks;
+    this.isReplicatedTombstone = isReplicatedTombstone;
+    this.onProgress = onProgress;
+  }
+
+  /// Acknowledges all copies of a fully appended task, unless it has AckSyncUp.
+  void fastAck(BroadcastTask task) {
+    if (!task.header().ackSyncUp()) {
+      task.copies().forEach(copy -> copy.acked = true);
+    }
+    onProgress.accept(task);
+  }
+
+  /// Records a consumer's acknowledgement. The first copy of a replicated broadcast creates its
+  /// task.
+  ///
+  /// @throws IllegalArgumentException if the broadcast does not target the message's VChannel
+  CompletableFuture<Done> ack(BroadcastId id, WalMessage message, MessageId position) {
+    BroadcastTask task = tasks.get(id);
+    if (task == null && message.header().replicate() != null && !isReplicatedTombstone.test(id)) {
+      task = BroadcastTask.replicated(message);
+      tasks.add(task);
+    }
+    return recordAck(task, message.vchannel(), position, message.timeTick());
+  }
+
+  /// Records an acknowledgement that carries no message, and hence no position or TimeTick.
+  ///
+  /// @throws IllegalArgumentException if the broadcast does not target `vchannel`
+  CompletableFuture<Done> legacyAck(BroadcastId id, VChannel vchannel) {
+    return recordAck(tasks.get(id), vchannel, MessageId.NONE, HybridTs.ZERO);
+  }
+
+  private CompletableFuture<Done> recordAck(
+      @Nullable BroadcastTask task, VChannel vchannel, MessageId position, HybridTs tick) {
+    if (task == null || !(task.header().ackSyncUp() || task.isReplicated())) {
+      return confirmTerm();
+    }
+    BroadcastTask.Copy copy = task.copy(vchannel);
+    if (copy.acked) {
+      return confirmTerm();
+    }
+    if (!copy.appended && !position.equals(MessageId.NONE)) {
+      copy.position = position;
+      copy.tick = tick;
+      copy.appended = true;
+    }
+    copy.ackReceived = true;
+    return persist(task, copy);
+  }
+
+  private CompletableFuture<Done> persist(BroadcastTask task, BroadcastTask.Copy copy) {
+    CompletableFuture<Done> response = new CompletableFuture<>();
+    store
+        .put(BroadcastTaskCodec.key(task.id()), BroadcastTaskCodec.encode(task, task.state()))
+        .whenCompleteAsync(
+            (_, failure) -> {
+              if (failure != null) {
+                response.completeExceptionally(Futures.unwrap(failure)); // The consumer retries.
+                return;
+              }
+              copy.acked = true;
+              response.complete(Done.INSTANCE);
+              onProgress.accept(task);
+            },
+            loop)
+        .whenComplete((_, rejected) -> {
+          if (rejected != null) {
+            response.completeExceptionally(Broadcaster.closedError().causedBy(rejected));
+          }
+        });
+    return response;
+  }
+
+  /// Responds to a redundant acknowledgement. The empty fenced transaction fails on a deposed
+  /// coordinator, which would otherwise swallow acknowledgements of its successor's tasks.
+  private CompletableFuture<Done> confirmTerm() {
+    return store.commit(Txn.builder()).thenApply(_ -> Done.INSTANCE);
+  }
+}

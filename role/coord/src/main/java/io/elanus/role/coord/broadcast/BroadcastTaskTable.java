@@ -1,0 +1,74 @@
+package io.elanus.role.coord.broadcast;
+
+import io.elanus.base.id.BroadcastId;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.Clock;
+import io.elanus.wire.message.Message;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import org.jspecify.annotations.Nullable;
+
+/// The unfinished broadcast tasks, by id. Adding a task also registers its idempotency key and
+/// starts its metrics.
+///
+/// Confined to the broadcaster's event loop, except for [#isChanging].
+final class BroadcastTaskTable {
+  private final Clock clock;
+  private final IdempotencyIndex idempotency;
+  private final BroadcasterMetrics metrics;
+  private final TreeMap<BroadcastId, BroadcastTask> tasks = new TreeMap<>();
+  private final Map<BroadcastId, CollectionId> changingCollections = new ConcurrentSkipListMap<>();
+
+  BroadcastTaskTable(Clock clock, IdempotencyIndex idempotency, BroadcasterMetrics metrics) {
+    this.clock = clock;
+    this.idempotency = idempotency;
+    this.metrics = metrics;
+  }
+
+  void add(BroadcastTask task) {
+    tasks.put(task.id(), task);
+    if (task.body() instanceof Message.AlterCollection alter) {
+      changingCollections.put(task.id(), alter.after().id());
+    } else if (task.body() instanceof Message.CreateCollection create) {
+      changingCollections.put(task.id(), create.collection().id());
+    }
+    task.startNanos = clock.nanoTime();
+    idempotency.add(task);
+    metrics.trackTask(task, clock);
+  }
+
+  void remove(BroadcastTask task) {
+    tasks.remove(task.id());
+    changingCollections.remove(task.id());
+    idempotency.remove(task);
+  }
+
+  @Nullable BroadcastTask get(BroadcastId id) {
+    return tasks.get(id);
+  }
+
+  /// Returns a live view of the tasks in id order.
+  Collection<BroadcastTask> all() {
+    return tasks.values();
+  }
+
+  /// Returns whether an unfinished task creates or alters the collection. Thread-safe.
+  boolean isChanging(CollectionId id) {
+    return changingCollections.containsValue(id);
+  }
+
+  List<BroadcastTaskView> views() {
+    long now = clock.nanoTime();
+    return tasks.values().stream().map(task -> BroadcastTaskView.of(task, now)).toList();
+  }
+
+  /// Fails the callers of all tasks. The next coordinator completes the persisted tasks, so their
+  /// collections still count as changing.
+  void stop() {
+    tasks.values().forEach(task -> task.done.completeExceptionally(Broadcaster.closedError()));
+    tasks.clear();
+  }
+}
