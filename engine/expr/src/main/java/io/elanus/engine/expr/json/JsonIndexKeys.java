@@ -5,7 +5,9 @@ import io.elanus.engine.expr.index.SortableKeys;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
 import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Value;
+import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -117,7 +119,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
 
   private void ensureCapacity(int length) {
     if (length > key.length) {
-      key = java.util.Arrays.copyOf(key, 2 * length);
+      key = Arrays.copyOf(key, 2 * length);
     }
   }
 
@@ -138,7 +140,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     if (text.codePoints().noneMatch(c -> c >= Character.MIN_SURROGATE && c <= 0xdfff)) {
       return plain;
     }
-    java.io.ByteArrayOutputStream out = new java.io.ByteArrayOutputStream();
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
     text.codePoints()
         .forEach(c -> {
           if (c >= Character.MIN_SURROGATE && c <= 0xdfff) {
@@ -162,7 +164,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
         || !path.subList(0, indexPath.size()).equals(indexPath)) {
       return null;
     }
-    java.io.ByteArrayOutputStream out = new java.io.ByteArrayOutputStream();
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (String step : path.subList(indexPath.size(), path.size())) {
       if (Character.isDigit(step.isEmpty() ? ' ' : step.charAt(0))) {
         return null; // It may be a place in an array.
@@ -176,7 +178,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
   public record TypedRange(int type, KeyRange range, boolean isExact) {
     /// The type's keys behind the steps to the value.
     public KeyRange withPrefix(byte[] steps) {
-      byte[] prefix = java.util.Arrays.copyOf(steps, steps.length + 1);
+      byte[] prefix = Arrays.copyOf(steps, steps.length + 1);
       prefix[steps.length] = (byte) (TYPE_MARK | type);
       return range.withPrefix(prefix);
     }

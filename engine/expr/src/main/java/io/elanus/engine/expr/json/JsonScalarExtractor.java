@@ -3,6 +3,7 @@ package io.elanus.engine.expr.json;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -67,7 +68,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
   private byte[] rawJson(JsonParser parser, JsonToken token) {
     int from = (int) parser.currentTokenLocation().getByteOffset();
     if (token.isNumeric()) {
-      return parser.getString().getBytes(java.nio.charset.StandardCharsets.US_ASCII);
+      return parser.getString().getBytes(StandardCharsets.US_ASCII);
     }
     if (token == JsonToken.VALUE_STRING) {
       int _ = parser.getStringLength(); // The parser is behind the text once it was read.

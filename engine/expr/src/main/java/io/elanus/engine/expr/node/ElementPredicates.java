@@ -11,6 +11,7 @@ import io.elanus.engine.expr.tree.NumericOps;
 import io.elanus.engine.expr.tree.TextPattern;
 import io.elanus.engine.expr.tree.Value;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.DoublePredicate;
 import java.util.function.LongFunction;
@@ -100,7 +101,7 @@ final class ElementPredicates {
         keys[n++] = (long) real;
       }
     }
-    return LongSet.of(java.util.Arrays.copyOf(keys, n));
+    return LongSet.of(Arrays.copyOf(keys, n));
   }
 
   static ElementPredicate of(DataType element, Expr.Range e) {

@@ -9,6 +9,7 @@ import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.expr.tree.Value;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -156,7 +157,7 @@ public final class ScalarNodes {
           keys[n++] = NumberNodes.realKey(type == DataType.FLOAT ? (float) expected : expected);
         }
       }
-      return new NumberNodes.RealIn(slot, LongSet.of(java.util.Arrays.copyOf(keys, n)));
+      return new NumberNodes.RealIn(slot, LongSet.of(Arrays.copyOf(keys, n)));
     }
     List<byte[]> expected = new ArrayList<>(values.size());
     for (Value value : values) {

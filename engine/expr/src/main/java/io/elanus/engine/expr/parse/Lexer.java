@@ -1,5 +1,6 @@
 package io.elanus.engine.expr.parse;
 
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +66,7 @@ final class Lexer {
 
   private static void addKeyword(Map<String, TokenKind> words, String lower, TokenKind kind) {
     words.put(lower, kind);
-    words.put(lower.toUpperCase(java.util.Locale.ROOT), kind);
+    words.put(lower.toUpperCase(Locale.ROOT), kind);
   }
 
   private char peek(int ahead) {

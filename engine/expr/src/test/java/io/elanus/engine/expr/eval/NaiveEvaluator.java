@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -263,7 +264,7 @@ public final class NaiveEvaluator {
     if (!(value instanceof List<?> list)) {
       return false;
     }
-    java.util.function.Predicate<Value> isContained =
+    Predicate<Value> isContained =
         w ->
             list.stream()
                 .anyMatch(

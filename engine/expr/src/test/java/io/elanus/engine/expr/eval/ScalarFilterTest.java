@@ -7,6 +7,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.engine.expr.TestTable;
 import io.elanus.engine.expr.source.ColumnSource;
 import io.elanus.engine.expr.tree.Value;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -63,7 +64,7 @@ final class ScalarFilterTest {
   private static List<Object> ids(String list) {
     return list.isBlank()
         ? List.of()
-        : List.of(java.util.Arrays.stream(list.trim().split(" ")).map(Integer::valueOf).toArray());
+        : List.of(Arrays.stream(list.trim().split(" ")).map(Integer::valueOf).toArray());
   }
 
   @ParameterizedTest
@@ -324,8 +325,8 @@ final class ScalarFilterTest {
     predicate.evaluate(source, 128, 130, part);
 
     assertThat(pieces).isEqualTo(whole);
-    assertThat(java.util.Arrays.stream(whole).map(Long::bitCount).sum()).isEqualTo(3334);
+    assertThat(Arrays.stream(whole).map(Long::bitCount).sum()).isEqualTo(3334);
     assertThat(part[2]).isEqualTo(whole[2] & 3);
-    assertThat(java.util.Arrays.stream(part).filter(w -> w != 0).count()).isEqualTo(1);
+    assertThat(Arrays.stream(part).filter(w -> w != 0).count()).isEqualTo(1);
   }
 }

@@ -14,6 +14,7 @@ import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -30,7 +31,7 @@ final class CountRead extends ShardRead {
   }
 
   private SegmentScan work() {
-    return java.util.Objects.requireNonNull(work);
+    return Objects.requireNonNull(work);
   }
 
   @Override

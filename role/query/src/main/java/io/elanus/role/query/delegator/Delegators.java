@@ -10,6 +10,7 @@ import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import io.micrometer.core.instrument.Meter;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -160,7 +161,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
   /// Stops every shard. Idempotent.
   @Override
   public void close() {
-    for (ShardDelegator shard : java.util.List.copyOf(shards.values())) {
+    for (ShardDelegator shard : List.copyOf(shards.values())) {
       shard.stop();
     }
     indexer.close();

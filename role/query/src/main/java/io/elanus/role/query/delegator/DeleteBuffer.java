@@ -16,6 +16,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayDeque;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -40,7 +41,7 @@ final class DeleteBuffer {
 
     long[] ticks() {
       long[] ticks = new long[keys.size()];
-      java.util.Arrays.fill(ticks, tick.value());
+      Arrays.fill(ticks, tick.value());
       return ticks;
     }
   }

@@ -4,6 +4,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
@@ -35,7 +36,7 @@ final class DeleteForwarder {
 
   private final Loop loop;
   private final Timers timers;
-  private final io.elanus.base.time.Clock clock;
+  private final Clock clock;
   private final NodeLinks<QueryNodeService> nodes;
   private final BiPredicate<NodeId, SegmentId> isNeeded;
   private final Consumer<HybridTs> advance;

@@ -186,12 +186,6 @@ final class GuaranteeWaitQueue {
     }
   }
 
-  int size() {
-    synchronized (lock) {
-      return queue.size();
-    }
-  }
-
   /// Fails everybody who waits, and who comes later.
   void close(Throwable reason) {
     List<Waiter> all = new ArrayList<>();

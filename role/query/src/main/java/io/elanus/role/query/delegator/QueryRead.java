@@ -16,6 +16,7 @@ import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -38,7 +39,7 @@ final class QueryRead extends ShardRead {
   }
 
   private SegmentScan work() {
-    return java.util.Objects.requireNonNull(work);
+    return Objects.requireNonNull(work);
   }
 
   @Override

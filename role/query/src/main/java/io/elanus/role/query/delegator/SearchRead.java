@@ -19,6 +19,7 @@ import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +43,7 @@ final class SearchRead extends ShardRead {
   }
 
   private SegmentSearch work() {
-    return java.util.Objects.requireNonNull(work);
+    return Objects.requireNonNull(work);
   }
 
   @Override

@@ -339,7 +339,7 @@ final class ShardDelegator implements WalTail.Listener {
     QueryView next = update.request.view();
     if (next.version() <= queryView.version()) {
       updates.remove(0);
-      update.result.complete(drained());
+      update.result.complete(CompletableFuture.completedFuture(null));
       return true;
     }
     if (deletes.trimmedTo().isAfter(next.deltaTick())) {
@@ -429,10 +429,6 @@ final class ShardDelegator implements WalTail.Listener {
         .log("query view switched");
     update.result.complete(
         previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained());
-  }
-
-  private CompletableFuture<Void> drained() {
-    return CompletableFuture.completedFuture(null);
   }
 
   // Reads.

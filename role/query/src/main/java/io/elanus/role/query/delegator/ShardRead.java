@@ -27,6 +27,7 @@ import io.elanus.wire.service.ReadRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -126,7 +127,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   final DelegatorView view() {
-    return java.util.Objects.requireNonNull(view);
+    return Objects.requireNonNull(view);
   }
 
   @Override

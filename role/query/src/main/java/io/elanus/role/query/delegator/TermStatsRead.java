@@ -15,6 +15,7 @@ import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -36,7 +37,7 @@ final class TermStatsRead extends ShardRead {
   }
 
   private TermStatsScan work() {
-    return java.util.Objects.requireNonNull(work);
+    return Objects.requireNonNull(work);
   }
 
   @Override

@@ -61,4 +61,9 @@ public final class LoadedSegment {
   CollectionId collection() {
     return meta.place().collectionId();
   }
+
+  /// Drops one reference to each segment.
+  static void releaseAll(List<LoadedSegment> acquired) {
+    acquired.forEach(segment -> segment.segment().release());
+  }
 }

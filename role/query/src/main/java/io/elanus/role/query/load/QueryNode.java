@@ -6,12 +6,9 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.base.loop.Loop;
 import io.elanus.base.loop.Threads;
-import io.elanus.base.loop.WorkPool;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.base.time.Clock;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
 import io.elanus.base.work.WorkScope;
@@ -42,14 +39,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /// Holds sealed segments, as they were loaded from the object store, and reads them. It knows no
 /// more of the cluster than what it was told to load (rule R-22).
@@ -60,21 +52,13 @@ import org.slf4j.LoggerFactory;
 /// Thread-safe: a segment is loaded and released on one of a few blocking loops, chosen by its id;
 /// the map of segments is concurrent.
 public final class QueryNode implements QueryNodeService, AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(QueryNode.class);
-  private static final int LOADERS = 4;
-  private static final int LOADER_MAILBOX = 16_384;
 
   /// A row of a response without its key: its [RowRef], timestamp and score.
   private static final long ROW_REF_BYTES = 40;
 
-  private final SegmentLoader loader;
+  private final SealedSegmentManager segments;
   private final FairPool pool;
   private final FilterCache filters;
-  private final QueryMetrics metrics;
-  private final Clock clock;
-  private final List<Loop> loops = new ArrayList<>();
-  private final WorkPool warmups;
-  private final Map<SegmentId, LoadedSegment> segments = new ConcurrentHashMap<>();
 
   public QueryNode(
       SegmentLoader loader,
@@ -82,162 +66,34 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       FairPool pool,
       FilterCache filters,
       QueryMetrics metrics) {
-    this.loader = loader;
+    this.segments = new SealedSegmentManager(loader, threads, metrics);
     this.pool = pool;
     this.filters = filters;
-    this.metrics = metrics;
-    this.clock = threads.clock();
-    for (int i = 0; i < LOADERS; i++) {
-      loops.add(threads.blockingLoop("query/load/" + i, LOADER_MAILBOX));
-    }
-    this.warmups = threads.pool("query/warmup", 1, LOADER_MAILBOX);
-  }
-
-  private Loop loopOf(SegmentId id) {
-    return loops.get((int) Long.remainderUnsigned(id.value(), LOADERS));
-  }
-
-  private static <T> CompletableFuture<T> submit(
-      java.util.concurrent.Executor executor, Supplier<T> work) {
-    CompletableFuture<T> result = new CompletableFuture<>();
-    try {
-      executor.execute(() -> {
-        try {
-          result.complete(work.get());
-        } catch (RuntimeException e) {
-          result.completeExceptionally(e);
-        }
-      });
-    } catch (RejectedExecutionException e) {
-      result.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
-    }
-    return result;
   }
 
   @Override
   public CompletableFuture<SegmentLoaded> load(CallContext context, LoadSegment request) {
-    return submit(loopOf(request.segment().id()), () -> loadNow(request));
-  }
-
-  private SegmentLoaded loadNow(LoadSegment request) {
-    SegmentId id = request.segment().id();
-    long start = clock.nanoTime();
-    LoadedSegment existing = segments.get(id);
-    if (existing != null) {
-      loader.refresh(existing, request);
-      warmUp(existing);
-      return toResponse(existing);
-    }
-    LoadedSegment created = loader.load(request);
-    created.reportedBytes = created.segment().memoryBytes();
-    segments.put(id, created);
-    warmUp(created);
-    long nanos = clock.nanoTime() - start;
-    metrics.addSegments(1, created.segment().rows(), created.reportedBytes);
-    metrics.recordLoad(nanos);
-    LOG.atInfo()
-        .addKeyValue("segment", id)
-        .addKeyValue("rows", created.segment().rows())
-        .addKeyValue("tookUs", nanos / 1000)
-        .log("segment loaded");
-    return toResponse(created);
-  }
-
-  /// Reads in the background what the load left for that. When too much waits already, the first
-  /// use reads it.
-  private void warmUp(LoadedSegment segment) {
-    List<Runnable> reads = segment.takeWarmups();
-    if (reads.isEmpty()) {
-      return;
-    }
-    try {
-      warmups.execute(() -> reads.forEach(read -> runIfLoaded(segment, read)));
-    } catch (RejectedExecutionException e) {
-      LOG.atInfo().addKeyValue("segment", segment.id()).log("too many warm-ups, left to first use");
-    }
-  }
-
-  private void runIfLoaded(LoadedSegment segment, Runnable read) {
-    if (segments.get(segment.id()) != segment || !segment.segment().retain()) {
-      return;
-    }
-    try {
-      read.run();
-    } catch (DbException e) {
-      // The reads that need this file fail with the same reason.
-      LOG.atWarn()
-          .addKeyValue("segment", segment.id())
-          .addKeyValue("reason", e.getMessage())
-          .log("loaded file can't be read");
-    } finally {
-      segment.segment().release();
-    }
-  }
-
-  private static SegmentLoaded toResponse(LoadedSegment segment) {
-    return new SegmentLoaded(
-        segment.id(), segment.segment().rows(), segment.segment().memoryBytes());
+    return segments.load(request);
   }
 
   @Override
   public CompletableFuture<Done> release(CallContext context, ReleaseSegments request) {
     List<CompletableFuture<Done>> parts = new ArrayList<>();
     for (SegmentId id : request.segments()) {
-      parts.add(submit(loopOf(id), () -> releaseNow(id)));
+      parts.add(segments.release(id));
     }
     return CompletableFuture.allOf(parts.toArray(new CompletableFuture<?>[0]))
         .thenApply(all -> Done.INSTANCE);
-  }
-
-  private Done releaseNow(SegmentId id) {
-    LoadedSegment removed = segments.remove(id);
-    if (removed != null) {
-      metrics.addSegments(-1, -removed.segment().rows(), -removed.reportedBytes);
-      removed.segment().release();
-      LOG.atInfo().addKeyValue("segment", id).log("segment released");
-    }
-    return Done.INSTANCE;
   }
 
   @Override
   public CompletableFuture<HeldSegments> segments(CallContext context, ListHeldSegments request) {
     return CompletableFuture.completedFuture(
         new HeldSegments(
-            segments.values().stream()
+            segments.stream()
                 .map(segment -> new HeldSegment(segment.id(), segment.location()))
                 .sorted(Comparator.comparing(HeldSegment::id))
                 .toList()));
-  }
-
-  /// Takes hold of a loaded segment: release it after use. Null when it is not loaded here.
-  public @Nullable LoadedSegment acquire(SegmentId id) {
-    LoadedSegment found = segments.get(id);
-    return found != null && found.segment().retain() ? found : null;
-  }
-
-  /// Holds the segments that are in the partitions, or fails with 601 and holds none.
-  private List<LoadedSegment> acquireAll(List<SegmentId> ids, List<PartitionId> partitions) {
-    List<LoadedSegment> acquired = new ArrayList<>(ids.size());
-    for (SegmentId id : ids) {
-      LoadedSegment segment = acquire(id);
-      if (segment == null) {
-        releaseAll(acquired);
-        throw DbException.withFields(ErrorCode.SEGMENT_NOT_LOADED, "segment", id);
-      }
-      acquired.add(segment);
-    }
-    if (partitions.isEmpty()) {
-      return acquired;
-    }
-    List<LoadedSegment> selected = new ArrayList<>(acquired.size());
-    for (LoadedSegment segment : acquired) {
-      if (partitions.contains(segment.partition())) {
-        selected.add(segment);
-      } else {
-        segment.segment().release();
-      }
-    }
-    return selected;
   }
 
   /// Lets go of the segments in which no row passes the filter, and answers the others.
@@ -245,12 +101,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       List<LoadedSegment> acquired, @Nullable SegmentFilter filter) {
     Map<Boolean, List<LoadedSegment>> parts =
         acquired.stream().collect(Collectors.partitioningBy(s -> s.segment().mayMatch(filter)));
-    releaseAll(parts.getOrDefault(false, List.of()));
+    LoadedSegment.releaseAll(parts.getOrDefault(false, List.of()));
     return parts.getOrDefault(true, List.of());
-  }
-
-  private static void releaseAll(List<LoadedSegment> acquired) {
-    acquired.forEach(segment -> segment.segment().release());
   }
 
   @Override
@@ -314,7 +166,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
         0, false, () -> ParallelRunner.run(execution, job.work(), onComplete), onComplete);
     return execution
         .finishAfter(result, job::sizeBytes)
-        .whenComplete((_, _) -> releaseAll(acquired));
+        .whenComplete((_, _) -> LoadedSegment.releaseAll(acquired));
   }
 
   private Execution execution(CallContext context, List<LoadedSegment> acquired) {
@@ -337,7 +189,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     List<LoadedSegment> acquired = List.of();
     try {
       ReadRequest.Search search = request.search();
-      acquired = acquireAll(request.segments(), search.scope().partitions());
+      acquired = segments.acquireAll(request.segments(), search.scope().partitions());
       SearchSpec spec = SearchStrategy.spec(search);
       List<LoadedSegment> all = acquired;
       SearchStrategy strategy =
@@ -357,7 +209,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       return read(
           context, acquired, new SearchJob(work, acquired, targets, strategy, hasStringKeys));
     } catch (RuntimeException e) {
-      releaseAll(acquired);
+      LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -410,7 +262,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     List<LoadedSegment> acquired = List.of();
     try {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
-      acquired = acquireAll(request.segments(), partitions);
+      acquired = segments.acquireAll(request.segments(), partitions);
       SegmentFilter filter = filter(acquired, request.moment(), request.filter());
       acquired = keepMatching(acquired, filter);
       SegmentScan work =
@@ -422,7 +274,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
               context.span());
       return read(context, acquired, new ScanJob(work, acquired, request));
     } catch (RuntimeException e) {
-      releaseAll(acquired);
+      LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -461,13 +313,13 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       CallContext context, CountSegmentTerms request) {
     List<LoadedSegment> acquired = List.of();
     try {
-      acquired = acquireAll(request.segments(), request.request().scope().partitions());
+      acquired = segments.acquireAll(request.segments(), request.request().scope().partitions());
       return read(
           context,
           acquired,
           new TermsJob(new TermStatsScan(request.request(), targets(acquired, request.moment()))));
     } catch (RuntimeException e) {
-      releaseAll(acquired);
+      LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);
     }
   }
@@ -498,10 +350,10 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       sourceIndexes.putIfAbsent(ref.segment(), sourceIndexes.size());
     }
     List<SegmentId> ids = new ArrayList<>(sourceIndexes.keySet());
-    ids.sort(java.util.Comparator.comparing(sourceIndexes::get));
+    ids.sort(Comparator.comparing(sourceIndexes::get));
     List<LoadedSegment> acquired;
     try {
-      acquired = acquireAll(ids, List.of());
+      acquired = segments.acquireAll(ids, List.of());
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -512,7 +364,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
             .thenCompose(outputs -> outputs.fetchIn(execution));
     return execution
         .finishAfter(fields, ColumnBatch::sizeBytes)
-        .whenComplete((_, _) -> releaseAll(acquired))
+        .whenComplete((_, _) -> LoadedSegment.releaseAll(acquired))
         .thenApply(FetchedRows::new);
   }
 
@@ -530,12 +382,16 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return new OutputMaterializer(fields, sources, rows, rowSources, request.limit());
   }
 
-  /// Releases every segment and ends the loops. Idempotent.
+  /// Acquires a reference to a segment, which the caller must release.
+  ///
+  /// @return the segment, or null if it is not loaded on this node
+  public @Nullable LoadedSegment acquire(SegmentId id) {
+    return segments.acquire(id);
+  }
+
+  /// Releases all segments and stops the loader threads. Idempotent.
   @Override
   public void close() {
-    warmups.cancel();
-    List.copyOf(segments.keySet()).forEach(this::releaseNow);
-    warmups.close();
-    loops.forEach(Loop::close);
+    segments.close();
   }
 }

@@ -135,11 +135,6 @@ public final class OutputMaterializer {
     return reader;
   }
 
-  /// Returns the memory that [#fetch] allocates.
-  public long sizeBytes() {
-    return sizeBytes;
-  }
-
   /// Copies the fields to the heap, one column each.
   public ColumnBatch fetch() {
     Cancellation cancellation = WorkScope.cancellation();

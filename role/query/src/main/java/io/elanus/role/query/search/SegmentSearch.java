@@ -98,10 +98,6 @@ public final class SegmentSearch implements SegmentWork {
     this.unitsPerSegment = (nq + queriesPerUnit - 1) / queriesPerUnit;
   }
 
-  public SearchStrategy strategy() {
-    return strategy;
-  }
-
   @Override
   public int unitCount() {
     return states.length * unitsPerSegment;

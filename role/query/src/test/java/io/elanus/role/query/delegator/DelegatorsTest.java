@@ -12,6 +12,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
+import io.elanus.base.random.Rng;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
@@ -33,10 +34,12 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.UnwatchShard;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
 import io.micrometer.core.instrument.Gauge;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -240,7 +243,7 @@ class DelegatorsTest {
         .isEqualTo(2);
   }
 
-  private io.elanus.wire.service.DelegatorService.ShardStatus status() {
+  private DelegatorService.ShardStatus status() {
     return threads.await(
         shard.delegators.status(
             CallContext.background("status"), new FindShardStatus(TestShard.VCHANNEL)));
@@ -392,7 +395,7 @@ class DelegatorsTest {
     }
     assertThat(keys).containsExactly(10L, 13L, 14L, 11L, 12L, 14L);
     assertThat(hits.scores()).containsExactly(1f, 1f, 4f, 1f, 1f, 4f);
-    var tags = java.util.Objects.requireNonNull(hits.fields().column(TestShard.TAG));
+    var tags = Objects.requireNonNull(hits.fields().column(TestShard.TAG));
     assertThat(tags.longAt(0)).isEqualTo(1);
     assertThat(tags.longAt(1)).isEqualTo(2);
     assertThat(hits.searchedRows()).isEqualTo(5);
@@ -401,7 +404,7 @@ class DelegatorsTest {
   @Test
   void batchSearchEqualsSingleSearches() {
     watch();
-    io.elanus.base.random.Rng rng = new io.elanus.base.random.Rng(5);
+    Rng rng = new Rng(5);
     for (int segment = 1; segment <= 3; segment++) {
       Row[] batch = new Row[3000];
       for (int i = 0; i < batch.length; i++) {
@@ -442,7 +445,7 @@ class DelegatorsTest {
         VectorIndexBuilder.build(
             IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "8", "efConstruction", "50")),
             MetricType.L2,
-            java.util.Objects.requireNonNull(stored.column(TestShard.VECTOR)),
+            Objects.requireNonNull(stored.column(TestShard.VECTOR)),
             BuildContext.singleThreaded(1));
     shard.store.put("indexes/1", out -> VectorIndexFormat.write(index, out));
     shard.indexes = List.of(index());
@@ -453,7 +456,7 @@ class DelegatorsTest {
     threads.await(shard.load(TestShard.NODE, indexed));
     threads.await(shard.updateView());
 
-    LoadedSegment held = java.util.Objects.requireNonNull(shard.node.acquire(meta.id()));
+    LoadedSegment held = Objects.requireNonNull(shard.node.acquire(meta.id()));
     VectorIndex used = held.segment().index(TestShard.VECTOR);
     held.segment().release();
     assertThat(used).isNotNull();
@@ -538,13 +541,13 @@ class DelegatorsTest {
         threads.await(
             shard.delegators.read(
                 CallContext.background("q"),
-                new io.elanus.wire.service.ReadRequest.Query(
-                    new io.elanus.wire.service.ReadRequest.Scope(
+                new ReadRequest.Query(
+                    new ReadRequest.Scope(
                         TestShard.VCHANNEL,
                         TestShard.COLLECTION,
                         List.of(new PartitionId(71)),
                         false),
-                    new io.elanus.wire.service.ReadRequest.Guarantee(shard.tail.lastTick(), null),
+                    new ReadRequest.Guarantee(shard.tail.lastTick(), null),
                     "",
                     List.of(TestShard.TAG),
                     -1)));
@@ -623,9 +626,9 @@ class DelegatorsTest {
     CompletableFuture<ReadReply> read =
         shard.delegators.read(
             CallContext.background("q"),
-            new io.elanus.wire.service.ReadRequest.Query(
+            new ReadRequest.Query(
                 TestShard.scope(),
-                new io.elanus.wire.service.ReadRequest.Guarantee(new HybridTs(1), null),
+                new ReadRequest.Guarantee(new HybridTs(1), null),
                 "",
                 List.of(new FieldId(999)),
                 -1));

@@ -15,10 +15,12 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.DelegatorService.FindShardStatus;
 import io.elanus.wire.service.DelegatorService.ViewSegment;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +55,7 @@ class RemoteSegmentsTest {
     return meta;
   }
 
-  private io.elanus.wire.service.DelegatorService.ShardStatus status() {
+  private DelegatorService.ShardStatus status() {
     return threads.await(
         shard.delegators.status(
             CallContext.background("status"), new FindShardStatus(TestShard.VCHANNEL)));
@@ -109,9 +111,9 @@ class RemoteSegmentsTest {
             threads.await(
                 shard.delegators.read(
                     CallContext.background("q"),
-                    new io.elanus.wire.service.ReadRequest.Query(
+                    new ReadRequest.Query(
                         TestShard.scope(),
-                        new io.elanus.wire.service.ReadRequest.Guarantee(tick, null),
+                        new ReadRequest.Guarantee(tick, null),
                         "later is null",
                         List.of(added),
                         -1)));

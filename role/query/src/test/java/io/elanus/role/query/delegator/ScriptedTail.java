@@ -10,6 +10,7 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.WalTail;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
 
 /// The WAL of one VChannel as a list of batches. Each batch is one position; a tick that is
 /// demanded is published at once, unless the test holds ticks back.
@@ -58,7 +59,7 @@ final class ScriptedTail implements WalTail {
           reader.listener.onBatch(batch);
         }
       });
-    } catch (java.util.concurrent.RejectedExecutionException e) {
+    } catch (RejectedExecutionException e) {
       reader.cancelled = true; // The shard was stopped.
     }
   }

@@ -10,6 +10,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -64,7 +65,7 @@ class MergeProperties {
 
   /// Ordered like the numbers.
   private static String text(long key) {
-    return String.format(java.util.Locale.ROOT, "%05d", key);
+    return String.format(Locale.ROOT, "%05d", key);
   }
 
   @Test

@@ -1,0 +1,199 @@
+package io.elanus.role.query.load;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.WorkPool;
+import io.elanus.base.time.Clock;
+import io.elanus.role.query.QueryMetrics;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryNodeService.LoadSegment;
+import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Owns the sealed segments of a QueryNode: loads, warms up and releases them, and hands out
+/// references to readers. A released segment is freed when its last reference is dropped.
+///
+/// Thread-safe. All loads and releases of a segment run in order on one blocking loop, chosen by
+/// segment id.
+final class SealedSegmentManager implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(SealedSegmentManager.class);
+  private static final int LOADERS = 4;
+  private static final int LOADER_MAILBOX = 16_384;
+
+  private final SegmentLoader loader;
+  private final QueryMetrics metrics;
+  private final Clock clock;
+  private final List<Loop> loops = new ArrayList<>();
+  private final WorkPool warmups;
+  private final Map<SegmentId, LoadedSegment> segments = new ConcurrentHashMap<>();
+
+  SealedSegmentManager(SegmentLoader loader, Threads threads, QueryMetrics metrics) {
+    this.loader = loader;
+    this.metrics = metrics;
+    this.clock = threads.clock();
+    for (int i = 0; i < LOADERS; i++) {
+      loops.add(threads.blockingLoop("query/load/" + i, LOADER_MAILBOX));
+    }
+    this.warmups = threads.pool("query/warmup", 1, LOADER_MAILBOX);
+  }
+
+  /// Loads a segment, or refreshes its indexes and deletes if it is already loaded.
+  CompletableFuture<SegmentLoaded> load(LoadSegment request) {
+    return submit(loopOf(request.segment().id()), () -> loadNow(request));
+  }
+
+  /// Unloads a segment. Idempotent.
+  CompletableFuture<Done> release(SegmentId id) {
+    return submit(loopOf(id), () -> releaseNow(id));
+  }
+
+  /// Returns the loaded segments in no particular order, without acquiring them.
+  Stream<LoadedSegment> stream() {
+    return segments.values().stream();
+  }
+
+  /// Takes hold of a loaded segment: release it after use. Null when it is not loaded here.
+  @Nullable LoadedSegment acquire(SegmentId id) {
+    LoadedSegment found = segments.get(id);
+    return found != null && found.segment().retain() ? found : null;
+  }
+
+  /// Holds the segments that are in the partitions, or fails with 601 and holds none.
+  List<LoadedSegment> acquireAll(List<SegmentId> ids, List<PartitionId> partitions) {
+    List<LoadedSegment> acquired = new ArrayList<>(ids.size());
+    for (SegmentId id : ids) {
+      LoadedSegment segment = acquire(id);
+      if (segment == null) {
+        LoadedSegment.releaseAll(acquired);
+        throw DbException.withFields(ErrorCode.SEGMENT_NOT_LOADED, "segment", id);
+      }
+      acquired.add(segment);
+    }
+    if (partitions.isEmpty()) {
+      return acquired;
+    }
+    List<LoadedSegment> selected = new ArrayList<>(acquired.size());
+    for (LoadedSegment segment : acquired) {
+      if (partitions.contains(segment.partition())) {
+        selected.add(segment);
+      } else {
+        segment.segment().release();
+      }
+    }
+    return selected;
+  }
+
+  private Loop loopOf(SegmentId id) {
+    return loops.get((int) Long.remainderUnsigned(id.value(), LOADERS));
+  }
+
+  private static <T> CompletableFuture<T> submit(Executor executor, Supplier<T> work) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    try {
+      executor.execute(() -> {
+        try {
+          result.complete(work.get());
+        } catch (RuntimeException e) {
+          result.completeExceptionally(e);
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      result.completeExceptionally(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
+    }
+    return result;
+  }
+
+  private SegmentLoaded loadNow(LoadSegment request) {
+    SegmentId id = request.segment().id();
+    long start = clock.nanoTime();
+    LoadedSegment existing = segments.get(id);
+    if (existing != null) {
+      loader.refresh(existing, request);
+      warmUp(existing);
+      return toResponse(existing);
+    }
+    LoadedSegment created = loader.load(request);
+    created.reportedBytes = created.segment().memoryBytes();
+    segments.put(id, created);
+    warmUp(created);
+    long nanos = clock.nanoTime() - start;
+    metrics.addSegments(1, created.segment().rows(), created.reportedBytes);
+    metrics.recordLoad(nanos);
+    LOG.atInfo()
+        .addKeyValue("segment", id)
+        .addKeyValue("rows", created.segment().rows())
+        .addKeyValue("tookUs", nanos / 1000)
+        .log("segment loaded");
+    return toResponse(created);
+  }
+
+  /// Reads in the background what the load left for that. When too much waits already, the first
+  /// use reads it.
+  private void warmUp(LoadedSegment segment) {
+    List<Runnable> reads = segment.takeWarmups();
+    if (reads.isEmpty()) {
+      return;
+    }
+    try {
+      warmups.execute(() -> reads.forEach(read -> runIfLoaded(segment, read)));
+    } catch (RejectedExecutionException e) {
+      LOG.atInfo().addKeyValue("segment", segment.id()).log("too many warm-ups, left to first use");
+    }
+  }
+
+  private void runIfLoaded(LoadedSegment segment, Runnable read) {
+    if (segments.get(segment.id()) != segment || !segment.segment().retain()) {
+      return;
+    }
+    try {
+      read.run();
+    } catch (DbException e) {
+      // The reads that need this file fail with the same reason.
+      LOG.atWarn()
+          .addKeyValue("segment", segment.id())
+          .addKeyValue("reason", e.getMessage())
+          .log("loaded file can't be read");
+    } finally {
+      segment.segment().release();
+    }
+  }
+
+  private static SegmentLoaded toResponse(LoadedSegment segment) {
+    return new SegmentLoaded(
+        segment.id(), segment.segment().rows(), segment.segment().memoryBytes());
+  }
+
+  private Done releaseNow(SegmentId id) {
+    LoadedSegment removed = segments.remove(id);
+    if (removed != null) {
+      metrics.addSegments(-1, -removed.segment().rows(), -removed.reportedBytes);
+      removed.segment().release();
+      LOG.atInfo().addKeyValue("segment", id).log("segment released");
+    }
+    return Done.INSTANCE;
+  }
+
+  /// Releases every segment and ends the loops. Idempotent.
+  @Override
+  public void close() {
+    warmups.cancel();
+    List.copyOf(segments.keySet()).forEach(this::releaseNow);
+    warmups.close();
+    loops.forEach(Loop::close);
+  }
+}
