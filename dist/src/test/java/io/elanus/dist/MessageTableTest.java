@@ -2,7 +2,7 @@ package io.elanus.dist;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.MessageType;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -47,7 +47,7 @@ class MessageTableTest {
             lock,
             type.targets().toString(),
             acks,
-            type.keys().stream().map(KeyShape::toString).collect(Collectors.joining("; or ")),
+            type.keys().stream().map(LockPattern::toString).collect(Collectors.joining("; or ")),
             type.isReplicable() ? "yes" : "no");
     return "| " + String.join(" | ", cells) + " |\n";
   }

@@ -20,7 +20,7 @@ public final class ByteReader {
 
   private final byte[] bytes;
   private final int end;
-  private int at;
+  private int position;
 
   public ByteReader(byte[] bytes) {
     this(bytes, 0, bytes.length);
@@ -28,45 +28,46 @@ public final class ByteReader {
 
   public ByteReader(byte[] bytes, int from, int to) {
     this.bytes = bytes;
-    this.at = from;
+    this.position = from;
     this.end = to;
   }
 
   public int position() {
-    return at;
+    return position;
   }
 
   public int remaining() {
-    return end - at;
+    return end - position;
   }
 
   public byte[] array() {
     return bytes;
   }
 
-  private void need(int count) {
-    if (count < 0 || end - at < count) {
+  private void requireRemaining(int count) {
+    if (count < 0 || end - position < count) {
       throw DbException.described(
-          ErrorCode.DATA_INTEGRITY, "record ends " + count + " bytes too early at offset " + at);
+          ErrorCode.DATA_INTEGRITY,
+          "record ends " + count + " bytes too early at offset " + position);
     }
   }
 
   public int u8() {
-    need(1);
-    return bytes[at++] & 0xFF;
+    requireRemaining(1);
+    return bytes[position++] & 0xFF;
   }
 
   public int i32() {
-    need(4);
-    int value = (int) INT.get(bytes, at);
-    at += 4;
+    requireRemaining(4);
+    int value = (int) INT.get(bytes, position);
+    position += 4;
     return value;
   }
 
   public long i64() {
-    need(8);
-    long value = (long) LONG.get(bytes, at);
-    at += 8;
+    requireRemaining(8);
+    long value = (long) LONG.get(bytes, position);
+    position += 8;
     return value;
   }
 
@@ -88,36 +89,36 @@ public final class ByteReader {
 
   public byte[] blob() {
     int length = length();
-    byte[] value = Arrays.copyOfRange(bytes, at, at + length);
-    at += length;
+    byte[] value = Arrays.copyOfRange(bytes, position, position + length);
+    position += length;
     return value;
   }
 
-  public String text() {
+  public String string() {
     int length = length();
-    String value = new String(bytes, at, length, StandardCharsets.UTF_8);
-    at += length;
+    String value = new String(bytes, position, length, StandardCharsets.UTF_8);
+    position += length;
     return value;
   }
 
   private int length() {
     long length = varint();
-    need(length > Integer.MAX_VALUE ? -1 : (int) length);
+    requireRemaining(length > Integer.MAX_VALUE ? -1 : (int) length);
     return (int) length;
   }
 
   /// Skips `count` bytes and gives the position where they began.
   public int skip(int count) {
-    need(count);
-    int from = at;
-    at += count;
+    requireRemaining(count);
+    int from = position;
+    position += count;
     return from;
   }
 
   public void align(int alignment, int origin) {
-    int rest = (at - origin) % alignment;
-    if (rest != 0) {
-      skip(alignment - rest);
+    int remainder = (position - origin) % alignment;
+    if (remainder != 0) {
+      skip(alignment - remainder);
     }
   }
 }

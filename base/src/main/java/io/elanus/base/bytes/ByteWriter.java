@@ -42,30 +42,30 @@ public final class ByteWriter {
     size = 0;
   }
 
-  private void room(int more) {
-    int need = Math.addExact(size, more);
-    if (need > bytes.length) {
+  private void ensureCapacity(int additionalBytes) {
+    int required = Math.addExact(size, additionalBytes);
+    if (required > bytes.length) {
       bytes =
           Arrays.copyOf(
-              bytes, (int) Math.max(need, Math.min(Integer.MAX_VALUE - 8L, bytes.length * 2L)));
+              bytes, (int) Math.max(required, Math.min(Integer.MAX_VALUE - 8L, bytes.length * 2L)));
     }
   }
 
   public ByteWriter u8(int value) {
-    room(1);
+    ensureCapacity(1);
     bytes[size++] = (byte) value;
     return this;
   }
 
   public ByteWriter i32(int value) {
-    room(4);
+    ensureCapacity(4);
     INT.set(bytes, size, value);
     size += 4;
     return this;
   }
 
   public ByteWriter i64(long value) {
-    room(8);
+    ensureCapacity(8);
     LONG.set(bytes, size, value);
     size += 8;
     return this;
@@ -77,7 +77,7 @@ public final class ByteWriter {
 
   /// Unsigned LEB128, 1 to 10 bytes.
   public ByteWriter varint(long value) {
-    room(10);
+    ensureCapacity(10);
     long rest = value;
     while ((rest & ~0x7FL) != 0) {
       bytes[size++] = (byte) ((rest & 0x7F) | 0x80);
@@ -94,21 +94,21 @@ public final class ByteWriter {
   }
 
   /// UTF-8, length first.
-  public ByteWriter text(String value) {
+  public ByteWriter string(String value) {
     return blob(value.getBytes(StandardCharsets.UTF_8));
   }
 
-  public ByteWriter raw(byte[] from, int offset, int length) {
-    room(length);
-    System.arraycopy(from, offset, bytes, size, length);
+  public ByteWriter raw(byte[] source, int offset, int length) {
+    ensureCapacity(length);
+    System.arraycopy(source, offset, bytes, size, length);
     size += length;
     return this;
   }
 
   /// Copies `length` bytes of a segment.
-  public ByteWriter raw(MemorySegment from, long offset, int length) {
-    room(length);
-    MemorySegment.copy(from, ValueLayout.JAVA_BYTE, offset, bytes, size, length);
+  public ByteWriter raw(MemorySegment source, long offset, int length) {
+    ensureCapacity(length);
+    MemorySegment.copy(source, ValueLayout.JAVA_BYTE, offset, bytes, size, length);
     size += length;
     return this;
   }
@@ -118,15 +118,15 @@ public final class ByteWriter {
     int rest = size % alignment;
     if (rest != 0) {
       int pad = alignment - rest;
-      room(pad);
+      ensureCapacity(pad);
       Arrays.fill(bytes, size, size + pad, (byte) 0);
       size += pad;
     }
     return this;
   }
 
-  /// Overwrites four bytes at `at`, which must be written already.
-  public void patchI32(int at, int value) {
-    INT.set(bytes, at, value);
+  /// Overwrites four bytes at `offset`, which must be written already.
+  public void patchI32(int offset, int value) {
+    INT.set(bytes, offset, value);
   }
 }

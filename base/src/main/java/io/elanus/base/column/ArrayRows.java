@@ -32,13 +32,13 @@ public final class ArrayRows {
 
   private ArrayRows() {}
 
-  private static boolean isText(DataType element) {
+  private static boolean isString(DataType element) {
     return element == DataType.VARCHAR || element == DataType.STRING;
   }
 
   /// Number of elements.
   public static int length(DataType element, byte[] bytes, int from, int to) {
-    if (isText(element)) {
+    if (isString(element)) {
       return from == to ? 0 : (int) INT.get(bytes, from);
     }
     return (to - from) / element.widthBytes(0);
@@ -63,16 +63,16 @@ public final class ArrayRows {
 
   /// Where in `bytes` the text of element `index` of a VARCHAR array starts; it ends where
   /// `textStart(bytes, from, index + 1)` says.
-  public static int textStart(byte[] bytes, int from, int index) {
+  public static int stringOffset(byte[] bytes, int from, int index) {
     int count = (int) INT.get(bytes, from);
     int end = index == 0 ? 0 : (int) INT.get(bytes, from + 4 * index);
     return from + 4 + 4 * count + end;
   }
 
-  public static String textAt(byte[] bytes, int from, int index) {
-    int start = textStart(bytes, from, index);
+  public static String stringAt(byte[] bytes, int from, int index) {
+    int start = stringOffset(bytes, from, index);
     return new String(
-        bytes, start, textStart(bytes, from, index + 1) - start, StandardCharsets.UTF_8);
+        bytes, start, stringOffset(bytes, from, index + 1) - start, StandardCharsets.UTF_8);
   }
 
   /// The bytes of each element of an array: equal where the elements are.
@@ -80,15 +80,15 @@ public final class ArrayRows {
     int length = length(element, array, 0, array.length);
     List<ByteBuffer> elements = new ArrayList<>(length);
     for (int i = 0; i < length; i++) {
-      int from = start(element, array, i);
-      elements.add(ByteBuffer.wrap(array, from, start(element, array, i + 1) - from));
+      int from = elementOffset(element, array, i);
+      elements.add(ByteBuffer.wrap(array, from, elementOffset(element, array, i + 1) - from));
     }
     return elements;
   }
 
   /// Where element `index` of an array starts; it ends where the next one would.
-  private static int start(DataType element, byte[] array, int index) {
-    return isText(element) ? textStart(array, 0, index) : index * element.widthBytes(0);
+  private static int elementOffset(DataType element, byte[] array, int index) {
+    return isString(element) ? stringOffset(array, 0, index) : index * element.widthBytes(0);
   }
 
   /// Builds the bytes of one array at a time.
@@ -105,55 +105,55 @@ public final class ArrayRows {
       this.element = element;
     }
 
-    private int room(int more) {
-      int at = size;
-      size = Math.addExact(size, more);
+    private int allocate(int sizeBytes) {
+      int offset = size;
+      size = Math.addExact(size, sizeBytes);
       if (size > data.length) {
         data = Arrays.copyOf(data, Math.max(size, 2 * data.length));
       }
-      return at;
+      return offset;
     }
 
     public void addBool(boolean value) {
-      int at = room(1);
-      data[at] = (byte) (value ? 1 : 0);
+      int offset = allocate(1);
+      data[offset] = (byte) (value ? 1 : 0);
     }
 
     /// The value must fit the element type.
     public void addInteger(long value) {
-      int at = room(element.widthBytes(0));
+      int offset = allocate(element.widthBytes(0));
       switch (element.widthBytes(0)) {
-        case 1 -> data[at] = (byte) value;
-        case 2 -> SHORT.set(data, at, (short) value);
-        case 4 -> INT.set(data, at, (int) value);
-        default -> LONG.set(data, at, value);
+        case 1 -> data[offset] = (byte) value;
+        case 2 -> SHORT.set(data, offset, (short) value);
+        case 4 -> INT.set(data, offset, (int) value);
+        default -> LONG.set(data, offset, value);
       }
     }
 
     /// For FLOAT, rounded to it, and DOUBLE.
     public void addReal(double value) {
-      int at = room(element.widthBytes(0));
+      int offset = allocate(element.widthBytes(0));
       if (element == DataType.FLOAT) {
-        INT.set(data, at, Float.floatToRawIntBits((float) value));
+        INT.set(data, offset, Float.floatToRawIntBits((float) value));
       } else {
-        LONG.set(data, at, Double.doubleToRawLongBits(value));
+        LONG.set(data, offset, Double.doubleToRawLongBits(value));
       }
     }
 
-    public void addText(String value) {
-      byte[] text = value.getBytes(StandardCharsets.UTF_8);
-      add(text, 0, text.length);
+    public void addString(String value) {
+      byte[] utf8 = value.getBytes(StandardCharsets.UTF_8);
+      add(utf8, 0, utf8.length);
     }
 
     /// Adds one of the [#elements] of an array of the same type.
-    public void add(ByteBuffer one) {
-      add(one.array(), one.arrayOffset() + one.position(), one.remaining());
+    public void add(ByteBuffer value) {
+      add(value.array(), value.arrayOffset() + value.position(), value.remaining());
     }
 
     private void add(byte[] bytes, int from, int length) {
-      int at = room(length);
-      System.arraycopy(bytes, from, data, at, length);
-      if (isText(element)) {
+      int offset = allocate(length);
+      System.arraycopy(bytes, from, data, offset, length);
+      if (isString(element)) {
         if (count == ends.length) {
           ends = Arrays.copyOf(ends, 2 * count);
         }
@@ -164,7 +164,7 @@ public final class ArrayRows {
     /// The bytes of the elements added since the last call.
     public byte[] finish() {
       byte[] result;
-      if (isText(element)) {
+      if (isString(element)) {
         result = new byte[4 + 4 * count + size];
         INT.set(result, 0, count);
         for (int i = 0; i < count; i++) {

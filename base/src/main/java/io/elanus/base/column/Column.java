@@ -41,7 +41,7 @@ public final class Column {
   private final MemorySegment data;
   private final @Nullable MemorySegment offsets;
   private final @Nullable MemorySegment validity;
-  private final @Nullable VectorOrdinals places;
+  private final @Nullable VectorOrdinals ordinals;
 
   private Column(
       DataType type,
@@ -50,33 +50,33 @@ public final class Column {
       MemorySegment data,
       @Nullable MemorySegment offsets,
       @Nullable MemorySegment validity,
-      @Nullable VectorOrdinals places) {
+      @Nullable VectorOrdinals ordinals) {
     this.type = type;
     this.dim = dim;
     this.rows = rows;
     this.data = data;
     this.offsets = offsets;
     this.validity = validity;
-    this.places = places;
+    this.ordinals = ordinals;
   }
 
   /// A fixed-width column; `dim` is 0 for scalars.
   public static Column fixed(
       DataType type, int dim, int rows, MemorySegment data, @Nullable MemorySegment validity) {
-    VectorOrdinals places =
+    VectorOrdinals ordinals =
         validity == null || !type.isVector() ? null : VectorOrdinals.of(validity, rows);
-    return new Column(type, dim, rows, data, null, validity, places);
+    return new Column(type, dim, rows, data, null, validity, ordinals);
   }
 
   /// Vectors of fixed width with gaps whose places are known.
-  public static Column withGaps(
+  public static Column nullableVectors(
       DataType type,
       int dim,
       int rows,
       MemorySegment data,
       MemorySegment validity,
-      VectorOrdinals at) {
-    return new Column(type, dim, rows, data, null, validity, at);
+      VectorOrdinals ordinals) {
+    return new Column(type, dim, rows, data, null, validity, ordinals);
   }
 
   /// A variable-width column; `dim` counts for lists of vectors, it is 0 for others.
@@ -125,22 +125,22 @@ public final class Column {
   }
 
   /// Where the vectors of fixed width lie when some rows have none; null when value `i` is at `i`.
-  public @Nullable VectorOrdinals places() {
-    return places;
+  public @Nullable VectorOrdinals ordinals() {
+    return ordinals;
   }
 
   /// How many fixed-width values [#data] holds before that of `row`, which may be [#rows].
-  public int placeAt(int row) {
-    return places == null ? row : places.placeOf(row);
+  public int ordinalAt(int row) {
+    return ordinals == null ? row : ordinals.ordinalOf(row);
   }
 
   /// The vectors alone, without rows that have none. A sparse column stays as it is: there a row
   /// without a vector is one without entries.
   public Column vectors() {
-    if (places == null) {
+    if (ordinals == null) {
       return this;
     }
-    int count = places.count();
+    int count = ordinals.count();
     MemorySegment values = data.asSlice(0, (long) count * type.widthBytes(dim));
     return new Column(type, dim, count, values, null, null, null);
   }
@@ -201,7 +201,7 @@ public final class Column {
     if (offsets != null) {
       return lengthBytesAt(row);
     }
-    return places != null && isNull(row) ? 0 : type.widthBytes(dim);
+    return ordinals != null && isNull(row) ? 0 : type.widthBytes(dim);
   }
 
   /// A copy of a variable-width value.
@@ -212,20 +212,20 @@ public final class Column {
     return value;
   }
 
-  public String textAt(int row) {
+  public String stringAt(int row) {
     return new String(bytesAt(row), StandardCharsets.UTF_8);
   }
 
   /// The bytes of a fixed-width row, a view.
   public MemorySegment sliceAt(int row) {
     int width = type.widthBytes(dim);
-    return data.asSlice((long) placeAt(row) * width, width);
+    return data.asSlice((long) ordinalAt(row) * width, width);
   }
 
   /// A copy of a row of a vector column, as float32: exact for FLOAT16, BFLOAT16 and INT8 numbers.
   public float[] floatVectorAt(int row) {
     float[] vector = new float[dim];
-    long first = (long) placeAt(row) * dim;
+    long first = (long) ordinalAt(row) * dim;
     switch (type) {
       case FLOAT_VECTOR -> MemorySegment.copy(data, FLOAT, 4 * first, vector, 0, dim);
       case FLOAT16_VECTOR -> {

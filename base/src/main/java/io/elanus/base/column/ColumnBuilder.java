@@ -11,8 +11,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current
-/// [io.elanus.base.work.WorkScope].
+/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current [WorkScope].
 ///
 /// Confined to the caller.
 public final class ColumnBuilder {
@@ -23,7 +22,7 @@ public final class ColumnBuilder {
   private static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  private static final int MAX_FIRST_VECTOR_BYTES = 1 << 20;
+  private static final int MAX_INITIAL_VECTOR_BYTES = 1 << 20;
   private static final int VECTOR_GROWTH = 8;
 
   private final DataType type;
@@ -39,7 +38,7 @@ public final class ColumnBuilder {
 
   /// `dim` is 0 for scalars; `expectedRows` only sizes the first buffers.
   public ColumnBuilder(DataType type, int dim, int expectedRows) {
-    this(type, dim, expectedRows, firstBytes(type, expectedBytes(type, dim, expectedRows)));
+    this(type, dim, expectedRows, initialCapacity(type, expectedBytes(type, dim, expectedRows)));
     this.expectedBytes = expectedBytes(type, dim, expectedRows);
   }
 
@@ -61,9 +60,9 @@ public final class ColumnBuilder {
 
   /// A few bytes of input can announce gigabytes of vectors that turn out null or invalid, so the
   /// buffer reaches the expected size in steps, as values arrive.
-  private static long firstBytes(DataType type, long expectedBytes) {
+  private static long initialCapacity(DataType type, long expectedBytes) {
     long bytes = expectedBytes;
-    while (type.isVector() && bytes > MAX_FIRST_VECTOR_BYTES) {
+    while (type.isVector() && bytes > MAX_INITIAL_VECTOR_BYTES) {
       bytes = Math.ceilDiv(bytes, VECTOR_GROWTH);
     }
     return bytes;
@@ -78,28 +77,28 @@ public final class ColumnBuilder {
     return size + (width == 0 ? 4L * (rows + 1) : 0);
   }
 
-  private void room(int more) {
-    int need = Math.addExact(size, more);
-    if (need > data.length) {
+  private void ensureCapacity(int additionalBytes) {
+    int required = Math.addExact(size, additionalBytes);
+    if (required > data.length) {
       long grown =
           data.length < expectedBytes
               ? Math.min(expectedBytes, (long) VECTOR_GROWTH * data.length)
               : 2L * data.length;
-      int before = data.length;
-      int capacity = (int) Math.max(need, Math.min(Integer.MAX_VALUE - 8L, grown));
+      int oldCapacity = data.length;
+      int capacity = (int) Math.max(required, Math.min(Integer.MAX_VALUE - 8L, grown));
       WorkScope.reserve(capacity);
       data = Arrays.copyOf(data, capacity);
-      WorkScope.release(before);
+      WorkScope.release(oldCapacity);
     }
   }
 
   private void endRow(boolean valid) {
-    int at = rows >> 3;
-    if (at >= validity.length) {
+    int offset = rows >> 3;
+    if (offset >= validity.length) {
       validity = Arrays.copyOf(validity, validity.length * 2);
     }
     if (valid) {
-      validity[at] |= (byte) (1 << (rows & 7));
+      validity[offset] |= (byte) (1 << (rows & 7));
     } else {
       anyNull = true;
     }
@@ -115,14 +114,14 @@ public final class ColumnBuilder {
 
   public void addNull() {
     if (!type.isVector()) {
-      room(width);
+      ensureCapacity(width);
       size += width;
     }
     endRow(false);
   }
 
   public void addBool(boolean value) {
-    room(1);
+    ensureCapacity(1);
     data[size++] = (byte) (value ? 1 : 0);
     endRow(true);
   }
@@ -130,7 +129,7 @@ public final class ColumnBuilder {
   /// Appends a value to an [integer-backed][DataType#isIntegerBacked] column. The value must fit
   /// the type.
   public void addInteger(long value) {
-    room(width);
+    ensureCapacity(width);
     switch (width) {
       case 1 -> data[size] = (byte) value;
       case 2 -> SHORT.set(data, size, (short) value);
@@ -143,26 +142,26 @@ public final class ColumnBuilder {
   }
 
   public void addFloat(float value) {
-    room(4);
+    ensureCapacity(4);
     INT.set(data, size, Float.floatToRawIntBits(value));
     size += 4;
     endRow(true);
   }
 
   public void addDouble(double value) {
-    room(8);
+    ensureCapacity(8);
     LONG.set(data, size, Double.doubleToRawLongBits(value));
     size += 8;
     endRow(true);
   }
 
-  public void addText(String value) {
+  public void addString(String value) {
     addBytes(value.getBytes(StandardCharsets.UTF_8));
   }
 
   /// A variable-width value, or the raw bytes of a fixed-width one.
   public void addBytes(byte[] value) {
-    room(value.length);
+    ensureCapacity(value.length);
     System.arraycopy(value, 0, data, size, value.length);
     size += value.length;
     endRow(true);
@@ -171,7 +170,7 @@ public final class ColumnBuilder {
   /// `dim` numbers from `from` on. FLOAT16 and BFLOAT16 numbers are rounded to the nearest one,
   /// ties to even; values too large become infinite.
   public void addFloatVector(float[] values, int from) {
-    room(width);
+    ensureCapacity(width);
     switch (type) {
       case FLOAT_VECTOR -> {
         for (int i = 0; i < dim; i++) {
@@ -196,7 +195,7 @@ public final class ColumnBuilder {
 
   /// A list of float32 numbers as the next value of a variable-width column.
   public void addFloats(List<Float> values) {
-    room(Math.multiplyExact(4, values.size()));
+    ensureCapacity(Math.multiplyExact(4, values.size()));
     for (float value : values) {
       INT.set(data, size, Float.floatToRawIntBits(value));
       size += 4;
@@ -212,23 +211,23 @@ public final class ColumnBuilder {
     return (short) ((bits + 0x7FFF + (bits >>> 16 & 1)) >>> 16);
   }
 
-  /// Copies row `row` of `from`, a column of the same type and dimension; null stays null.
-  public void addFrom(Column from, int row) {
-    if (from.isNull(row)) {
+  /// Copies row `row` of `source`, a column of the same type and dimension; null stays null.
+  public void addFrom(Column source, int row) {
+    if (source.isNull(row)) {
       addNull();
       return;
     }
-    long at;
+    long offset;
     int length;
     if (width == 0) {
-      at = from.offsetAt(row);
-      length = from.lengthBytesAt(row);
+      offset = source.offsetAt(row);
+      length = source.lengthBytesAt(row);
     } else {
-      at = (long) from.placeAt(row) * width;
+      offset = (long) source.ordinalAt(row) * width;
       length = width;
     }
-    room(length);
-    MemorySegment.copy(from.data(), ValueLayout.JAVA_BYTE, at, data, size, length);
+    ensureCapacity(length);
+    MemorySegment.copy(source.data(), ValueLayout.JAVA_BYTE, offset, data, size, length);
     size += length;
     endRow(true);
   }

@@ -23,7 +23,7 @@ public final class ColumnCodec {
   private static final int HAS_OFFSETS = 1;
   private static final int HAS_VALIDITY = 2;
 
-  private static final FieldId ALONE = new FieldId(0);
+  private static final FieldId SINGLE_COLUMN_ID = new FieldId(0);
 
   private ColumnCodec() {}
 
@@ -34,12 +34,12 @@ public final class ColumnCodec {
 
   /// A column alone: a batch of one.
   public static void write(Column column, ByteWriter out) {
-    write(new ColumnBatch(column.rows(), Map.of(ALONE, column)), out);
+    write(new ColumnBatch(column.rows(), Map.of(SINGLE_COLUMN_ID, column)), out);
   }
 
   /// Reads what [#write(Column, ByteWriter)] wrote to the start of an array.
   public static Column readColumn(ByteReader in) {
-    Column column = readBatch(in, 0).column(ALONE);
+    Column column = readBatch(in, 0).column(SINGLE_COLUMN_ID);
     if (column == null) {
       throw DbException.described(ErrorCode.DATA_INTEGRITY, "a batch instead of one column");
     }
@@ -69,7 +69,7 @@ public final class ColumnCodec {
   public static ColumnBatch readBatch(ByteReader in, int origin) {
     int rows = Math.toIntExact(in.varint());
     int count = Math.toIntExact(in.varint());
-    MemorySegment all = MemorySegment.ofArray(in.array()).asReadOnly();
+    MemorySegment buffer = MemorySegment.ofArray(in.array()).asReadOnly();
     Map<FieldId, Column> columns = new TreeMap<>();
     for (int i = 0; i < count; i++) {
       FieldId id = new FieldId(in.varint());
@@ -78,16 +78,16 @@ public final class ColumnCodec {
       int flags = in.u8();
       int length = Math.toIntExact(in.varint());
       in.align(8, origin);
-      MemorySegment data = all.asSlice(in.skip(length), length);
+      MemorySegment data = buffer.asSlice(in.skip(length), length);
       @Nullable MemorySegment offsets = null;
       if ((flags & HAS_OFFSETS) != 0) {
         int bytes = 4 * (rows + 1);
-        offsets = all.asSlice(in.skip(bytes), bytes);
+        offsets = buffer.asSlice(in.skip(bytes), bytes);
       }
       @Nullable MemorySegment validity = null;
       if ((flags & HAS_VALIDITY) != 0) {
         int bytes = (rows + 7) / 8;
-        validity = all.asSlice(in.skip(bytes), bytes);
+        validity = buffer.asSlice(in.skip(bytes), bytes);
       }
       columns.put(id, column(type, dim, rows, data, offsets, validity));
     }
@@ -109,7 +109,7 @@ public final class ColumnCodec {
       return Column.variable(type, dim, rows, data, offsets, validity);
     }
     Column column = Column.fixed(type, dim, rows, data, validity);
-    if (data.byteSize() != (long) column.placeAt(rows) * type.widthBytes(dim)) {
+    if (data.byteSize() != (long) column.ordinalAt(rows) * type.widthBytes(dim)) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY,
           "column of " + rows + " " + type + " has " + data.byteSize() + " bytes");
@@ -125,27 +125,27 @@ public final class ColumnCodec {
           out.i64(key);
         }
       }
-      case PrimaryKeys.Texts texts -> {
-        out.u8(1).varint(texts.size());
-        for (String key : texts.values()) {
-          out.text(key);
+      case PrimaryKeys.Strings strings -> {
+        out.u8(1).varint(strings.size());
+        for (String key : strings.values()) {
+          out.string(key);
         }
       }
     }
   }
 
   public static PrimaryKeys readKeys(ByteReader in) {
-    boolean text = in.u8() == 1;
+    boolean isString = in.u8() == 1;
     int size = Math.toIntExact(in.varint());
     if (size > in.remaining()) {
       throw DbException.described(ErrorCode.DATA_INTEGRITY, size + " keys do not fit the record");
     }
-    if (text) {
+    if (isString) {
       String[] keys = new String[size];
       for (int i = 0; i < size; i++) {
-        keys[i] = in.text();
+        keys[i] = in.string();
       }
-      return new PrimaryKeys.Texts(keys);
+      return new PrimaryKeys.Strings(keys);
     }
     long[] keys = new long[size];
     for (int i = 0; i < size; i++) {

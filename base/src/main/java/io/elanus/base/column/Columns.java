@@ -24,19 +24,20 @@ public final class Columns {
 
   /// Returns the size of the values of rows `[from, to)`, without offsets and validity.
   public static long dataBytes(Column column, int from, int to) {
-    return start(column, to) - start(column, from);
+    return dataOffset(column, to) - dataOffset(column, from);
   }
 
-  private static long start(Column column, int row) {
+  private static long dataOffset(Column column, int row) {
     return column.offsets() != null
         ? column.offsetAt(row)
-        : (long) column.placeAt(row) * column.type().widthBytes(column.dim());
+        : (long) column.ordinalAt(row) * column.type().widthBytes(column.dim());
   }
 
   /// Returns rows `[from, to)`, sharing their values with `column`.
   public static Column slice(Column column, int from, int to) {
     int rows = to - from;
-    MemorySegment data = column.data().asSlice(start(column, from), dataBytes(column, from, to));
+    MemorySegment data =
+        column.data().asSlice(dataOffset(column, from), dataBytes(column, from, to));
     MemorySegment validity = column.hasNulls() ? HEAP.allocate((rows + 7) / 8) : null;
     if (validity != null) {
       copyValidity(column, from, to, validity, 0);
@@ -64,7 +65,7 @@ public final class Columns {
     long position = 0;
     for (Column part : parts) {
       long bytes = dataBytes(part, 0, part.rows());
-      MemorySegment.copy(part.data(), start(part, 0), data, position, bytes);
+      MemorySegment.copy(part.data(), dataOffset(part, 0), data, position, bytes);
       if (offsets != null) {
         copyOffsets(part, 0, part.rows(), offsets, row);
       }
@@ -79,17 +80,19 @@ public final class Columns {
         : Column.variable(first.type(), first.dim(), rows, data, offsets, validity);
   }
 
-  private static void copyOffsets(Column source, int from, int to, MemorySegment target, int at) {
-    int shift = target.get(INT, 4L * at) - source.offsetAt(from);
+  private static void copyOffsets(
+      Column source, int from, int to, MemorySegment target, int targetRow) {
+    int shift = target.get(INT, 4L * targetRow) - source.offsetAt(from);
     for (int i = 1; i <= to - from; i++) {
-      target.set(INT, 4L * (at + i), Math.addExact(source.offsetAt(from + i), shift));
+      target.set(INT, 4L * (targetRow + i), Math.addExact(source.offsetAt(from + i), shift));
     }
   }
 
-  private static void copyValidity(Column source, int from, int to, MemorySegment target, int at) {
+  private static void copyValidity(
+      Column source, int from, int to, MemorySegment target, int targetRow) {
     for (int row = from; row < to; row++) {
       if (!source.isNull(row)) {
-        int bit = at + row - from;
+        int bit = targetRow + row - from;
         byte old = target.get(ValueLayout.JAVA_BYTE, bit >> 3);
         target.set(ValueLayout.JAVA_BYTE, bit >> 3, (byte) (old | 1 << (bit & 7)));
       }

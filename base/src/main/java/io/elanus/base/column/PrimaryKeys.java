@@ -11,7 +11,7 @@ public sealed interface PrimaryKeys {
   /// Returns an upper estimate of the size on the heap.
   default long heapBytes() {
     long bytes = 8L * size();
-    if (this instanceof Texts(String[] values)) {
+    if (this instanceof Strings(String[] values)) {
       for (String value : values) {
         bytes += 40 + 2L * value.length();
       }
@@ -29,7 +29,7 @@ public sealed interface PrimaryKeys {
   static int compare(PrimaryKeys a, int i, PrimaryKeys b, int j) {
     return switch (a) {
       case Longs longs -> Long.compare(longs.values[i], ((Longs) b).values[j]);
-      case Texts texts -> compareUtf8(texts.values[i], ((Texts) b).values[j]);
+      case Strings strings -> compareUtf8(strings.values[i], ((Strings) b).values[j]);
     };
   }
 
@@ -53,7 +53,7 @@ public sealed interface PrimaryKeys {
   }
 
   static PrimaryKeys of(String... keys) {
-    return new Texts(keys);
+    return new Strings(keys);
   }
 
   /// Reads a primary-key column (INT64 or VARCHAR).
@@ -68,9 +68,9 @@ public sealed interface PrimaryKeys {
     }
     String[] keys = new String[rows];
     for (int i = 0; i < rows; i++) {
-      keys[i] = column.textAt(i);
+      keys[i] = column.stringAt(i);
     }
-    return new Texts(keys);
+    return new Strings(keys);
   }
 
   record Longs(long[] values) implements PrimaryKeys {
@@ -109,7 +109,7 @@ public sealed interface PrimaryKeys {
     }
   }
 
-  record Texts(String[] values) implements PrimaryKeys {
+  record Strings(String[] values) implements PrimaryKeys {
     @Override
     public int size() {
       return values.length;
@@ -126,12 +126,12 @@ public sealed interface PrimaryKeys {
       for (int i = 0; i < taken.length; i++) {
         taken[i] = values[indexes[i]];
       }
-      return new Texts(taken);
+      return new Strings(taken);
     }
 
     @Override
     public boolean equals(Object other) {
-      return other instanceof Texts(String[] v) && Arrays.equals(values, v);
+      return other instanceof Strings(String[] v) && Arrays.equals(values, v);
     }
 
     @Override

@@ -15,33 +15,33 @@ public final class VectorOrdinals {
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final MemorySegment validity;
-  private final MemorySegment before;
+  private final MemorySegment ranks;
   private final int rows;
   private final int count;
 
-  private VectorOrdinals(MemorySegment validity, MemorySegment before, int rows) {
+  private VectorOrdinals(MemorySegment validity, MemorySegment ranks, int rows) {
     this.validity = validity;
-    this.before = before;
+    this.ranks = ranks;
     this.rows = rows;
-    this.count = placeOf(rows);
+    this.count = ordinalOf(rows);
   }
 
-  /// `validity` has a bit a row, as a [Column] has; `before` an int32 for every 64 rows and one
-  /// more behind a last full 64: how many vectors lie before them.
-  public static VectorOrdinals of(MemorySegment validity, MemorySegment before, int rows) {
-    return new VectorOrdinals(validity, before, rows);
+  /// `validity` has a bit a row, as a [Column] has; `ranks` an int32 for every 64 rows and one more
+  /// behind a last full 64: how many vectors lie before them.
+  public static VectorOrdinals of(MemorySegment validity, MemorySegment ranks, int rows) {
+    return new VectorOrdinals(validity, ranks, rows);
   }
 
   /// The same with the numbers counted now.
   public static VectorOrdinals of(MemorySegment validity, int rows) {
     byte[] counts = new byte[4 * ((rows >> 6) + 1)];
-    MemorySegment before = MemorySegment.ofArray(counts);
+    MemorySegment ranks = MemorySegment.ofArray(counts);
     int total = 0;
     for (int word = 0; word <= (rows >> 6); word++) {
-      before.set(INT, 4L * word, total);
+      ranks.set(INT, 4L * word, total);
       total += Long.bitCount(word(validity, word, rows));
     }
-    return new VectorOrdinals(validity, before, rows);
+    return new VectorOrdinals(validity, ranks, rows);
   }
 
   private static long word(MemorySegment validity, int word, int rows) {
@@ -67,26 +67,26 @@ public final class VectorOrdinals {
   }
 
   /// How many vectors lie before a row: the place of its own, if it has one.
-  public int placeOf(int row) {
+  public int ordinalOf(int row) {
     int word = row >> 6;
     long earlier = word(validity, word, rows) & ((1L << row) - 1);
-    return before.get(INT, 4L * word) + Long.bitCount(earlier);
+    return ranks.get(INT, 4L * word) + Long.bitCount(earlier);
   }
 
   /// The row whose vector is at a place.
-  public int rowAt(int place) {
+  public int rowAt(int ordinal) {
     int low = 0;
     int high = (rows - 1) >> 6;
     while (low < high) {
       int middle = (low + high + 1) >>> 1;
-      if (before.get(INT, 4L * middle) <= place) {
+      if (ranks.get(INT, 4L * middle) <= ordinal) {
         low = middle;
       } else {
         high = middle - 1;
       }
     }
     long bits = word(validity, low, rows);
-    for (int skip = place - before.get(INT, 4L * low); skip > 0; skip--) {
+    for (int skip = ordinal - ranks.get(INT, 4L * low); skip > 0; skip--) {
       bits &= bits - 1;
     }
     return (low << 6) + Long.numberOfTrailingZeros(bits);
@@ -94,21 +94,21 @@ public final class VectorOrdinals {
 
   /// A set of rows, of which the column's start at word `firstWord`, as a set of places: rows
   /// without a vector fall out.
-  public long[] placesOf(long[] words, int firstWord) {
-    long[] places = new long[(count + 63) >> 6];
-    int at = 0;
+  public long[] toOrdinalBits(long[] words, int firstWord) {
+    long[] ordinals = new long[(count + 63) >> 6];
+    int ordinal = 0;
     for (int word = 0; (word << 6) < rows; word++) {
       long present = word(validity, word, rows);
-      long chosen = Long.compress(words[firstWord + word], present);
-      int shift = at & 63;
-      if (chosen != 0) {
-        places[at >> 6] |= chosen << shift;
-        if (shift > 0 && chosen >>> (64 - shift) != 0) {
-          places[(at >> 6) + 1] |= chosen >>> (64 - shift);
+      long selected = Long.compress(words[firstWord + word], present);
+      int shift = ordinal & 63;
+      if (selected != 0) {
+        ordinals[ordinal >> 6] |= selected << shift;
+        if (shift > 0 && selected >>> (64 - shift) != 0) {
+          ordinals[(ordinal >> 6) + 1] |= selected >>> (64 - shift);
         }
       }
-      at += Long.bitCount(present);
+      ordinal += Long.bitCount(present);
     }
-    return places;
+    return ordinals;
   }
 }

@@ -96,7 +96,7 @@ public final class ConfigBinder {
 
     private Object read(Settings settings) {
       if (type == Map.class) {
-        return settings.below(key.value().substring(0, key.value().length() - 1));
+        return settings.withPrefixRemoved(key.value().substring(0, key.value().length() - 1));
       }
       @Nullable String text = settings.get(key.value());
       for (String alias : key.aliases()) {
@@ -104,10 +104,10 @@ public final class ConfigBinder {
           text = settings.get(alias);
         }
       }
-      String given = text == null ? key.defaultValue() : text.strip();
-      Object value = parse(key, type, given);
+      String effective = text == null ? key.defaultValue() : text.strip();
+      Object value = parse(key, type, effective);
       if (!min().isEmpty() && !isInRange(value)) {
-        throw DbException.invalid("setting " + key.value(), range(), given);
+        throw DbException.invalid("setting " + key.value(), range(), effective);
       }
       return value;
     }
@@ -161,7 +161,7 @@ public final class ConfigBinder {
         };
       }
       if (type == Duration.class) {
-        return duration(text, key.unit());
+        return parseDuration(text, key.unit());
       }
       if (type == String.class) {
         return text;
@@ -179,7 +179,7 @@ public final class ConfigBinder {
   }
 
   /// `200ms`, `10s`, `5m`, `24h`, `1d`, or a bare number in `unit`.
-  static Duration duration(String text, String unit) {
+  static Duration parseDuration(String text, String unit) {
     int end = text.length();
     while (end > 0 && Character.isLetter(text.charAt(end - 1))) {
       end--;

@@ -24,11 +24,11 @@ public final class Settings {
     return EMPTY.with(values);
   }
 
-  /// These settings with `more` on top.
-  public Settings with(Map<String, String> more) {
+  /// These settings with `overrides` on top.
+  public Settings with(Map<String, String> overrides) {
     TreeMap<String, String> merged = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     merged.putAll(values);
-    merged.putAll(more);
+    merged.putAll(overrides);
     return new Settings(merged);
   }
 
@@ -41,7 +41,7 @@ public final class Settings {
   }
 
   /// The settings whose keys begin with `prefix`, without it.
-  public Map<String, String> below(String prefix) {
+  public Map<String, String> withPrefixRemoved(String prefix) {
     TreeMap<String, String> found = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
     values.forEach((key, value) -> {
       if (key.regionMatches(true, 0, prefix, 0, prefix.length())) {
@@ -53,18 +53,18 @@ public final class Settings {
 
   /// Keys set here that are not among `known`, where `prefix.*` stands for all that begin so.
   public Set<String> unknownKeys(Set<String> known) {
-    Set<String> lower = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
-    lower.addAll(known);
+    Set<String> caseInsensitive = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+    caseInsensitive.addAll(known);
     Set<String> unknown = new TreeSet<>();
     for (String key : values.keySet()) {
-      if (!lower.contains(key) && !isBelow(key, known)) {
+      if (!caseInsensitive.contains(key) && !matchesWildcard(key, known)) {
         unknown.add(key);
       }
     }
     return unknown;
   }
 
-  private static boolean isBelow(String key, Set<String> known) {
+  private static boolean matchesWildcard(String key, Set<String> known) {
     return known.stream()
         .anyMatch(prefix ->
             prefix.endsWith(".*") && key.regionMatches(true, 0, prefix, 0, prefix.length() - 1));

@@ -11,29 +11,35 @@ public final class DbException extends RuntimeException {
   private static final long serialVersionUID = 1;
 
   /// Characters of a long message that are kept at its beginning and at its end.
-  private static final int KEPT = 2000;
+  private static final int RETAINED_CHARS = 2000;
 
   private final ErrorCode code;
-  private final Blame blame;
+  private final ErrorType type;
   private final boolean retriable;
 
   private DbException(
-      ErrorCode code, String message, Blame blame, boolean retriable, @Nullable Throwable cause) {
-    super(shortened(message), cause);
+      ErrorCode code,
+      String message,
+      ErrorType type,
+      boolean retriable,
+      @Nullable Throwable cause) {
+    super(abbreviate(message), cause);
     this.code = code;
-    this.blame = blame;
+    this.type = type;
     this.retriable = retriable;
   }
 
-  private static String shortened(String message) {
-    return message.length() <= 3 * KEPT
+  private static String abbreviate(String message) {
+    return message.length() <= 3 * RETAINED_CHARS
         ? message
-        : message.substring(0, KEPT) + " … " + message.substring(message.length() - KEPT);
+        : message.substring(0, RETAINED_CHARS)
+            + " … "
+            + message.substring(message.length() - RETAINED_CHARS);
   }
 
   /// `message` as it is, nothing added.
   public static DbException verbatim(ErrorCode code, String message) {
-    return new DbException(code, message, code.blame(), code.isRetriable(), null);
+    return new DbException(code, message, code.type(), code.isRetriable(), null);
   }
 
   /// `context: base text`.
@@ -87,49 +93,49 @@ public final class DbException extends RuntimeException {
 
   /// Code 65535 around a fault that nobody foresaw; keeps the cause for the log.
   public static DbException unexpected(String message, Throwable cause) {
-    return new DbException(ErrorCode.UNEXPECTED, message, Blame.SYSTEM, false, cause);
+    return new DbException(ErrorCode.UNEXPECTED, message, ErrorType.SYSTEM, false, cause);
   }
 
   /// The same error with `context: ` in front.
   public DbException inContext(String context) {
-    return new DbException(code, context + ": " + getMessage(), blame, retriable, this);
+    return new DbException(code, context + ": " + getMessage(), type, retriable, this);
   }
 
   /// The same error with another cause attached.
   public DbException causedBy(Throwable cause) {
-    return new DbException(code, String.valueOf(getMessage()), blame, retriable, cause);
+    return new DbException(code, String.valueOf(getMessage()), type, retriable, cause);
   }
 
   /// The same error, worth trying again whatever its code says.
   public DbException asRetriable() {
-    return new DbException(code, String.valueOf(getMessage()), blame, true, getCause());
+    return new DbException(code, String.valueOf(getMessage()), type, true, getCause());
   }
 
   /// The same error, which will most likely come again whatever its code says.
-  public DbException asFinal() {
-    return new DbException(code, String.valueOf(getMessage()), blame, false, getCause());
+  public DbException asNonRetriable() {
+    return new DbException(code, String.valueOf(getMessage()), type, false, getCause());
   }
 
   /// The same error marked as the caller's mistake (and so never retriable).
   public DbException asInput() {
-    return new DbException(code, String.valueOf(getMessage()), Blame.INPUT, false, getCause());
+    return new DbException(code, String.valueOf(getMessage()), ErrorType.INPUT, false, getCause());
   }
 
   public ErrorCode code() {
     return code;
   }
 
-  public Blame blame() {
-    return blame;
+  public ErrorType type() {
+    return type;
   }
 
   /// Whether nobody foresaw it. Errors of the contract that share the code 65535 are none.
   public boolean isBug() {
-    return code == ErrorCode.UNEXPECTED && blame != Blame.INPUT && getCause() != null;
+    return code == ErrorCode.UNEXPECTED && type != ErrorType.INPUT && getCause() != null;
   }
 
   /// False for the caller's mistakes whatever the code says (errors.md, section 1).
   public boolean isRetriable() {
-    return retriable && blame != Blame.INPUT;
+    return retriable && type != ErrorType.INPUT;
   }
 }

@@ -8,14 +8,14 @@ public final class FormatErrors {
 
   /// A newer version wrote `object` (a file, a key): nothing is wrong with it, and trying again
   /// does not help. OPERATION_UNSUPPORTED, in one line with both versions and the remedy.
-  public static DbException newer(String object, long found, long known) {
+  public static DbException versionTooNew(String object, long found, long supported) {
     return DbException.described(
         ErrorCode.OPERATION_UNSUPPORTED,
         object
             + " has format version "
             + found
             + ", this version reads up to "
-            + known
+            + supported
             + "; start it with the newer version that wrote it");
   }
 }

@@ -8,10 +8,10 @@ import com.google.errorprone.annotations.FormatMethod;
 public final class Invariant {
   private Invariant() {}
 
-  /// Throws [InvariantViolation] with the formatted message when `holds` is false.
+  /// Throws [InvariantViolation] with the formatted message when `condition` is false.
   @FormatMethod
-  public static void check(boolean holds, String format, Object... args) {
-    if (!holds) {
+  public static void check(boolean condition, String format, Object... args) {
+    if (!condition) {
       throw new InvariantViolation(String.format(java.util.Locale.ROOT, format, args));
     }
   }

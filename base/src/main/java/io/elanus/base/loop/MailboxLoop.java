@@ -16,15 +16,15 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe: the queue is concurrent, `pending` hands the loop from thread to thread.
 final class MailboxLoop implements Loop {
   /// Tasks run before the carrier is offered to other loops.
-  private static final int TURN = 256;
+  private static final int MAX_TASKS_PER_TURN = 256;
 
   /// A turn also ends after this long, so that a loop with slow tasks does not starve the others.
-  private static final long TURN_NANOS = 2_000_000;
+  private static final long MAX_TURN_NANOS = 2_000_000;
 
   private static final long CLOSE_WAIT_S = 4;
 
   private final String name;
-  private final int bound;
+  private final int capacity;
   private final Executor carrier;
   private final FaultHandler faults;
   private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
@@ -32,9 +32,9 @@ final class MailboxLoop implements Loop {
   private volatile boolean closed;
   private volatile @Nullable Thread owner;
 
-  MailboxLoop(String name, int bound, Executor carrier, FaultHandler faults) {
+  MailboxLoop(String name, int capacity, Executor carrier, FaultHandler faults) {
     this.name = name;
-    this.bound = bound;
+    this.capacity = capacity;
     this.carrier = carrier;
     this.faults = faults;
   }
@@ -63,8 +63,8 @@ final class MailboxLoop implements Loop {
     if (closed) {
       throw new RejectedExecutionException(name + " is closed");
     }
-    if (pending.get() >= bound) {
-      throw new RejectedExecutionException(name + ": mailbox of " + bound + " is full");
+    if (pending.get() >= capacity) {
+      throw new RejectedExecutionException(name + ": mailbox of " + capacity + " is full");
     }
     enqueue(task);
   }
@@ -82,7 +82,8 @@ final class MailboxLoop implements Loop {
     owner = Thread.currentThread();
     try {
       while (done == 0
-          || (done < TURN && SystemClock.INSTANCE.nanoTime() - startNanos < TURN_NANOS)) {
+          || (done < MAX_TASKS_PER_TURN
+              && SystemClock.INSTANCE.nanoTime() - startNanos < MAX_TURN_NANOS)) {
         Runnable task = mailbox.poll();
         if (task == null) {
           break;
@@ -112,12 +113,12 @@ final class MailboxLoop implements Loop {
     if (isCurrent()) {
       return; // The rest of the mailbox runs after this task; nobody can add to it any more.
     }
-    CountDownLatch last = new CountDownLatch(1);
+    CountDownLatch drained = new CountDownLatch(1);
     try {
-      enqueue(last::countDown);
-      last.await(CLOSE_WAIT_S, TimeUnit.SECONDS);
+      enqueue(drained::countDown);
+      drained.await(CLOSE_WAIT_S, TimeUnit.SECONDS);
     } catch (RejectedExecutionException e) {
-      last.countDown(); // The carrier is gone: nothing can run any more.
+      drained.countDown(); // The carrier is gone: nothing can run any more.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

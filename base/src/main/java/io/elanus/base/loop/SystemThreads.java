@@ -49,17 +49,17 @@ public final class SystemThreads implements Threads {
             30,
             TimeUnit.SECONDS,
             new LinkedBlockingQueue<>(),
-            named(node + "/loop"));
+            threadFactory(node + "/loop"));
     this.carriers.allowCoreThreadTimeOut(true);
     this.virtual =
         Executors.newThreadPerTaskExecutor(
             Thread.ofVirtual().name(node + "/blocking/", 0).factory());
-    this.timer = new ScheduledThreadPoolExecutor(1, named(node + "/timer"));
+    this.timer = new ScheduledThreadPoolExecutor(1, threadFactory(node + "/timer"));
     this.timer.setRemoveOnCancelPolicy(true);
     this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  private static ThreadFactory named(String prefix) {
+  private static ThreadFactory threadFactory(String prefix) {
     AtomicInteger next = new AtomicInteger();
     return task -> {
       Thread thread = new Thread(task, prefix + "-" + next.getAndIncrement());
@@ -81,7 +81,7 @@ public final class SystemThreads implements Threads {
   @Override
   public synchronized WorkPool pool(String name, int threads, int queueBound) {
     SystemWorkPool pool =
-        new SystemWorkPool(name, threads, queueBound, named(node + "/" + name), faults);
+        new SystemWorkPool(name, threads, queueBound, threadFactory(node + "/" + name), faults);
     pools.add(pool);
     return pool;
   }
@@ -101,7 +101,8 @@ public final class SystemThreads implements Threads {
       ScheduledFuture<?> future;
       try {
         future =
-            timer.schedule(() -> handOver(executor, task), nanosOf(delay), TimeUnit.NANOSECONDS);
+            timer.schedule(
+                () -> dispatch(executor, task), saturatedNanos(delay), TimeUnit.NANOSECONDS);
       } catch (RejectedExecutionException e) {
         return () -> {}; // The node is closing: nothing scheduled from now on will run.
       }
@@ -109,7 +110,7 @@ public final class SystemThreads implements Threads {
     };
   }
 
-  private static long nanosOf(Duration delay) {
+  private static long saturatedNanos(Duration delay) {
     try {
       return delay.toNanos();
     } catch (ArithmeticException e) {
@@ -117,7 +118,7 @@ public final class SystemThreads implements Threads {
     }
   }
 
-  private void handOver(Executor executor, Runnable task) {
+  private void dispatch(Executor executor, Runnable task) {
     try {
       executor.execute(task);
     } catch (RejectedExecutionException e) {

@@ -86,7 +86,8 @@ public final class Reservation implements AutoCloseable {
         return CompletableFuture.failedFuture(rejection(bytes));
       }
     }
-    Cancellation.Registration registration = cancellation.onCancel(why -> abandon(waiter, why));
+    Cancellation.Registration registration =
+        cancellation.onCancel(reason -> abandon(waiter, reason));
     waiter.granted().whenComplete((_, _) -> registration.close());
     region.serveWaiters();
     return waiter.granted();

@@ -86,23 +86,23 @@ public record CollectionSchema(
   }
 
   /// Whether a field or a struct has this name.
-  public boolean isTaken(String name) {
+  public boolean hasFieldOrStruct(String name) {
     return field(name) != null || struct(name) != null;
   }
 
   public List<FieldSchema> membersOf(StructSchema struct) {
-    return fields.stream().filter(struct::has).toList();
+    return fields.stream().filter(struct::hasMember).toList();
   }
 
   /// Whether a row may have no array for `struct`: then all of its members are null.
   public boolean isNullable(StructSchema struct) {
-    return fields.stream().anyMatch(field -> struct.has(field) && field.isNullable());
+    return fields.stream().anyMatch(field -> struct.hasMember(field) && field.isNullable());
   }
 
   /// The struct that a field is a member of; null for other fields.
   public @Nullable StructSchema structOf(FieldSchema field) {
     for (StructSchema struct : structs()) {
-      if (struct.has(field)) {
+      if (struct.hasMember(field)) {
         return struct;
       }
     }
@@ -170,7 +170,7 @@ public record CollectionSchema(
   }
 
   /// The next version, with these in place of what it has.
-  public CollectionSchema altered(
+  public CollectionSchema nextVersion(
       List<FieldSchema> newFields,
       List<StructSchema> newStructs,
       List<FunctionSchema> newFunctions) {

@@ -19,7 +19,7 @@ public record FieldSchema(
     Flags flags,
     Map<String, String> typeParams,
     @Nullable DefaultValue defaultValue) {
-  private static final String FILE = "file_resource/";
+  private static final String FILE_RESOURCE_PREFIX = "file_resource/";
 
   /// What a field is in its collection.
   public record Flags(
@@ -33,9 +33,9 @@ public record FieldSchema(
     public static final Flags NONE = new Flags(false, false, false, false, false, false, false);
 
     /// The same of a field that a function computes, or that none does.
-    public Flags computed(boolean byFunction) {
+    public Flags withFunctionOutput(boolean isOutput) {
       return new Flags(
-          primaryKey, autoId, partitionKey, clusteringKey, dynamic, nullable, byFunction);
+          primaryKey, autoId, partitionKey, clusteringKey, dynamic, nullable, isOutput);
     }
 
     /// The same of a field that may be null, or not.
@@ -49,7 +49,7 @@ public record FieldSchema(
   public sealed interface DefaultValue {
     record Bool(boolean value) implements DefaultValue {}
 
-    record Whole(long value) implements DefaultValue {}
+    record Integral(long value) implements DefaultValue {}
 
     record Real(double value) implements DefaultValue {}
 
@@ -116,8 +116,8 @@ public record FieldSchema(
   public Map<String, String> files() {
     Map<String, String> files = new TreeMap<>();
     typeParams.forEach((key, path) -> {
-      if (key.startsWith(FILE)) {
-        files.put(key.substring(FILE.length()), path);
+      if (key.startsWith(FILE_RESOURCE_PREFIX)) {
+        files.put(key.substring(FILE_RESOURCE_PREFIX.length()), path);
       }
     });
     return files;
@@ -126,14 +126,14 @@ public record FieldSchema(
   /// The field with these [#files] and no others.
   public FieldSchema withFiles(Map<String, String> files) {
     Map<String, String> params = clientParams();
-    files.forEach((name, path) -> params.put(FILE + name, path));
+    files.forEach((name, path) -> params.put(FILE_RESOURCE_PREFIX + name, path));
     return params.equals(typeParams) ? this : withTypeParams(params);
   }
 
   /// The parameters without the server's own.
   public Map<String, String> clientParams() {
     Map<String, String> params = new TreeMap<>(typeParams);
-    params.keySet().removeIf(key -> key.startsWith(FILE));
+    params.keySet().removeIf(key -> key.startsWith(FILE_RESOURCE_PREFIX));
     return params;
   }
 

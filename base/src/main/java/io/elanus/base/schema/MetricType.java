@@ -37,12 +37,12 @@ public enum MetricType {
   }
 
   /// Whether it compares lists of vectors.
-  public boolean isOfLists() {
-    return ofVectors() != this;
+  public boolean isMaxSim() {
+    return elementMetric() != this;
   }
 
   /// The metric by which a metric of lists compares their vectors; others are their own.
-  public MetricType ofVectors() {
+  public MetricType elementMetric() {
     return switch (this) {
       case MAX_SIM, MAX_SIM_COSINE -> COSINE;
       case MAX_SIM_IP -> IP;

@@ -16,17 +16,17 @@ public record StructSchema(
   }
 
   /// The name of a member's field.
-  public String fieldOf(String member) {
+  public String fieldName(String member) {
     return name + "[" + member + "]";
   }
 
   /// Whether a field is one of the members.
-  public boolean has(FieldSchema field) {
+  public boolean hasMember(FieldSchema field) {
     return field.name().startsWith(name + "[");
   }
 
   /// What a member's field is called within its struct.
-  public String memberOf(FieldSchema field) {
+  public String memberName(FieldSchema field) {
     return field.name().substring(name.length() + 1, field.name().length() - 1);
   }
 

@@ -28,7 +28,7 @@ public record Deadline(long atNanos) {
   }
 
   /// Time left, zero when passed; about 292 years when there is no deadline.
-  public Duration left(Clock clock) {
+  public Duration remaining(Clock clock) {
     return isNone()
         ? Duration.ofNanos(Long.MAX_VALUE)
         : Duration.ofNanos(Math.max(0, atNanos - clock.nanoTime()));

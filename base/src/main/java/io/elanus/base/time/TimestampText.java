@@ -18,14 +18,14 @@ import java.util.regex.Pattern;
 /// Thread-safe: stateless.
 public final class TimestampText {
   // Of bounded shape: it can't backtrack far.
-  private static final Pattern FORM =
+  private static final Pattern INPUT_PATTERN =
       Pattern.compile(
           "(\\d{4})-(\\d\\d)-(\\d\\d)[T ](\\d\\d):(\\d\\d):(\\d\\d)(?:[.,](\\d{1,9})\\d*)?"
               + "(Z|[+-]\\d\\d(?::\\d\\d)?)?");
   private static final int MAX_OFFSET_SECONDS = 14 * 3600;
   private static final int MIN_OFFSET_SECONDS = -12 * 3600;
   private static final long SECOND = 1_000_000;
-  private static final DateTimeFormatter SHOWN =
+  private static final DateTimeFormatter OUTPUT_FORMAT =
       new DateTimeFormatterBuilder()
           .appendPattern("uuuu-MM-dd'T'HH:mm:ss")
           .appendFraction(ChronoField.MICRO_OF_SECOND, 0, 6, true)
@@ -36,28 +36,33 @@ public final class TimestampText {
 
   /// Microseconds of an ISO 8601 text; one without an offset is local time of `zone`. Digits below
   /// microseconds are cut. Throws [DateTimeException] with the contract's words.
-  public static long micros(String text, ZoneId zone) {
-    Matcher m = FORM.matcher(text);
-    if (!m.matches()) {
-      throw unknownForm(text);
+  public static long parseMicros(String text, ZoneId zone) {
+    Matcher matcher = INPUT_PATTERN.matcher(text);
+    if (!matcher.matches()) {
+      throw unknownFormat(text);
     }
     LocalDateTime time;
     try {
       time =
           LocalDateTime.of(
-              number(m, 1), number(m, 2), number(m, 3), number(m, 4), number(m, 5), number(m, 6));
+              number(matcher, 1),
+              number(matcher, 2),
+              number(matcher, 3),
+              number(matcher, 4),
+              number(matcher, 5),
+              number(matcher, 6));
     } catch (DateTimeException e) {
-      throw unknownForm(text);
+      throw unknownFormat(text);
     }
-    String fraction = m.group(7) == null ? "" : m.group(7);
+    String fraction = matcher.group(7) == null ? "" : matcher.group(7);
     long micros = Long.parseLong((fraction + "000000").substring(0, 6));
-    String offset = m.group(8);
-    ZoneId at = offset == null ? zone : offset(text, offset);
-    return time.atZone(at).toEpochSecond() * SECOND + micros;
+    String offset = matcher.group(8);
+    ZoneId effectiveZone = offset == null ? zone : offset(text, offset);
+    return time.atZone(effectiveZone).toEpochSecond() * SECOND + micros;
   }
 
-  private static int number(Matcher m, int group) {
-    return Integer.parseInt(m.group(group));
+  private static int number(Matcher matcher, int group) {
+    return Integer.parseInt(matcher.group(group));
   }
 
   private static ZoneOffset offset(String text, String offset) {
@@ -68,7 +73,7 @@ public final class TimestampText {
     int minutes = offset.length() == 6 ? Integer.parseInt(offset.substring(4)) : 0;
     int sign = offset.charAt(0) == '-' ? -1 : 1;
     if (minutes > 59) {
-      throw unknownForm(text);
+      throw unknownFormat(text);
     }
     int seconds = sign * (hours * 3600 + minutes * 60);
     if (seconds > MAX_OFFSET_SECONDS || seconds < MIN_OFFSET_SECONDS) {
@@ -78,18 +83,18 @@ public final class TimestampText {
     return ZoneOffset.ofTotalSeconds(seconds);
   }
 
-  private static DateTimeException unknownForm(String text) {
+  private static DateTimeException unknownFormat(String text) {
     return new DateTimeException(
         "invalid timestamp string: '" + text + "'. Does not match any known format");
   }
 
   /// The text of a stored timestamp in `zone`: up to six fraction digits, without trailing zeros.
-  public static String of(long micros, ZoneId zone) {
-    return SHOWN.format(in(micros, zone));
+  public static String format(long micros, ZoneId zone) {
+    return OUTPUT_FORMAT.format(toDateTime(micros, zone));
   }
 
   /// A stored timestamp with the date and time of `zone`.
-  public static OffsetDateTime in(long micros, ZoneId zone) {
+  public static OffsetDateTime toDateTime(long micros, ZoneId zone) {
     long seconds = Math.floorDiv(micros, SECOND);
     return Instant.ofEpochSecond(seconds, Math.floorMod(micros, SECOND) * 1000)
         .atZone(zone)

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public final class RecordedSpan implements Span {
   private final String name;
   private final Clock clock;
-  private final Span traced;
+  private final Span delegate;
   private final long startNanos;
   private final Map<String, Object> facts = new TreeMap<>();
   private final List<RecordedSpan> steps = new ArrayList<>();
@@ -23,16 +23,16 @@ public final class RecordedSpan implements Span {
   private long endNanos;
   private boolean ended;
 
-  private RecordedSpan(String name, Clock clock, Span traced) {
+  private RecordedSpan(String name, Clock clock, Span delegate) {
     this.name = name;
     this.clock = clock;
-    this.traced = traced;
+    this.delegate = delegate;
     this.startNanos = clock.nanoTime();
   }
 
-  /// Begins a step within `outer`.
-  public static RecordedSpan begin(String name, Clock clock, Span outer) {
-    return new RecordedSpan(name, clock, outer.child(name));
+  /// Begins a step within `parent`.
+  public static RecordedSpan begin(String name, Clock clock, Span parent) {
+    return new RecordedSpan(name, clock, parent.child(name));
   }
 
   /// What a step was: microseconds since the first step began, and from its own begin to its end;
@@ -46,11 +46,11 @@ public final class RecordedSpan implements Span {
       List<Step> steps) {}
 
   /// This step as it is now; one that has not ended ends now for this purpose.
-  public Step step() {
-    return step(startNanos);
+  public Step snapshot() {
+    return snapshot(startNanos);
   }
 
-  private synchronized Step step(long originNanos) {
+  private synchronized Step snapshot(long originNanos) {
     long end = ended ? endNanos : clock.nanoTime();
     return new Step(
         name,
@@ -58,12 +58,12 @@ public final class RecordedSpan implements Span {
         (end - startNanos) / 1000,
         Map.copyOf(facts),
         failure,
-        steps.stream().map(step -> step.step(originNanos)).toList());
+        steps.stream().map(step -> step.snapshot(originNanos)).toList());
   }
 
   @Override
   public synchronized Span child(String child) {
-    RecordedSpan step = new RecordedSpan(child, clock, traced.child(child));
+    RecordedSpan step = new RecordedSpan(child, clock, delegate.child(child));
     steps.add(step);
     return step;
   }
@@ -71,27 +71,27 @@ public final class RecordedSpan implements Span {
   @Override
   public synchronized Span with(String key, String value) {
     facts.put(key, value);
-    traced.with(key, value);
+    delegate.with(key, value);
     return this;
   }
 
   @Override
   public synchronized Span with(String key, long value) {
     facts.put(key, value);
-    traced.with(key, value);
+    delegate.with(key, value);
     return this;
   }
 
   @Override
   public synchronized Span failed(Throwable cause) {
     failure = String.valueOf(cause.getMessage());
-    traced.failed(cause);
+    delegate.failed(cause);
     return this;
   }
 
   @Override
   public String traceparent() {
-    return traced.traceparent();
+    return delegate.traceparent();
   }
 
   @Override
@@ -99,7 +99,7 @@ public final class RecordedSpan implements Span {
     if (!ended) {
       ended = true;
       endNanos = clock.nanoTime();
-      traced.end();
+      delegate.end();
     }
   }
 }

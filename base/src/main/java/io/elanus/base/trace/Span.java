@@ -39,7 +39,7 @@ public interface Span {
         public void end() {}
 
         @Override
-        public <T> CompletableFuture<T> until(CompletableFuture<T> future) {
+        public <T> CompletableFuture<T> endAfter(CompletableFuture<T> future) {
           return future;
         }
       };
@@ -62,7 +62,7 @@ public interface Span {
   void end();
 
   /// Ends the step with `future`, failed if that fails; answers what completes after that.
-  default <T> CompletableFuture<T> until(CompletableFuture<T> future) {
+  default <T> CompletableFuture<T> endAfter(CompletableFuture<T> future) {
     return future.whenComplete((_, failure) -> {
       if (failure != null) {
         failed(Futures.unwrap(failure));

@@ -169,7 +169,7 @@ public final class FairPool implements AutoCloseable {
   private synchronized @Nullable Task next(Workers workers, Lane finished) {
     finished.running--;
     removeIfUnused(finished);
-    Lane lane = starved();
+    Lane lane = findStarvedLane();
     if (lane == null && workers == regular && !waiting.isEmpty()) {
       lane = waiting.getFirst();
     }
@@ -184,7 +184,7 @@ public final class FairPool implements AutoCloseable {
     return task;
   }
 
-  private @Nullable Lane starved() {
+  private @Nullable Lane findStarvedLane() {
     for (Lane lane : waiting) {
       if (lane.running == 0) {
         return lane;
@@ -222,7 +222,7 @@ public final class FairPool implements AutoCloseable {
   }
 
   /// Returns the number of tasks that run or wait.
-  public synchronized int taken() {
+  public synchronized int pendingTasks() {
     return regular.busy + spare.busy + queued();
   }
 

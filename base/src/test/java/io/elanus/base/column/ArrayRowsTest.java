@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 final class ArrayRowsTest {
   @Test
-  void integersOfEveryWidthReadBack() {
+  void roundTripsIntegersOfEveryWidth() {
     for (DataType type :
         new DataType[] {DataType.INT8, DataType.INT16, DataType.INT32, DataType.INT64}) {
       ArrayRows.Writer writer = new ArrayRows.Writer(type);
@@ -23,7 +23,7 @@ final class ArrayRowsTest {
   }
 
   @Test
-  void realsAndBoolsReadBack() {
+  void roundTripsFloatsAndBooleans() {
     ArrayRows.Writer floats = new ArrayRows.Writer(DataType.FLOAT);
     floats.addReal(0.1);
     ArrayRows.Writer doubles = new ArrayRows.Writer(DataType.DOUBLE);
@@ -38,19 +38,19 @@ final class ArrayRowsTest {
   }
 
   @Test
-  void textsReadBackAndTheWriterStartsAnew() {
+  void roundTripsStringsWithReusedWriter() {
     ArrayRows.Writer writer = new ArrayRows.Writer(DataType.VARCHAR);
-    writer.addText("gone");
+    writer.addString("gone");
     writer.finish();
     for (String text : new String[] {"", "é", "", "z".repeat(200)}) {
-      writer.addText(text);
+      writer.addString(text);
     }
     byte[] bytes = shifted(writer.finish());
 
     assertThat(ArrayRows.length(DataType.VARCHAR, bytes, 3, bytes.length)).isEqualTo(4);
-    assertThat(ArrayRows.textAt(bytes, 3, 0)).isEmpty();
-    assertThat(ArrayRows.textAt(bytes, 3, 1)).isEqualTo("é");
-    assertThat(ArrayRows.textAt(bytes, 3, 3)).hasSize(200);
+    assertThat(ArrayRows.stringAt(bytes, 3, 0)).isEmpty();
+    assertThat(ArrayRows.stringAt(bytes, 3, 1)).isEqualTo("é");
+    assertThat(ArrayRows.stringAt(bytes, 3, 3)).hasSize(200);
     assertThat(ArrayRows.length(DataType.VARCHAR, writer.finish(), 0, 4)).isZero();
   }
 

@@ -38,7 +38,7 @@ class ColumnsTest {
   }
 
   @Test
-  void aBuilderDoesNotAllocateVectorsThatNeverArrive() {
+  void builderAllocatesVectorsLazily() {
     ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT_VECTOR, 32_768, 1_000_000);
     for (int row = 0; row < 20; row++) {
       builder.addFloatVector(new float[32_768], 0);

@@ -14,10 +14,10 @@ import org.junit.jupiter.api.Test;
 final class VectorOrdinalsTest {
   /// A column whose row `i` holds the vector `(i, -i)`, or none.
   private static Column column(
-      SplittableRandom random, int rows, int share, List<Integer> present) {
+      SplittableRandom random, int rows, int presentTenths, List<Integer> present) {
     ColumnBuilder out = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 0);
     for (int row = 0; row < rows; row++) {
-      if (random.nextInt(10) < share) {
+      if (random.nextInt(10) < presentTenths) {
         out.addFloatVector(new float[] {row, -row}, 0);
         present.add(row);
       } else {
@@ -28,24 +28,24 @@ final class VectorOrdinalsTest {
   }
 
   @Test
-  void vectorsLieWithoutGapsAndAreFoundByRowAndByPlace() {
+  void mapsBetweenRowsAndOrdinals() {
     SplittableRandom random = new SplittableRandom(3);
     for (int rows : new int[] {1, 7, 63, 64, 65, 128, 1000}) {
-      for (int share : new int[] {0, 1, 5, 9}) {
+      for (int presentTenths : new int[] {0, 1, 5, 9}) {
         List<Integer> present = new ArrayList<>();
-        Column built = column(random, rows, share, present);
+        Column built = column(random, rows, presentTenths, present);
         ByteWriter bytes = new ByteWriter(64);
         ColumnCodec.write(built, bytes);
         Column column = ColumnCodec.readColumn(new ByteReader(bytes.toArray()));
 
         assertThat(column.data().byteSize()).isEqualTo(8L * present.size());
-        assertThat(column.placeAt(rows)).isEqualTo(present.size());
+        assertThat(column.ordinalAt(rows)).isEqualTo(present.size());
         assertThat(column.vectors().rows()).isEqualTo(present.size());
-        VectorOrdinals places = column.places(); // None when no row is null.
-        for (int place = 0; place < present.size(); place++) {
-          int row = present.get(place);
-          assertThat(places == null ? place : places.rowAt(place)).isEqualTo(row);
-          assertThat(column.placeAt(row)).isEqualTo(place);
+        VectorOrdinals ordinals = column.ordinals(); // None when no row is null.
+        for (int ordinal = 0; ordinal < present.size(); ordinal++) {
+          int row = present.get(ordinal);
+          assertThat(ordinals == null ? ordinal : ordinals.rowAt(ordinal)).isEqualTo(row);
+          assertThat(column.ordinalAt(row)).isEqualTo(ordinal);
           assertThat(column.floatVectorAt(row)).containsExactly(row, -row);
         }
       }
@@ -53,22 +53,22 @@ final class VectorOrdinalsTest {
   }
 
   @Test
-  void aSetOfRowsBecomesTheSetOfTheirPlaces() {
+  void convertsRowBitsToOrdinalBits() {
     SplittableRandom random = new SplittableRandom(4);
     List<Integer> present = new ArrayList<>();
     int rows = 777;
-    VectorOrdinals places = Objects.requireNonNull(column(random, rows, 6, present).places());
-    long[] chosen = new long[2 + (rows + 63) / 64];
+    VectorOrdinals ordinals = Objects.requireNonNull(column(random, rows, 6, present).ordinals());
+    long[] rowBits = new long[2 + (rows + 63) / 64];
     for (int row = 0; row < rows; row++) {
-      chosen[2 + (row >> 6)] |= (random.nextInt(3) == 0 ? 1L : 0) << row;
+      rowBits[2 + (row >> 6)] |= (random.nextInt(3) == 0 ? 1L : 0) << row;
     }
 
-    long[] found = places.placesOf(chosen, 2);
+    long[] ordinalBits = ordinals.toOrdinalBits(rowBits, 2);
 
-    for (int place = 0; place < present.size(); place++) {
-      int row = present.get(place);
-      boolean isChosen = (chosen[2 + (row >> 6)] >>> row & 1) != 0;
-      assertThat((found[place >> 6] >>> place & 1) != 0).isEqualTo(isChosen);
+    for (int ordinal = 0; ordinal < present.size(); ordinal++) {
+      int row = present.get(ordinal);
+      boolean isSet = (rowBits[2 + (row >> 6)] >>> row & 1) != 0;
+      assertThat((ordinalBits[ordinal >> 6] >>> ordinal & 1) != 0).isEqualTo(isSet);
     }
   }
 }

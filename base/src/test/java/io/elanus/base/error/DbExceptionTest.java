@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class DbExceptionTest {
   @Test
-  void longMessagesKeepTheirEnds() {
+  void abbreviatesMiddleOfLongMessage() {
     DbException rejected = DbException.invalid("filter " + "(".repeat(5_000_000));
 
     assertThat(rejected.inContext("query"))

@@ -29,25 +29,25 @@ class SystemThreadsTest {
   void loopRunsTasksOneAtATimeInOrder() throws Exception {
     Loop loop = threads.loop("a", 100_000);
     List<Integer> seen = new ArrayList<>();
-    AtomicInteger inside = new AtomicInteger();
-    CompletableFuture<Integer> worst = new CompletableFuture<>();
+    AtomicInteger running = new AtomicInteger();
+    CompletableFuture<Integer> maxConcurrency = new CompletableFuture<>();
     AtomicInteger max = new AtomicInteger();
     for (int i = 0; i < 5_000; i++) {
       int number = i;
       loop.execute(() -> {
-        max.accumulateAndGet(inside.incrementAndGet(), Math::max);
+        max.accumulateAndGet(running.incrementAndGet(), Math::max);
         seen.add(number);
-        inside.decrementAndGet();
+        running.decrementAndGet();
       });
     }
-    loop.execute(() -> worst.complete(max.get()));
+    loop.execute(() -> maxConcurrency.complete(max.get()));
 
-    assertThat(worst.get(10, TimeUnit.SECONDS)).isEqualTo(1);
+    assertThat(maxConcurrency.get(10, TimeUnit.SECONDS)).isEqualTo(1);
     assertThat(seen).isSorted().hasSize(5_000);
   }
 
   @Test
-  void fullMailboxRefuses() {
+  void rejectsTaskWhenMailboxIsFull() {
     Loop loop = threads.loop("b", 2);
     CountDownLatch hold = new CountDownLatch(1);
     Runnable waiting =
@@ -66,7 +66,7 @@ class SystemThreadsTest {
   }
 
   @Test
-  void closedLoopEndsItsMailboxFirst() {
+  void closeDrainsMailbox() {
     Loop loop = threads.loop("c", 100);
     AtomicInteger ran = new AtomicInteger();
     for (int i = 0; i < 50; i++) {
@@ -80,7 +80,7 @@ class SystemThreadsTest {
   }
 
   @Test
-  void faultOfATaskIsReportedAndTheLoopGoesOn() throws Exception {
+  void reportsTaskFailureAndContinues() throws Exception {
     Loop loop = threads.loop("d", 100);
     CompletableFuture<Boolean> after = new CompletableFuture<>();
     loop.execute(() -> {
@@ -105,12 +105,12 @@ class SystemThreadsTest {
   }
 
   @Test
-  void timerOfALoopThatIsClosedIsNoFault() throws Exception {
-    Loop ended = threads.loop("f", 100);
+  void ignoresTimerOfClosedLoop() throws Exception {
+    Loop closedLoop = threads.loop("f", 100);
     Loop loop = threads.loop("g", 100);
     CompletableFuture<Boolean> later = new CompletableFuture<>();
-    threads.timers().after(Duration.ofMillis(1), ended, () -> {});
-    ended.close();
+    threads.timers().after(Duration.ofMillis(1), closedLoop, () -> {});
+    closedLoop.close();
     threads.timers().after(Duration.ofMillis(50), loop, () -> later.complete(true));
 
     assertThat(later.get(10, TimeUnit.SECONDS)).isTrue();

@@ -32,7 +32,7 @@ class MemoryPoolTest {
   }
 
   @Test
-  void rejectsWhatCanNeverFitAndNamesTheSetting() {
+  void rejectsReservationAboveLimit() {
     DbException error = errorOf(await(holding(1), 70));
 
     assertThat(error.isRetriable()).isFalse();
@@ -57,7 +57,7 @@ class MemoryPoolTest {
   }
 
   @Test
-  void anExhaustedPoolLeavesHeadroomAndTheOtherGuarantees() {
+  void exhaustedPoolKeepsHeadroomAndOtherGuarantees() {
     holding(70);
 
     assertThat(holding(0).tryGrow(MB)).isFalse();
@@ -102,7 +102,7 @@ class MemoryPoolTest {
   }
 
   @Test
-  void endedWaitsAndClosedReservationsHoldNothing() {
+  void abortedWaitsAndClosedReservationsLeakNoMemory() {
     Reservation running = holding(70);
     Cancellation cancellation = new Cancellation();
     CompletableFuture<Void> cancelled = holding(0).growWhenFree(MB, cancellation);

@@ -15,7 +15,7 @@ class SpillArenaTest {
   private final MemoryBudget budget = new MemoryBudget(1 << 20, 1 << 20);
 
   @Test
-  void spillsWhatExceedsThePoolAndFreesEverythingOnClose(@TempDir Path directory) {
+  void spillsAbovePoolLimitAndFreesOnClose(@TempDir Path directory) {
     budget.spillTo(directory);
     List<MemorySegment> segments = new ArrayList<>();
     try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
@@ -36,7 +36,7 @@ class SpillArenaTest {
   }
 
   @Test
-  void rejectsWhatExceedsTheDisk(@TempDir Path directory) {
+  void rejectsAllocationLargerThanDisk(@TempDir Path directory) {
     budget.spillTo(directory);
     try (SpillArena arena = budget.arena(MemoryUse.SEGMENTS, "the test")) {
       assertThatThrownBy(() -> arena.allocate(1L << 60))
@@ -47,14 +47,14 @@ class SpillArenaTest {
   @Test
   void phasesCountAgainstTheirTask() {
     try (Workspace task = Workspace.open(budget, "the test", Cancellation.NONE)) {
-      long most = budget.pool(MemoryUse.TASKS).limitBytes() - 10;
-      task.reserveHeap(most);
+      long nearLimit = budget.pool(MemoryUse.TASKS).limitBytes() - 10;
+      task.reserveHeap(nearLimit);
       try (Workspace phase = task.phase()) {
         phase.reserveHeap(10);
         assertThatThrownBy(() -> phase.reserveHeap(1))
             .hasMessageContaining("memory limit exceeded");
       }
-      assertThat(budget.reservedBytes()).isEqualTo(most);
+      assertThat(budget.reservedBytes()).isEqualTo(nearLimit);
     }
     assertThat(budget.reservedBytes()).isZero();
   }

@@ -18,15 +18,15 @@ class BcryptTest {
     "pässwörd, $2y$04, yx2n0Zzopyr9QuYTMCfOJJOj526QVoC",
     "abc, $2a$10, IKf86pdcwpO2sVQ5UzC4OF.Xfw8WGTS"
   })
-  void agreesWithOtherImplementations(String password, String form, String hash) {
-    String stored = form + "$" + SALT + hash;
+  void agreesWithOtherImplementations(String password, String prefix, String hash) {
+    String stored = prefix + "$" + SALT + hash;
 
     assertThat(Bcrypt.matches(password, stored)).isTrue();
     assertThat(Bcrypt.matches(password + "x", stored)).isFalse();
   }
 
   @Test
-  void countsAllBytesThatAPasswordMayHave() {
+  void usesExactlyFirst72Bytes() {
     String longest = "x".repeat(Bcrypt.MAX_BYTES);
     String stored = "$2b$04$" + SALT + "bzadhGtS2zEF.gu0yd0opP6cVzb.e0i";
 
@@ -47,7 +47,7 @@ class BcryptTest {
   }
 
   @Test
-  void nothingMatchesWhatIsNoHash() {
+  void rejectsMalformedHashes() {
     assertThat(Bcrypt.matches("", "")).isFalse();
     assertThat(Bcrypt.isHash("$2a$31$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9JC")).isFalse();
     assertThat(Bcrypt.isHash("$2a$03$" + SALT + "MFdJu9yVgmagVAIC24fOZkaFqd3s9JC")).isFalse();

@@ -22,30 +22,30 @@ final class TimestampTextTest {
     "1969-12-31T23:59:59.999999Z, 1969-12-31T23:59:59.999999Z",
     "0001-01-01T00:00:00Z, 0001-01-01T00:00:00Z",
   })
-  void textsAreReadInTheZoneAndShownInUtc(String given, String shown) {
-    assertThat(TimestampText.of(TimestampText.micros(given, SHANGHAI), ZoneOffset.UTC))
-        .isEqualTo(shown);
+  void parsesInZoneAndFormatsInUtc(String input, String expected) {
+    assertThat(TimestampText.format(TimestampText.parseMicros(input, SHANGHAI), ZoneOffset.UTC))
+        .isEqualTo(expected);
   }
 
   @Test
-  void whatIsShownInAZoneIsReadBack() {
+  void roundTripsAcrossZones() {
     long micros = 1_742_466_600_000_010L;
-    String text = TimestampText.of(micros, SHANGHAI);
+    String text = TimestampText.format(micros, SHANGHAI);
 
     assertThat(text).isEqualTo("2025-03-20T18:30:00.00001+08:00");
-    assertThat(TimestampText.micros(text, ZoneOffset.UTC)).isEqualTo(micros);
+    assertThat(TimestampText.parseMicros(text, ZoneOffset.UTC)).isEqualTo(micros);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "2025", "2025-02-30T00:00:00Z", "2025-01-01T00:00:00+08:99", "now"})
-  void otherTextsAreRefused(String text) {
-    assertThatThrownBy(() -> TimestampText.micros(text, ZoneOffset.UTC))
+  void rejectsMalformedTimestamps(String text) {
+    assertThatThrownBy(() -> TimestampText.parseMicros(text, ZoneOffset.UTC))
         .hasMessage("invalid timestamp string: '" + text + "'. Does not match any known format");
   }
 
   @Test
-  void offsetsThatNoPlaceHasAreRefused() {
-    assertThatThrownBy(() -> TimestampText.micros("2025-01-01T00:00:00+15:00", ZoneOffset.UTC))
+  void rejectsOutOfRangeOffset() {
+    assertThatThrownBy(() -> TimestampText.parseMicros("2025-01-01T00:00:00+15:00", ZoneOffset.UTC))
         .hasMessage("UTC offset hour 15 is out of the valid range [-12, 14]");
   }
 }

@@ -23,7 +23,7 @@ class RecordedSpanTest {
       };
 
   @Test
-  void keepsStepsWithinSteps() {
+  void recordsNestedSpans() {
     nanos = 5_000;
     RecordedSpan read = RecordedSpan.begin("read", clock, Span.NONE);
     nanos = 7_000;
@@ -35,7 +35,7 @@ class RecordedSpanTest {
     read.failed(new IllegalStateException("no")).end();
     nanos = 99_000;
 
-    assertThat(read.step())
+    assertThat(read.snapshot())
         .isEqualTo(
             new RecordedSpan.Step(
                 "read",

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class FairPoolTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final CompletableFuture<Throwable> fault = new CompletableFuture<>();
   private final SystemThreads threads = new SystemThreads("test", (_, e) -> fault.complete(e));
@@ -40,20 +40,20 @@ class FairPoolTest {
   }
 
   @Test
-  void keyThatHoldsAllThreadsAndFillsItsQueueDoesNotBlockAnother() {
+  void saturatedKeyDoesNotBlockOtherKeys() {
     for (int i = 0; i < 4; i++) {
       occupy("heavy");
     }
     assertThatThrownBy(() -> occupy("heavy")).isInstanceOf(RejectedExecutionException.class);
 
     for (int i = 0; i < 100; i++) {
-      assertThat(submit("light", Cancellation.NONE)).succeedsWithin(PATIENCE);
+      assertThat(submit("light", Cancellation.NONE)).succeedsWithin(TIMEOUT);
     }
     assertThat(pool.queued()).isEqualTo(3);
   }
 
   @Test
-  void keysTakeTurnsWhenSpareThreadsAreExhausted() {
+  void servesKeysRoundRobinWithoutSpareThreads() {
     CompletableFuture<Boolean> gate = new CompletableFuture<>();
     pool.execute("gate", Cancellation.NONE, gate::join);
     for (int key = 0; key < FairPool.SPARE_THREADS; key++) {
@@ -67,7 +67,7 @@ class FairPoolTest {
 
     gate.complete(true);
 
-    assertThat(last).succeedsWithin(PATIENCE);
+    assertThat(last).succeedsWithin(TIMEOUT);
     assertThat(order).containsExactly("a", "b", "a", "b", "a");
   }
 
@@ -85,7 +85,7 @@ class FairPoolTest {
   }
 
   @Test
-  void taskThatThrowsDoesNotLoseItsSuccessor() {
+  void runsNextTaskAfterFailure() {
     pool.execute(
         "a",
         Cancellation.NONE,
@@ -97,7 +97,7 @@ class FairPoolTest {
 
     end.complete(true);
 
-    assertThat(next).succeedsWithin(PATIENCE);
-    assertThat(fault).succeedsWithin(PATIENCE);
+    assertThat(next).succeedsWithin(TIMEOUT);
+    assertThat(fault).succeedsWithin(TIMEOUT);
   }
 }

@@ -5,6 +5,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.wire.proto.common.KeyValuePair;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.milvus.AddCollectionFieldRequest;
@@ -16,7 +17,6 @@ import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.newer.SearchRequestPart;
 import io.elanus.wire.proto.schema.CollectionSchema;
 import io.elanus.wire.proto.schema.FieldSchema;
-import io.elanus.wire.rows.JsonWeight;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
@@ -137,7 +137,9 @@ final class RequestHeapEstimator {
           // The content is copied once more, into a column or a query, or parsed as JSON.
           bytes +=
               JSON_STRINGS.contains(field)
-                  ? JsonWeight.of(request, in.getTotalBytesRead() - length, length) + length
+                  ? JsonHeapEstimator.estimateBytes(
+                          request, in.getTotalBytesRead() - length, length)
+                      + length
                   : length;
         } else {
           addMessage(in, length, embedded, depth);

@@ -1,6 +1,6 @@
 package io.elanus.frontend.rest;
 
-import io.elanus.base.error.Blame;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogEntry;
@@ -61,7 +61,7 @@ final class RestAccessLogEntry {
                     : reply.status() == 200 ? "Failed" : "HttpError" + reply.status(),
                 success ? 0 : body.get("code").intValue(),
                 RestCall.getString(body, "message", ""),
-                failure != null && WireStatus.classify(failure).blame() == Blame.INPUT,
+                failure != null && WireStatus.classify(failure).type() == ErrorType.INPUT,
                 reply.body().length),
             startedMs,
             clock.nanoTime() - startedNanos,

@@ -9,6 +9,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Clock;
 import io.elanus.base.trace.Span;
 import io.elanus.base.trace.Tracer;
+import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.rest.convert.JsonChunks;
 import io.elanus.frontend.rest.convert.RestCall;
@@ -33,7 +34,6 @@ import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.meta.DatabaseMeta;
-import io.elanus.wire.rows.JsonWeight;
 import io.elanus.wire.status.WireStatus;
 import java.util.Map;
 import java.util.Objects;
@@ -127,9 +127,9 @@ public final class RestHandler implements HttpHandler {
       return CompletableFuture.completedFuture(HttpReply.text(404, "404 page not found"));
     }
     Span span = tracer.begin(call.path(), call.header("traceparent"));
-    HttpCall traced = call.within(span);
+    HttpCall traced = call.withSpan(span);
     RestAccessLogEntry logEntry = new RestAccessLogEntry(accessLog, clock, traced);
-    return span.until(
+    return span.endAfter(
         authenticator
             .authenticate(traced)
             .thenCompose(user -> run(route, traced, user, logEntry))
@@ -178,7 +178,7 @@ public final class RestHandler implements HttpHandler {
   /// Estimates the heap taken by the tree of a body, the parser's buffers and the columns read from
   /// it.
   private static long parsedBytes(byte[] body) {
-    return JsonWeight.of(body, 0, body.length) + 2L * body.length;
+    return JsonHeapEstimator.estimateBytes(body, 0, body.length) + 2L * body.length;
   }
 
   /// Returns the response to a request that was not admitted.

@@ -4,7 +4,8 @@ import io.elanus.wire.access.Operation;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Maps each route to its [Operation], usually that of the equivalent gRPC method.
+/// Maps each route to its [io.elanus.wire.access.Operation], usually that of the equivalent gRPC
+/// method.
 ///
 /// Thread-safe: stateless.
 final class RouteOperations {
@@ -124,7 +125,8 @@ final class RouteOperations {
     return calls;
   }
 
-  /// Returns [Operation#UNKNOWN], which is for administrators only, if the route is not listed.
+  /// Returns [io.elanus.wire.access.Operation#UNKNOWN], which is for administrators only, if the
+  /// route is not listed.
   static Operation of(String route) {
     return Operation.of(CALLS.getOrDefault(route, ""));
   }

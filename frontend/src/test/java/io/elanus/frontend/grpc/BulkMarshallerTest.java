@@ -3,6 +3,7 @@ package io.elanus.frontend.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.random.Rng;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.frontend.grpc.convert.BulkMarshaller;
 import io.elanus.frontend.grpc.convert.BulkRequest;
 import io.elanus.frontend.grpc.convert.FieldDataReader;
@@ -14,7 +15,6 @@ import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
 import io.elanus.wire.proto.schema.VectorField;
-import io.elanus.wire.rows.NamedColumn;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

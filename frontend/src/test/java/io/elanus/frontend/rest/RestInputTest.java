@@ -9,12 +9,12 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.JsonRows;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.frontend.rest.convert.RestSearchParams;
 import io.elanus.frontend.rest.route.EntityRoutes;
 import io.elanus.role.proxy.api.SearchRequest;
-import io.elanus.wire.rows.RowReader;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -151,8 +151,8 @@ class RestInputTest {
     assertThat(read(schema, "{'id':1,'d':" + HUGE_INTEGER + ",'j':1}").rows()).isEqualTo(1);
   }
 
-  private static RowReader read(CollectionSchema schema, String row) {
-    return RowReader.read(schema, json(row), RowReader.Mode.INSERT);
+  private static JsonRows read(CollectionSchema schema, String row) {
+    return JsonRows.read(schema, json(row), JsonRows.Mode.INSERT);
   }
 
   @Test

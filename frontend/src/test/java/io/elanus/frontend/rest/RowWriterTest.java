@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.frontend.rest.convert.RestRowWriter;
-import io.elanus.wire.rows.NamedColumn;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +15,7 @@ final class RowWriterTest {
     ColumnBuilder year = new ColumnBuilder(DataType.INT64, 0, 1);
     year.addInteger(1999);
     ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, 1);
-    dynamic.addText("{\"year\":1998}");
+    dynamic.addString("{\"year\":1998}");
     List<NamedColumn> columns =
         List.of(
             new NamedColumn("year", false, year.build()),

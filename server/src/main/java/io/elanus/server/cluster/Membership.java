@@ -92,7 +92,7 @@ public final class Membership implements AutoCloseable {
     }
 
     @Override
-    public void dismiss(NodeId id) {
+    public void evict(NodeId id) {
       Session.requestEviction(meta, id);
     }
 

@@ -2,9 +2,9 @@ package io.elanus.server.rpc;
 
 import io.elanus.base.bytes.ByteReader;
 import io.elanus.base.bytes.ByteWriter;
-import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.trace.Span;
@@ -19,7 +19,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /// Encodes the requests and responses of internal RPC. Strings and blobs are length-prefixed, as
-/// written by [io.elanus.base.bytes.ByteWriter].
+/// written by [ByteWriter].
 ///
 /// ```text
 /// request: u8      version (4)
@@ -47,14 +47,15 @@ final class InternalFrames {
   record Request<Q>(CallContext context, Q body) {}
 
   static byte[] request(CallContext context, Object body, Class<?> type, Clock clock) {
-    long remaining = context.deadline().isNone() ? -1 : context.deadline().left(clock).toNanos();
+    long remaining =
+        context.deadline().isNone() ? -1 : context.deadline().remaining(clock).toNanos();
     byte[] json = InternalJson.write(body, type);
     ByteWriter out =
         new ByteWriter(json.length + 64)
             .u8(VERSION)
-            .text(context.requestId())
-            .text(context.idempotencyKey())
-            .text(context.span().traceparent())
+            .string(context.requestId())
+            .string(context.idempotencyKey())
+            .string(context.span().traceparent())
             .i64(remaining)
             .blob(json);
     if (body instanceof DdlRequest) {
@@ -65,21 +66,21 @@ final class InternalFrames {
 
   private static void writeCaller(ByteWriter out, Caller caller) {
     Map<Caller.Name, Long> bindings = new LinkedHashMap<>(caller.bindings());
-    out.text(caller.user()).varint(bindings.size());
+    out.string(caller.user()).varint(bindings.size());
     bindings.forEach((name, id) -> {
       String collection = name.collection();
-      out.text(name.database()).u8(collection == null ? 0 : 1);
+      out.string(name.database()).u8(collection == null ? 0 : 1);
       if (collection != null) {
-        out.text(collection);
+        out.string(collection);
       }
       out.i64(id);
     });
   }
 
   private static Caller readCaller(ByteReader in) {
-    Caller caller = new Caller(in.text(), Operation.UNKNOWN, "");
+    Caller caller = new Caller(in.string(), Operation.UNKNOWN, "");
     for (long remaining = in.varint(); remaining > 0; remaining--) {
-      caller.bind(new Caller.Name(in.text(), in.u8() == 0 ? null : in.text()), in.i64());
+      caller.bind(new Caller.Name(in.string(), in.u8() == 0 ? null : in.string()), in.i64());
     }
     return caller.user().isEmpty() ? Caller.NONE : caller;
   }
@@ -91,9 +92,9 @@ final class InternalFrames {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY, "internal call of version " + version + " is not supported");
     }
-    String requestId = in.text();
-    String idempotencyKey = in.text();
-    Span caller = tracer.resume(in.text());
+    String requestId = in.string();
+    String idempotencyKey = in.string();
+    Span caller = tracer.resume(in.string());
     long remaining = in.i64();
     Deadline deadline =
         remaining < 0 ? Deadline.NONE : Deadline.after(clock, Duration.ofNanos(remaining));
@@ -110,12 +111,13 @@ final class InternalFrames {
 
   static byte[] failure(Throwable fault) {
     DbException error = WireStatus.classify(fault);
-    int flags = (error.blame() == Blame.INPUT ? INPUT : 0) | (error.isRetriable() ? RETRIABLE : 0);
+    int flags =
+        (error.type() == ErrorType.INPUT ? INPUT : 0) | (error.isRetriable() ? RETRIABLE : 0);
     return new ByteWriter(128)
         .u8(1)
         .varint(error.code().number())
         .u8(flags)
-        .text(String.valueOf(error.getMessage()))
+        .string(String.valueOf(error.getMessage()))
         .toArray();
   }
 
@@ -126,11 +128,11 @@ final class InternalFrames {
     }
     ErrorCode code = ofNumber(Math.toIntExact(in.varint()));
     int flags = in.u8();
-    DbException failure = DbException.verbatim(code, in.text());
+    DbException failure = DbException.verbatim(code, in.string());
     if ((flags & INPUT) != 0) {
       throw failure.asInput();
     }
-    throw (flags & RETRIABLE) != 0 ? failure.asRetriable() : failure.asFinal();
+    throw (flags & RETRIABLE) != 0 ? failure.asRetriable() : failure.asNonRetriable();
   }
 
   private static ErrorCode ofNumber(int number) {

@@ -137,7 +137,7 @@ public final class InternalServer {
         }
         InternalFrames.Request<Q> request =
             InternalFrames.readRequest(received, endpoint.request(), clock, tracer);
-        CallContext context = request.context().cancelledBy(cancellation).reservingIn(memory);
+        CallContext context = request.context().withCancellation(cancellation).withMemory(memory);
         CompletableFuture<R> result = endpoint.call().invoke(service, context, request.body());
         if (!endpoint.isRead()) {
           return result;
@@ -159,7 +159,7 @@ public final class InternalServer {
     /// Ends waits for memory early enough for the retriable error to reach the client.
     private void stopWaitingBefore(Deadline deadline) {
       if (!deadline.isNone()) {
-        long remainingNanos = deadline.left(clock).toNanos();
+        long remainingNanos = deadline.remaining(clock).toNanos();
         var timer =
             loops
                 .group()

@@ -102,7 +102,8 @@ public final class RemoteLink implements AutoCloseable {
     CallOptions options = CallOptions.DEFAULT.withStreamTracerFactory(tracker);
     if (!context.deadline().isNone()) {
       options =
-          options.withDeadlineAfter(context.deadline().left(clock).toNanos(), TimeUnit.NANOSECONDS);
+          options.withDeadlineAfter(
+              context.deadline().remaining(clock).toNanos(), TimeUnit.NANOSECONDS);
     }
     CompletableFuture<R> reply = new CompletableFuture<>();
     CompletableFuture<byte[]> response = new CompletableFuture<>();

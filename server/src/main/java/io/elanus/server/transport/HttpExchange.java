@@ -210,7 +210,7 @@ final class HttpExchange {
         new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(reply.status()));
     response.headers().set(HttpHeaderNames.CONTENT_TYPE, reply.contentType());
     reply.headers().forEach(response.headers()::set);
-    if (!reply.more().hasNext()) {
+    if (!reply.remainingChunks().hasNext()) {
       HttpUtil.setContentLength(response, reply.body().length);
     } else if (!head.protocolVersion().equals(HttpVersion.HTTP_1_0)) {
       HttpUtil.setTransferEncodingChunked(response, true);
@@ -218,7 +218,7 @@ final class HttpExchange {
     scope.network().force(reply.body().length);
     scope.watch(() -> sentBytes);
     channel.write(response);
-    write(Unpooled.wrappedBuffer(reply.body()), reply.more());
+    write(Unpooled.wrappedBuffer(reply.body()), reply.remainingChunks());
   }
 
   private void write(ByteBuf remainder, Iterator<byte[]> more) {

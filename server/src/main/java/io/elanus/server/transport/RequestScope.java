@@ -56,7 +56,7 @@ final class RequestScope {
     this.deadline = Deadline.after(clock, timeout);
     this.heap = admission.budget().pool(MemoryUse.REQUESTS).open("the request");
     this.network = admission.budget().pool(MemoryUse.NETWORK).open("the transfer");
-    long leftNanos = deadline.left(clock).toNanos();
+    long leftNanos = deadline.remaining(clock).toNanos();
     this.marginNanos = Math.min(MAX_MARGIN_NANOS, leftNanos / 5);
     this.timer = schedule(leftNanos - marginNanos);
   }
@@ -119,7 +119,7 @@ final class RequestScope {
   }
 
   private void onTimer(boolean fullPeriod) {
-    long leftNanos = deadline.left(clock).toNanos();
+    long leftNanos = deadline.remaining(clock).toNanos();
     if (leftNanos > marginNanos) {
       timer = schedule(leftNanos - marginNanos);
     } else {

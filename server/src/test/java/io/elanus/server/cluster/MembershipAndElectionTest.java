@@ -163,7 +163,7 @@ final class MembershipAndElectionTest {
     threads.pump();
     NodeLinks<ProxyCacheService> proxies = observer.links(Role.PROXY, ProxyCacheService.class);
 
-    proxies.dismiss(new NodeId(7));
+    proxies.evict(new NodeId(7));
     threads.pump();
 
     assertThat(proxy.isAlive()).isFalse();

@@ -134,7 +134,10 @@ class EndpointsTest {
 
           assertThat(SERVICE.method).isEqualTo(name);
           assertThat(
-                  SERVICE.context.cancelledBy(Cancellation.NONE).reservingIn(Reservation.UNTRACKED))
+                  SERVICE
+                      .context
+                      .withCancellation(Cancellation.NONE)
+                      .withMemory(Reservation.UNTRACKED))
               .isEqualTo(context);
           assertThat(SERVICE.request)
               .as("seed %d", seed)

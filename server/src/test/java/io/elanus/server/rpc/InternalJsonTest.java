@@ -22,7 +22,9 @@ class InternalJsonTest {
             List.of(),
             -1);
     String json =
-        new String(InternalJson.write(query.within(5), ReadRequest.class), StandardCharsets.UTF_8);
+        new String(
+            InternalJson.write(query.withOutputLimit(5), ReadRequest.class),
+            StandardCharsets.UTF_8);
     String older = json.replace(",\"outputLimit\":{\"read\":\"query\",\"bytes\":5}", "");
 
     ReadRequest read = InternalJson.read(older.getBytes(StandardCharsets.UTF_8), ReadRequest.class);

@@ -7,7 +7,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WalMessage;
@@ -65,9 +65,9 @@ final class RandomRecords {
   Object fill(Type type) {
     if (type instanceof ParameterizedType generic) {
       Type[] arguments = generic.getActualTypeArguments();
-      if (generic.getRawType() == Change.class) {
+      if (generic.getRawType() == ChangeSet.class) {
         List<String> dropped = list(String.class).stream().map(String::valueOf).toList();
-        return new Change<>(list(arguments[0]), dropped);
+        return new ChangeSet<>(list(arguments[0]), dropped);
       }
       return generic.getRawType() == List.class ? list(arguments[0]) : map(arguments);
     }
@@ -192,7 +192,7 @@ final class RandomRecords {
       if (rng.nextInt(2) == 0) {
         strings.addNull();
       } else {
-        strings.addText(STRINGS.get(rng.nextInt(STRINGS.size())));
+        strings.addString(STRINGS.get(rng.nextInt(STRINGS.size())));
       }
       vectors.addFloatVector(new float[] {(float) simple(float.class), i}, 0);
     }
@@ -254,7 +254,7 @@ final class RandomRecords {
       if (column.isNull(row)) {
         out.append("null");
       } else if (column.type().isVariableWidth()) {
-        out.append(column.textAt(row));
+        out.append(column.stringAt(row));
       } else if (column.type().isVector()) {
         describe(column.floatVectorAt(row), out);
       } else {

@@ -3,9 +3,9 @@ package io.elanus.server.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.cancel.Cancellation;
-import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
@@ -94,14 +94,14 @@ class RemoteLinkTest {
     for (ErrorCode code : ErrorCode.values()) {
       DbException plain = DbException.verbatim(code, "collection \"ž\" is gone: " + code.text());
       for (DbException sent :
-          List.of(plain, plain.asInput(), plain.asRetriable(), plain.asFinal())) {
+          List.of(plain, plain.asInput(), plain.asRetriable(), plain.asNonRetriable())) {
         tso.ids = _ -> CompletableFuture.failedFuture(sent);
 
         DbException received = failure(allocIds(CONTEXT));
 
         assertThat(received.code()).isEqualTo(code);
         assertThat(received).hasMessage(sent.getMessage());
-        assertThat(received.blame()).as("blame of %s", code).isEqualTo(sent.blame());
+        assertThat(received.type()).as("blame of %s", code).isEqualTo(sent.type());
         assertThat(received.isRetriable()).as("retry of %s", code).isEqualTo(sent.isRetriable());
       }
     }
@@ -118,7 +118,7 @@ class RemoteLinkTest {
 
     assertThat(received.code()).isEqualTo(ErrorCode.PARAMETER_INVALID);
     assertThat(received).hasMessage("count: invalid parameter[expected=at least 1][actual=0]");
-    assertThat(received.blame()).isEqualTo(Blame.INPUT);
+    assertThat(received.type()).isEqualTo(ErrorType.INPUT);
   }
 
   @Test
@@ -320,7 +320,7 @@ class RemoteLinkTest {
     int port = serving.listen(serving.services().serve(service, node)).port();
     Cancellation cancellation = new Cancellation();
     CompletableFuture<?> response =
-        call.apply(calling.link(port).client(service), CONTEXT.cancelledBy(cancellation));
+        call.apply(calling.link(port).client(service), CONTEXT.withCancellation(cancellation));
     CallContext served = arrived.orTimeout(30, TimeUnit.SECONDS).join();
     CompletableFuture<DbException> stopped = new CompletableFuture<>();
     served.cancellation().onCancel(stopped::complete);
@@ -346,7 +346,7 @@ class RemoteLinkTest {
     Cancellation cancellation = new Cancellation();
     cancellation.cancel(DbException.of(ErrorCode.CANCELED));
 
-    assertThat(allocIds(CONTEXT.cancelledBy(cancellation)).join())
+    assertThat(allocIds(CONTEXT.withCancellation(cancellation)).join())
         .isEqualTo(new TsoService.IdRange(1, 3));
   }
 }

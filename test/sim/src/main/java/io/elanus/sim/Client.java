@@ -8,6 +8,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryReply;
@@ -17,8 +19,6 @@ import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.sim.KeyHistory.Level;
 import io.elanus.sim.KeyHistory.Read;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -324,7 +324,7 @@ final class Client {
     List<List<KeyHistory.Span>> spans = new ArrayList<>();
     TreeSet<Long> moments = new TreeSet<>(Set.of(0L));
     for (KeyHistory history : keys.values()) {
-      if (Hashing.ofLong(history.key()) % SHARDS == shard) {
+      if (KeyHashing.hashLong(history.key()) % SHARDS == shard) {
         List<KeyHistory.Span> had =
             history.spans(rows.getOrDefault(history.key(), KeyHistory.NONE));
         spans.add(had);

@@ -7,12 +7,12 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.random.Rng;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.NamedColumn;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -44,7 +44,7 @@ final class SharedRows {
     this.scheduler = scheduler;
     this.violations = violations;
     for (long key = 1; histories.size() < Client.SHARDS; key++) {
-      if (Hashing.ofLong(key) % Client.SHARDS == histories.size()) {
+      if (KeyHashing.hashLong(key) % Client.SHARDS == histories.size()) {
         histories.put(key, new ArrayHistory());
       }
     }

@@ -128,7 +128,7 @@ public final class TestTable {
     for (Object value : values) {
       switch (value) {
         case Boolean b -> writer.addBool(b);
-        case String s -> writer.addText(s);
+        case String s -> writer.addString(s);
         case Number n when element.isFloating() -> writer.addReal(n.doubleValue());
         default -> writer.addInteger(((Number) value).longValue());
       }
@@ -151,7 +151,7 @@ public final class TestTable {
           builder.addBytes(
               value instanceof List<?> list ? array(field.arrayElement(), list) : (byte[]) value);
       case GEOMETRY -> builder.addBytes(new WKBWriter().write(Geometries.readWkt((String) value)));
-      default -> builder.addText((String) value);
+      default -> builder.addString((String) value);
     }
   }
 

@@ -36,7 +36,7 @@ final class ColumnFileWriter {
     } else {
       for (Column column : columns) {
         long width = type.widthBytes(column.dim());
-        out.sink().bytes(column.data(), 0, width * column.placeAt(column.rows()));
+        out.sink().bytes(column.data(), 0, width * column.ordinalAt(column.rows()));
       }
       out.end(SegmentManifest.DATA);
     }

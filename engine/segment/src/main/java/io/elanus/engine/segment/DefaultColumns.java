@@ -61,9 +61,9 @@ public final class DefaultColumns {
     }
     switch (value) {
       case DefaultValue.Bool(boolean v) -> to.addBool(v);
-      case DefaultValue.Whole(long v) -> to.addInteger(v);
+      case DefaultValue.Integral(long v) -> to.addInteger(v);
       case DefaultValue.Real(double v) -> addReal(field, v, to);
-      case DefaultValue.Text(String v) -> to.addText(v);
+      case DefaultValue.Text(String v) -> to.addString(v);
     }
   }
 

@@ -71,7 +71,7 @@ public final class DistinctSearch {
       long key =
           switch (keys) {
             case PrimaryKeys.Longs(long[] values) -> values[i];
-            case PrimaryKeys.Texts(String[] values) -> values[i].hashCode();
+            case PrimaryKeys.Strings(String[] values) -> values[i].hashCode();
           };
       long hash =
           ((key ^ ((long) mapping.elementOf(hits.rowAt(i)) << 40)) * 0x9E3779B97F4A7C15L) | 1;

@@ -13,8 +13,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import org.jspecify.annotations.Nullable;
 
-/// One field of one chunk, off-heap, in the layout of [io.elanus.base.column.Column] with room
-/// behind the last row.
+/// One field of one chunk, off-heap, in the layout of [Column] with room behind the last row.
 ///
 /// Thread-safe: one writer appends; readers use rows that were published after their append. Where
 /// a buffer is replaced by a larger one, the old one stays readable until the arena is closed.
@@ -79,8 +78,8 @@ final class GrowingColumn {
   /// Copies rows `from .. from + count` of `source` behind the `targetRow` rows that are here.
   void append(Column source, int from, int count, int targetRow) {
     if (vectorsBefore != null) {
-      int first = source.placeAt(from);
-      int vectors = source.placeAt(from + count) - first;
+      int first = source.ordinalAt(from);
+      int vectors = source.ordinalAt(from + count) - first;
       ensureCapacity(vectorCount + vectors);
       appendFixed(source, first, vectors, vectorCount);
       vectorCount += vectors;
@@ -120,12 +119,12 @@ final class GrowingColumn {
     }
   }
 
-  /// Keeps how many vectors lie before every 64th row, see [io.elanus.base.column.VectorOrdinals].
+  /// Keeps how many vectors lie before every 64th row, see [VectorOrdinals].
   private void updateRankTable(
       MemorySegment before, Column source, int from, int count, int targetRow) {
-    int start = vectorCount - (source.placeAt(from + count) - source.placeAt(from));
+    int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));
     for (int row = (targetRow + 63) & -64; row <= targetRow + count; row += 64) {
-      int added = source.placeAt(from + row - targetRow) - source.placeAt(from);
+      int added = source.ordinalAt(from + row - targetRow) - source.ordinalAt(from);
       before.set(INT, 4L * (row >> 6), start + added);
     }
   }
@@ -182,7 +181,7 @@ final class GrowingColumn {
     }
     return vectorsBefore == null || bits == null
         ? Column.fixed(type, dim, rows, data, bits)
-        : Column.withGaps(
+        : Column.nullableVectors(
             type, dim, rows, data, bits, VectorOrdinals.of(bits, vectorsBefore, rows));
   }
 

@@ -263,7 +263,7 @@ public final class GrowingSegment implements Segment {
           text = null;
           row = keys.newest(values[index]);
         }
-        case PrimaryKeys.Texts(String[] values) -> {
+        case PrimaryKeys.Strings(String[] values) -> {
           text = values[index].getBytes(StandardCharsets.UTF_8);
           row = keys.newest(hash(text));
         }
@@ -497,7 +497,8 @@ public final class GrowingSegment implements Segment {
   }
 
   private static VectorIndex exact(Column lists, SearchSpec spec) {
-    return VectorIndexBuilder.exact(lists.elements(spec.elementType()), spec.metric().ofVectors());
+    return VectorIndexBuilder.exact(
+        lists.elements(spec.elementType()), spec.metric().elementMetric());
   }
 
   @Override
@@ -580,7 +581,7 @@ public final class GrowingSegment implements Segment {
       PrimaryKeyRows.reserveStrings(cursor, rowIds);
       String[] values = new String[rowIds.length];
       for (int i = 0; i < rowIds.length; i++) {
-        values[i] = cursor.columnAt(rowIds[i]).textAt(cursor.index());
+        values[i] = cursor.columnAt(rowIds[i]).stringAt(cursor.index());
       }
       return PrimaryKeys.of(values);
     }

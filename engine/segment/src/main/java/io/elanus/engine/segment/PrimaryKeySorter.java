@@ -103,7 +103,7 @@ public final class PrimaryKeySorter {
           radixSort(values.clone(), order);
         }
       }
-      case PrimaryKeys.Texts(String[] values) -> {
+      case PrimaryKeys.Strings(String[] values) -> {
         byte[][] bytes = new byte[values.length][];
         for (int i = 0; i < bytes.length; i++) {
           bytes[i] = values[i].getBytes(java.nio.charset.StandardCharsets.UTF_8);

@@ -243,7 +243,7 @@ public final class SealedSegment implements Segment {
       return Column.variable(type, entry.dim(), rows(), data, offsets, validity);
     }
     Column column = Column.fixed(type, entry.dim(), rows(), data, validity);
-    if (data.byteSize() != (long) column.placeAt(rows()) * type.widthBytes(entry.dim())) {
+    if (data.byteSize() != (long) column.ordinalAt(rows()) * type.widthBytes(entry.dim())) {
       throw SegmentManifest.corrupt(file.key(), "its data has the wrong length");
     }
     return column;
@@ -304,7 +304,7 @@ public final class SealedSegment implements Segment {
   }
 
   /// Makes an index of a field, which [#attachIndex] may then swap in. `opener` gets
-  /// [io.elanus.base.column.Column#vectors], or the lists if it has these.
+  /// [Column#vectors], or the lists if it has these.
   public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> opener) {
     Column vectors = columnOrFail(field).vectors();
     VectorIndex index = opener.apply(vectors);
@@ -602,9 +602,9 @@ public final class SealedSegment implements Segment {
     spec.checkQueries(index.vectors().type(), index.dim());
     SearchParams params = spec.paramsFor(index.type());
     RowSet set = selection.asSet();
-    VectorOrdinals ordinals = column.places();
+    VectorOrdinals ordinals = column.ordinals();
     if (ordinals != null && set != null) {
-      set = RowSet.of(ordinals.placesOf(set.words(), 0), ordinals.count());
+      set = RowSet.of(ordinals.toOrdinalBits(set.words(), 0), ordinals.count());
     }
     spec.searcher(index).searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
     for (int q = fromQuery; q < toQuery; q++) {
@@ -623,7 +623,7 @@ public final class SealedSegment implements Segment {
     for (int q = from; q < to; q++) {
       outs[q].reset(spec.k(), spec.metric());
     }
-    MetricType metric = spec.metric().ofVectors();
+    MetricType metric = spec.metric().elementMetric();
     VectorIndex index = indexFor(spec.field(), metric, column.elements(spec.elementType()));
     if (isOfElements) {
       elements(spec, column).search(spec, set, from, to, part -> index, outs);
@@ -701,7 +701,7 @@ public final class SealedSegment implements Segment {
     PrimaryKeyRows.reserveStrings(FieldReader.of(keys), rows);
     String[] values = new String[rows.length];
     for (int i = 0; i < rows.length; i++) {
-      values[i] = keys.textAt(rows[i]);
+      values[i] = keys.stringAt(rows[i]);
     }
     return PrimaryKeys.of(values);
   }

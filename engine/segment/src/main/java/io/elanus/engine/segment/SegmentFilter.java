@@ -51,8 +51,7 @@ public final class SegmentFilter {
     return List.copyOf(fields);
   }
 
-  /// Parses and compiles; null when every row passes. Errors as in
-  /// [io.elanus.engine.expr.parse.FilterExpressions].
+  /// Parses and compiles; null when every row passes. Errors as in [FilterExpressions].
   public static @Nullable SegmentFilter compile(String text, CollectionSchema schema) {
     return of(FilterExpressions.parseForQuery(text, schema, Map.of()), schema);
   }

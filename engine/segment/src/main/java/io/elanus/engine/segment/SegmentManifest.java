@@ -96,7 +96,7 @@ record SegmentManifest(
         .varint(schemaVersion);
     out.i64(minTs.value()).i64(maxTs.value()).varint(keyField.value()).varint(files.size());
     for (FileEntry file : files) {
-      out.text(file.name).varint(file.field.value()).u8(file.type).varint(file.dim);
+      out.string(file.name).varint(file.field.value()).u8(file.type).varint(file.dim);
       out.varint(file.sizeBytes);
       for (long value : file.sections) {
         out.varint(value);
@@ -141,7 +141,7 @@ record SegmentManifest(
   }
 
   private static FileEntry readFile(ByteReader in) {
-    String name = in.text();
+    String name = in.string();
     FieldId field = new FieldId(in.varint());
     int type = in.u8();
     int dim = Math.toIntExact(in.varint());
@@ -160,7 +160,7 @@ record SegmentManifest(
   /// Errors as of [#decode]: for a version that was found in an object whose checksum is right.
   static void checkVersion(String key, int found, int supported) {
     if (found > supported) {
-      throw FormatErrors.newer("object " + key, found, supported);
+      throw FormatErrors.versionTooNew("object " + key, found, supported);
     }
     if (found < 1) {
       throw corrupt(key, "format version " + found + " never was");

@@ -134,11 +134,11 @@ public final class SegmentWriter {
     return bytes.length;
   }
 
-  private List<SegmentStats.Spread> timestampQuantiles() {
+  private List<SegmentStats.Quintiles> timestampQuantiles() {
     return schema.fields().stream()
         .filter(field -> field.type() == DataType.TIMESTAMPTZ)
         .map(field ->
-            SegmentStats.Spread.of(
+            SegmentStats.Quintiles.of(
                 field.id(),
                 columnsOf(field).stream().flatMapToLong(SegmentWriter::values).toArray(),
                 rows))

@@ -137,7 +137,7 @@ abstract sealed class SortedKeyIndex {
     }
 
     private static MemorySegment bytesOf(PrimaryKeys keys, int index) {
-      String key = ((PrimaryKeys.Texts) keys).values()[index];
+      String key = ((PrimaryKeys.Strings) keys).values()[index];
       return MemorySegment.ofArray(key.getBytes(StandardCharsets.UTF_8));
     }
 

@@ -14,8 +14,7 @@ import java.nio.ByteOrder;
 import java.util.List;
 
 /// The stored terms of a VARCHAR field that filters look for terms in: blocks of 4096 rows, in the
-/// sections of a file `f<field id>.terms` whose dimension is
-/// [io.elanus.engine.text.terms.PackedTerms#VERSION].
+/// sections of a file `f<field id>.terms` whose dimension is [PackedTerms#VERSION].
 ///
 /// | section | content |
 /// | --- | --- |
@@ -48,7 +47,7 @@ final class TermFile {
     for (Column column : columns) {
       for (int row = 0; row < column.rows(); row++) {
         scratch.check();
-        writer.add(column.isNull(row) ? null : column.textAt(row));
+        writer.add(column.isNull(row) ? null : column.stringAt(row));
       }
     }
     List<PackedTerms> blocks = writer.finish();

@@ -83,7 +83,7 @@ class ElementSearchTest {
         numbers.add(element.x);
         numbers.add(element.y);
         price.addInteger(element.price);
-        name.addText("p" + element.price % 3);
+        name.addString("p" + element.price % 3);
       }
       vectors.addFloats(numbers);
       prices.addBytes(price.finish());

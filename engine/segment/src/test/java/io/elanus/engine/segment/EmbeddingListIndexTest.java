@@ -104,7 +104,7 @@ class EmbeddingListIndexTest {
           VectorIndex built =
               VectorIndexBuilder.build(
                   params,
-                  metric.ofVectors(),
+                  metric.elementMetric(),
                   column.elements(DataType.FLOAT_VECTOR),
                   BuildContext.singleThreaded(7));
           ByteArrayOutputStream file = new ByteArrayOutputStream();
@@ -162,7 +162,7 @@ class EmbeddingListIndexTest {
       SealedSegment indexed = segment(lists);
       attach(indexed, build, metric);
       SearchSpec maxSim = new SearchSpec(LISTS, metric, queryLists, K, params);
-      SearchSpec elementLevel = new SearchSpec(LISTS, metric.ofVectors(), queries, K, params);
+      SearchSpec elementLevel = new SearchSpec(LISTS, metric.elementMetric(), queries, K, params);
       for (String filter : new String[] {null, "id % 3 != 0", "id < 40"}) {
         for (SearchSpec spec : List.of(maxSim, elementLevel)) {
           assertThat(recall(search(indexed, spec, filter), search(exact, spec, filter)))

@@ -41,7 +41,7 @@ class FunctionBackfillTest {
   private static final CollectionSchema OLD =
       new CollectionSchema("c", "", false, 0, List.of(KEY, TEXT));
   private static final CollectionSchema NEW =
-      OLD.altered(
+      OLD.nextVersion(
           List.of(KEY, TEXT, TERMS, SIGNATURE),
           List.of(),
           List.of(
@@ -51,7 +51,8 @@ class FunctionBackfillTest {
   private final MemoryObjectStore store = new MemoryObjectStore();
 
   private static FieldSchema output(long id, String name, DataType type) {
-    return FieldSchema.of(id, name, type).withFlags(FieldSchema.Flags.NONE.computed(true));
+    return FieldSchema.of(id, name, type)
+        .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
   }
 
   private static FunctionSchema function(
@@ -64,7 +65,7 @@ class FunctionBackfillTest {
     ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, ROWS);
     for (int i = 0; i < ROWS; i++) {
       keys.addInteger(i);
-      strings.addText(i % 10 == 3 ? "a rare word " + i : "common words");
+      strings.addString(i % 10 == 3 ? "a rare word " + i : "common words");
     }
     return new ColumnBatch(ROWS, Map.of(KEY.id(), keys.build(), TEXT.id(), strings.build()));
   }
@@ -158,7 +159,7 @@ class FunctionBackfillTest {
             Map.of(),
             new DefaultValue.Text("untitled"));
     CollectionSchema schema =
-        NEW.altered(List.of(KEY, title, TERMS), List.of(), List.of(NEW.functions().getFirst()));
+        NEW.nextVersion(List.of(KEY, title, TERMS), List.of(), List.of(NEW.functions().getFirst()));
     GrowingSegment segment =
         new GrowingSegment(new CollectionSchema("c", "", false, 0, List.of(KEY)));
     segment.append(rows(), TICK);

@@ -103,7 +103,7 @@ class SegmentFilesTest {
     }
 
     assertThat(writer.finish().spreads())
-        .containsExactly(new SegmentStats.Spread(end.id(), List.of(11L, 21L, 31L, 41L)));
+        .containsExactly(new SegmentStats.Quintiles(end.id(), List.of(11L, 21L, 31L, 41L)));
   }
 
   private static long sizeBytes(MemoryObjectStore store) {
@@ -350,7 +350,7 @@ class SegmentFilesTest {
             null,
             new FieldSchema.Flags(false, false, false, false, false, true, false),
             java.util.Map.of(),
-            new FieldSchema.DefaultValue.Whole(5));
+            new FieldSchema.DefaultValue.Integral(5));
     FieldSchema nullable =
         FieldSchema.of(201, "empty", DataType.VARCHAR)
             .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));

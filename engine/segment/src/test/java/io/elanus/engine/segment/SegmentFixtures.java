@@ -114,7 +114,7 @@ final class SegmentFixtures {
     ArrayRows.Writer elements = new ArrayRows.Writer(DataType.VARCHAR);
     for (Row row : rows) {
       if (stringKeys) {
-        key.addText(stringKey(row.key));
+        key.addString(stringKey(row.key));
       } else {
         key.addInteger(row.key);
       }
@@ -124,12 +124,12 @@ final class SegmentFixtures {
       } else {
         number.addInteger(row.number);
       }
-      text.addText(row.text);
+      text.addString(row.text);
       real.addFloat(row.real);
       if (row.array == null) {
         array.addNull();
       } else {
-        row.array.forEach(elements::addText);
+        row.array.forEach(elements::addString);
         array.addBytes(elements.finish());
       }
     }

@@ -6,6 +6,7 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.wire.proto.schema.ArrayArray;
 import io.elanus.wire.proto.schema.BoolArray;
@@ -17,7 +18,6 @@ import io.elanus.wire.proto.schema.IntArray;
 import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
-import io.elanus.wire.rows.NamedColumn;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +90,7 @@ public final class ArrayFieldConverter {
     array.getLongData().getDataList().forEach(out::addInteger);
     array.getFloatData().getDataList().forEach(out::addReal);
     array.getDoubleData().getDataList().forEach(out::addReal);
-    array.getStringData().getDataList().forEach(out::addText);
+    array.getStringData().getDataList().forEach(out::addString);
   }
 
   /// The arrays of `element` values; a null row is an empty array, beside its `valid_data`.
@@ -144,8 +144,8 @@ public final class ArrayFieldConverter {
       case VARCHAR -> {
         StringArray.Builder data = StringArray.newBuilder();
         for (int i = 0; i < length; i++) {
-          int from = ArrayRows.textStart(bytes, 0, i);
-          int to = ArrayRows.textStart(bytes, 0, i + 1);
+          int from = ArrayRows.stringOffset(bytes, 0, i);
+          int to = ArrayRows.stringOffset(bytes, 0, i + 1);
           data.addDataBytes(UnsafeByteOperations.unsafeWrap(bytes, from, to - from));
         }
         out.setStringData(data);

@@ -5,11 +5,11 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.VectorValues;
 import io.elanus.wire.proto.schema.FieldData;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.VectorField;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.VectorValues;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -233,7 +233,7 @@ public final class FieldDataReader {
         || dim > Integer.MAX_VALUE
         || size % dim != 0
         || (packedFloats != null && packedFloats.byteSize() % 4 != 0)) {
-      throw VectorValues.uneven(DataType.FLOAT_VECTOR, (long) size * Float.BYTES, dim);
+      throw VectorValues.lengthMismatch(DataType.FLOAT_VECTOR, (long) size * Float.BYTES, dim);
     }
     MemorySegment values = packedFloats == null ? bytesOf(data) : packedFloats;
     int rows = (int) (size / dim);

@@ -8,6 +8,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.wire.proto.schema.BoolArray;
 import io.elanus.wire.proto.schema.DoubleArray;
 import io.elanus.wire.proto.schema.FieldData;
@@ -20,7 +21,6 @@ import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
 import io.elanus.wire.proto.schema.VectorField;
-import io.elanus.wire.rows.NamedColumn;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -77,7 +77,7 @@ public final class FieldDataWriter {
     return switch (column.type()) {
       case FLOAT_VECTOR -> {
         FloatArray.Builder data = FloatArray.newBuilder();
-        long values = (long) column.placeAt(column.rows()) * column.dim();
+        long values = (long) column.ordinalAt(column.rows()) * column.dim();
         if (isZeroCopy(column)) {
           // Packed floats are the column's own bytes. An unknown field is the only way to give them
           // to protobuf without a copy.
@@ -219,7 +219,7 @@ public final class FieldDataWriter {
         }
         out.setIntId(data);
       }
-      case PrimaryKeys.Texts strings ->
+      case PrimaryKeys.Strings strings ->
           out.setStrId(StringArray.newBuilder().addAllData(List.of(strings.values())));
     }
     return out.build();

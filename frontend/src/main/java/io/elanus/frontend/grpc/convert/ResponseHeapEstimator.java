@@ -2,10 +2,10 @@ package io.elanus.frontend.grpc.convert;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.SearchReply;
-import io.elanus.wire.rows.NamedColumn;
 import java.util.List;
 
 /// Estimates the heap that a result takes as protobuf messages, before they are built.

@@ -169,8 +169,8 @@ public final class SchemaConverter {
       String name, DataType type, ValueField value) {
     return switch (value.getDataCase()) {
       case BOOL_DATA -> new FieldSchema.DefaultValue.Bool(value.getBoolData());
-      case INT_DATA -> new FieldSchema.DefaultValue.Whole(value.getIntData());
-      case LONG_DATA -> new FieldSchema.DefaultValue.Whole(value.getLongData());
+      case INT_DATA -> new FieldSchema.DefaultValue.Integral(value.getIntData());
+      case LONG_DATA -> new FieldSchema.DefaultValue.Integral(value.getLongData());
       case TIMESTAMPTZ_DATA -> {
         if (type != DataType.TIMESTAMPTZ) {
           throw DbException.invalid(
@@ -178,7 +178,7 @@ public final class SchemaConverter {
                   .formatted(type.wireName(), name));
         }
         yield new FieldSchema.DefaultValue.Text(
-            TimestampText.of(value.getTimestamptzData(), ZoneOffset.UTC));
+            TimestampText.format(value.getTimestamptzData(), ZoneOffset.UTC));
       }
       case FLOAT_DATA -> new FieldSchema.DefaultValue.Real(value.getFloatData());
       case DOUBLE_DATA -> new FieldSchema.DefaultValue.Real(value.getDoubleData());
@@ -244,7 +244,7 @@ public final class SchemaConverter {
               .setDescription(struct.description())
               .addAllTypeParams(KeyValuePairs.toList(struct.typeParams()));
       for (FieldSchema member : schema.membersOf(struct)) {
-        message.addFields(toProto(member, zone).toBuilder().setName(struct.memberOf(member)));
+        message.addFields(toProto(member, zone).toBuilder().setName(struct.memberName(member)));
       }
       if (schema.isNullable(struct)) {
         message.setUnknownFields(
@@ -287,11 +287,11 @@ public final class SchemaConverter {
     ValueField.Builder out = ValueField.newBuilder();
     switch (value) {
       case FieldSchema.DefaultValue.Bool bool -> out.setBoolData(bool.value());
-      case FieldSchema.DefaultValue.Whole integer -> {
+      case FieldSchema.DefaultValue.Integral integer -> {
         if (type == DataType.INT64) {
           out.setLongData(integer.value());
         } else if (type == DataType.TIMESTAMPTZ) {
-          out.setStringData(TimestampText.of(integer.value(), zone));
+          out.setStringData(TimestampText.format(integer.value(), zone));
         } else {
           out.setIntData((int) integer.value());
         }

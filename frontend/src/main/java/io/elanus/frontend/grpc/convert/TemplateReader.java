@@ -1,10 +1,10 @@
 package io.elanus.frontend.grpc.convert;
 
 import io.elanus.base.error.DbException;
+import io.elanus.common.ingest.JsonText;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.wire.proto.schema.TemplateArrayValue;
 import io.elanus.wire.proto.schema.TemplateValue;
-import io.elanus.wire.rows.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -83,7 +83,7 @@ public final class TemplateReader {
       case NUMBER ->
           value.isIntegralNumber() && value.canConvertToLong()
               ? new TemplateArgument.Whole(value.longValue())
-              : new TemplateArgument.Real(JsonText.real(value));
+              : new TemplateArgument.Real(JsonText.toDouble(value));
       case ARRAY ->
           new TemplateArgument.Many(
               value.valueStream().map(element -> readJson(name, element)).toList());

@@ -6,10 +6,10 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.VectorValues;
 import io.elanus.wire.proto.schema.FieldData;
 import io.elanus.wire.proto.schema.SparseFloatArray;
 import io.elanus.wire.proto.schema.VectorField;
-import io.elanus.wire.rows.VectorValues;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -56,7 +56,7 @@ final class VectorFieldConverter {
     boolean validDim = dim > 0 && dim <= Integer.MAX_VALUE / 4;
     int width = validDim ? type.widthBytes((int) dim) : 0;
     if (width == 0 || bytes.size() % width != 0) {
-      throw VectorValues.uneven(type, bytes.size(), dim);
+      throw VectorValues.lengthMismatch(type, bytes.size(), dim);
     }
     MemorySegment data = MemorySegment.ofArray(bytes.toByteArray()).asReadOnly();
     return Column.fixed(type, (int) dim, bytes.size() / width, data, null);

@@ -191,7 +191,7 @@ final class CollectionCalls {
     if (status.getCode() == ErrorCode.COLLECTION_NOT_FOUND.number()) {
       String text = "can't find collection[database=" + database + "][collection=" + name + "]";
       listed =
-          WireStatus.withOldCode(status, io.elanus.wire.proto.common.ErrorCode.UnexpectedError)
+          WireStatus.withLegacyCode(status, io.elanus.wire.proto.common.ErrorCode.UnexpectedError)
               .toBuilder()
               .setReason(text)
               .setDetail(text)

@@ -103,7 +103,7 @@ final class GrantCalls {
         },
         status ->
             SelectGrantResponse.newBuilder()
-                .setStatus(WireStatus.withOldCode(status, ErrorCode.SelectGrantFailure))
+                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.SelectGrantFailure))
                 .build());
   }
 

@@ -125,7 +125,7 @@ final class GrpcResponses {
         observer,
         operation,
         _ -> WireStatus.success(),
-        status -> WireStatus.withOldCode(status, legacyCode));
+        status -> WireStatus.withLegacyCode(status, legacyCode));
   }
 
   private static Status toLoggedStatus(Throwable failure, CallContext context) {

@@ -254,8 +254,9 @@ final class IndexCalls {
                         throw DbException.withFields(
                             ErrorCode.COLLECTION_NOT_LOADED, "collection", view.meta().id());
                       }
-                      if (load.refusal() != null) {
-                        throw DbException.verbatim(ErrorCode.MEMORY_LIMIT_EXCEEDED, load.refusal());
+                      if (load.memoryError() != null) {
+                        throw DbException.verbatim(
+                            ErrorCode.MEMORY_LIMIT_EXCEEDED, load.memoryError());
                       }
                       return load;
                     }),

@@ -21,7 +21,8 @@ import java.util.List;
 
 /// The Milvus service, ready to be bound to a gRPC server behind
 /// [io.elanus.frontend.grpc.interceptor.CallContextInterceptor]: the generated service with inserts
-/// and upserts read by [BulkMarshaller], and with what newer clients call.
+/// and upserts read by [io.elanus.frontend.grpc.convert.BulkMarshaller], and with what newer
+/// clients call.
 ///
 /// Thread-safe: stateless. Runs on event loops and never blocks them.
 public final class MilvusServiceHandler implements BindableService {

@@ -69,7 +69,7 @@ final class PrivilegeGroupCalls {
         },
         status ->
             ListPrivilegeGroupsResponse.newBuilder()
-                .setStatus(WireStatus.withOldCode(status, ErrorCode.ListPrivilegeGroupsFailure))
+                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.ListPrivilegeGroupsFailure))
                 .build());
   }
 

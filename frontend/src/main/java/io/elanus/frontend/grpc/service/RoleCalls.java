@@ -102,7 +102,7 @@ final class RoleCalls {
         },
         status ->
             SelectRoleResponse.newBuilder()
-                .setStatus(WireStatus.withOldCode(status, ErrorCode.SelectRoleFailure))
+                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.SelectRoleFailure))
                 .build());
   }
 
@@ -141,7 +141,7 @@ final class RoleCalls {
         },
         status ->
             SelectUserResponse.newBuilder()
-                .setStatus(WireStatus.withOldCode(status, ErrorCode.SelectUserFailure))
+                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.SelectUserFailure))
                 .build());
   }
 

@@ -273,7 +273,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
         .setProgress(job.progress())
         .setReason(job.reason())
         .setStartTime(times.createdMs())
-        .setTimeCost(times.tookMs())
+        .setTimeCost(times.durationMs())
         .build();
   }
 }

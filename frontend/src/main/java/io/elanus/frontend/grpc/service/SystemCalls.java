@@ -361,8 +361,8 @@ final class SystemCalls {
             out.addInfos(
                 PersistentSegmentInfo.newBuilder()
                     .setSegmentID(segment.id().value())
-                    .setCollectionID(segment.place().collectionId().value())
-                    .setPartitionID(segment.place().partitionId().value())
+                    .setCollectionID(segment.location().collectionId().value())
+                    .setPartitionID(segment.location().partitionId().value())
                     .setNumRows(segment.stats().rows())
                     .setStateValue(segment.state().number())
                     .setLevel(SegmentLevel.L1));

@@ -85,7 +85,7 @@ final class UserCalls {
                 .build(),
         status ->
             ListCredUsersResponse.newBuilder()
-                .setStatus(WireStatus.withOldCode(status, ErrorCode.ListCredUsersFailure))
+                .setStatus(WireStatus.withLegacyCode(status, ErrorCode.ListCredUsersFailure))
                 .build());
   }
 

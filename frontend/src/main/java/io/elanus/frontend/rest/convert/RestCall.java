@@ -40,7 +40,7 @@ public record RestCall(
 
   /// The same call, its work being part of `span`.
   public RestCall within(Span span) {
-    return new RestCall(body, database, int64AsNumber, user, context.within(span));
+    return new RestCall(body, database, int64AsNumber, user, context.withSpan(span));
   }
 
   /// The same call with another body.

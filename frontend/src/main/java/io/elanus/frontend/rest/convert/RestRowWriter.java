@@ -8,8 +8,8 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.StructRows;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.StructRows;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -111,7 +111,7 @@ public final class RestRowWriter {
       case INT64 -> longNode(column.longAt(row), int64AsNumber);
       case FLOAT -> NODES.numberNode(column.floatAt(row));
       case DOUBLE -> NODES.numberNode(column.doubleAt(row));
-      case STRING, VARCHAR, JSON, TEXT -> NODES.stringNode(column.textAt(row));
+      case STRING, VARCHAR, JSON, TEXT -> NODES.stringNode(column.stringAt(row));
       case FLOAT_VECTOR -> {
         ArrayNode vector = NODES.arrayNode();
         for (float element : column.floatVectorAt(row)) {
@@ -159,7 +159,7 @@ public final class RestRowWriter {
     int length = ArrayRows.length(element, bytes, 0, bytes.length);
     for (int i = 0; i < length; i++) {
       switch (element) {
-        case VARCHAR -> data.add(ArrayRows.textAt(bytes, 0, i));
+        case VARCHAR -> data.add(ArrayRows.stringAt(bytes, 0, i));
         case BOOL -> data.add(ArrayRows.integerAt(element, bytes, 0, i) != 0);
         case FLOAT -> data.add((float) ArrayRows.realAt(element, bytes, 0, i));
         case DOUBLE -> data.add(ArrayRows.realAt(element, bytes, 0, i));
@@ -172,7 +172,7 @@ public final class RestRowWriter {
   public static JsonNode key(PrimaryKeys keys, int index, boolean int64AsNumber) {
     return switch (keys) {
       case PrimaryKeys.Longs longs -> longNode(longs.values()[index], int64AsNumber);
-      case PrimaryKeys.Texts texts -> NODES.stringNode(texts.values()[index]);
+      case PrimaryKeys.Strings texts -> NODES.stringNode(texts.values()[index]);
     };
   }
 

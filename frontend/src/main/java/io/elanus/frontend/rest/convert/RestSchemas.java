@@ -13,9 +13,9 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.time.TimestampText;
+import io.elanus.common.ingest.JsonText;
+import io.elanus.common.ingest.RestValues;
 import io.elanus.role.proxy.check.StructRules;
-import io.elanus.wire.rows.JsonText;
-import io.elanus.wire.rows.RestValues;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -98,7 +98,7 @@ public final class RestSchemas {
     out.put("type", DataType.ARRAY_OF_STRUCT.wireName());
     ArrayNode members = out.putArray("fields");
     for (FieldSchema member : schema.membersOf(struct)) {
-      members.add(toJson(member, zone).put("name", struct.memberOf(member)));
+      members.add(toJson(member, zone).put("name", struct.memberName(member)));
     }
     putParams(out, struct.typeParams());
     return out;
@@ -181,11 +181,11 @@ public final class RestSchemas {
       return new FieldSchema.DefaultValue.Bool(node.booleanValue());
     }
     if (type.isInteger() && RestValues.integral(node).isIntegralNumber()) {
-      return new FieldSchema.DefaultValue.Whole(
+      return new FieldSchema.DefaultValue.Integral(
           RestCall.getLong("defaultValue", RestValues.integral(node)));
     }
     if (type.isFloating() && node.isNumber()) {
-      return new FieldSchema.DefaultValue.Real(JsonText.real(node));
+      return new FieldSchema.DefaultValue.Real(JsonText.toDouble(node));
     }
     if (type.clientType() == DataType.VARCHAR && node.isString()) {
       return new FieldSchema.DefaultValue.Text(node.stringValue());
@@ -224,9 +224,9 @@ public final class RestSchemas {
     ObjectNode data = out.putObject("Data");
     switch (value) {
       case FieldSchema.DefaultValue.Bool bool -> data.put("BoolData", bool.value());
-      case FieldSchema.DefaultValue.Whole integer -> {
+      case FieldSchema.DefaultValue.Integral integer -> {
         if (type == DataType.TIMESTAMPTZ) {
-          data.put("StringData", TimestampText.of(integer.value(), zone));
+          data.put("StringData", TimestampText.format(integer.value(), zone));
         } else {
           data.put(type == DataType.INT64 ? "LongData" : "IntData", integer.value());
         }

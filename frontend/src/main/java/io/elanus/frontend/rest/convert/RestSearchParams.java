@@ -6,11 +6,11 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.JsonText;
+import io.elanus.common.ingest.RestValues;
+import io.elanus.common.ingest.VectorJson;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.SearchRequest;
-import io.elanus.wire.rows.JsonText;
-import io.elanus.wire.rows.RestValues;
-import io.elanus.wire.rows.VectorJson;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -136,7 +136,7 @@ public final class RestSearchParams {
     byte[] vector =
         field.type() == DataType.FLOAT_VECTOR
             ? readVector(query)
-            : VectorJson.bytes(field, RestValues.canonical(field.type(), query));
+            : VectorJson.parse(field, RestValues.canonical(field.type(), query));
     if (vector == null) {
       throw DbException.invalid(
           "a query is no vector of its field", field.type().wireName(), query);
@@ -198,7 +198,7 @@ public final class RestSearchParams {
       if (!value.isNumber()) {
         throw DbException.invalid("a query vector should hold numbers, got " + value);
       }
-      bytes.putFloat((float) JsonText.real(value));
+      bytes.putFloat((float) JsonText.toDouble(value));
     }
     return bytes.array();
   }

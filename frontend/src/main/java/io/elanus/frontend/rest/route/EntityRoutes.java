@@ -12,6 +12,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.JsonRows;
+import io.elanus.common.ingest.RestValues;
 import io.elanus.frontend.rest.convert.JsonChunks;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
@@ -32,8 +34,6 @@ import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.rows.RestValues;
-import io.elanus.wire.rows.RowReader;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import java.util.ArrayList;
@@ -98,8 +98,8 @@ public final class EntityRoutes {
     return meta(call)
         .thenCompose(meta -> {
           boolean acceptsKeys = PropertyKeys.allowsInsertAutoId(meta.options().properties());
-          RowReader.Mode mode = acceptsKeys ? RowReader.Mode.UPSERT : RowReader.Mode.INSERT;
-          RowReader reader = readRows(call.context(), meta.schema(), rows, mode);
+          JsonRows.Mode mode = acceptsKeys ? JsonRows.Mode.UPSERT : JsonRows.Mode.INSERT;
+          JsonRows reader = readRows(call.context(), meta.schema(), rows, mode);
           return proxy.insert(
               call.context(),
               new WriteRequest.Insert(
@@ -129,8 +129,8 @@ public final class EntityRoutes {
     boolean partial = call.getBoolean("partialUpdate", false) || !ops.isEmpty();
     return schema(call)
         .thenCompose(schema -> {
-          RowReader.Mode mode = partial ? RowReader.Mode.PARTIAL : RowReader.Mode.UPSERT;
-          RowReader reader = readRows(call.context(), schema, rows, mode);
+          JsonRows.Mode mode = partial ? JsonRows.Mode.PARTIAL : JsonRows.Mode.UPSERT;
+          JsonRows reader = readRows(call.context(), schema, rows, mode);
           return proxy.upsert(
               call.context(),
               new WriteRequest.Upsert(
@@ -528,9 +528,9 @@ public final class EntityRoutes {
   }
 
   /// A row takes room in every column, also in those of the fields that it omits.
-  private static RowReader readRows(
-      CallContext context, CollectionSchema schema, JsonNode rows, RowReader.Mode mode) {
+  private static JsonRows readRows(
+      CallContext context, CollectionSchema schema, JsonNode rows, JsonRows.Mode mode) {
     context.memory().grow(CELL_BYTES * rows.size() * schema.fields().size());
-    return RowReader.read(schema, rows, mode);
+    return JsonRows.read(schema, rows, mode);
   }
 }

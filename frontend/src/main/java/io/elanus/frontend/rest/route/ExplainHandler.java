@@ -18,8 +18,8 @@ public record ExplainHandler(Clock clock) {
         return read.handle(call);
       }
       RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
-      return root.until(read.handle(call.within(root)))
-          .thenApply(members -> members.set("explain", toJson(root.step())));
+      return root.endAfter(read.handle(call.within(root)))
+          .thenApply(members -> members.set("explain", toJson(root.snapshot())));
     };
   }
 

@@ -51,9 +51,9 @@ public final class SegmentRoutes {
 
   private static void putSegment(ObjectNode out, SegmentMeta segment) {
     out.put("segmentID", segment.id().value());
-    out.put("collectionID", segment.place().collectionId().value());
-    out.put("partitionID", segment.place().partitionId().value());
-    out.put("vChannel", segment.place().vchannel().name());
+    out.put("collectionID", segment.location().collectionId().value());
+    out.put("partitionID", segment.location().partitionId().value());
+    out.put("vChannel", segment.location().vchannel().name());
     out.put("numRows", segment.stats().rows());
     out.put("state", segment.state().number());
   }

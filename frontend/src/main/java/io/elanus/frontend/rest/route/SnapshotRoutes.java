@@ -86,6 +86,6 @@ public final class SnapshotRoutes {
         .put("progress", job.progress())
         .put("reason", job.reason())
         .put("startTime", job.times().createdMs())
-        .put("timeCost", job.times().tookMs());
+        .put("timeCost", job.times().durationMs());
   }
 }

@@ -13,6 +13,7 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.proto.schema.ArrayArray;
 import io.elanus.wire.proto.schema.FieldData;
@@ -22,7 +23,6 @@ import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.proto.schema.ScalarField;
 import io.elanus.wire.proto.schema.StringArray;
 import io.elanus.wire.proto.schema.VectorField;
-import io.elanus.wire.rows.NamedColumn;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
@@ -48,8 +48,8 @@ class FieldDataTest {
         case INT64 -> out.addInteger(rng.nextLong());
         case FLOAT -> out.addFloat((float) rng.nextDouble());
         case DOUBLE -> out.addDouble(rng.nextDouble());
-        case VARCHAR -> out.addText("ä" + rng.nextLong());
-        case JSON -> out.addText("{\"a\":" + rng.nextInt(100) + "}");
+        case VARCHAR -> out.addString("ä" + rng.nextLong());
+        case JSON -> out.addString("{\"a\":" + rng.nextInt(100) + "}");
         case FLOAT_VECTOR ->
             out.addFloatVector(
                 new float[] {(float) rng.nextDouble(), rng.nextInt(9), -rng.nextInt(9)}, 0);
@@ -157,7 +157,7 @@ class FieldDataTest {
         switch (element) {
           case BOOL -> writer.addBool(rng.nextInt(2) == 0);
           case FLOAT, DOUBLE -> writer.addReal(rng.nextDouble());
-          case VARCHAR -> writer.addText("ä".repeat(rng.nextInt(3)));
+          case VARCHAR -> writer.addString("ä".repeat(rng.nextInt(3)));
           default -> writer.addInteger(rng.nextLong());
         }
       }

@@ -311,7 +311,10 @@ class FailoverSimulationTest {
             default -> message.body();
           };
       return new WalMessage(
-          header.on(toSecondary(message.vchannel())).withBroadcast(retargeted).replicatedAs(source),
+          header
+              .withVChannel(toSecondary(message.vchannel()))
+              .withBroadcast(retargeted)
+              .withReplicate(source),
           body);
     }
 

@@ -372,7 +372,7 @@ class DataNodeTest {
                     SegmentFixture.collection(),
                     new RestoreSegment.Origin(before, from, deltas, new HybridTs(readTs)),
                     new SegmentId(99),
-                    from.place(),
+                    from.location(),
                     new HybridTs(5000))))
         .segments();
   }

@@ -96,7 +96,7 @@ final class SegmentFixture {
       if (row.note == null) {
         note.addNull();
       } else {
-        note.addText(row.note);
+        note.addString(row.note);
       }
     }
     Map<FieldId, Column> columns = new TreeMap<>();
@@ -106,9 +106,9 @@ final class SegmentFixture {
     String path = "segments/1/7/" + id;
     SegmentWriter writer = new SegmentWriter(store, path, collection().schema());
     writer.add(new ColumnBatch(n, columns), rows.stream().mapToLong(Row::ts).toArray());
-    return SegmentMeta.written(
+    return SegmentMeta.flushed(
         new SegmentId(id),
-        new SegmentMeta.Place(COLLECTION, PARTITION, CHANNEL),
+        new SegmentMeta.Location(COLLECTION, PARTITION, CHANNEL),
         path,
         writer.finish());
   }
@@ -143,7 +143,7 @@ final class SegmentFixture {
         if (!Arrays.equals(vectors.floatVectorAt(i), vectorOf(key))) {
           throw new AssertionError("row " + i + " has another key's vector");
         }
-        rows.add(new Row(key, notes.isNull(i) ? null : notes.textAt(i), segment.rowTsAt(i)));
+        rows.add(new Row(key, notes.isNull(i) ? null : notes.stringAt(i), segment.rowTsAt(i)));
       }
       return rows;
     } finally {

@@ -91,7 +91,7 @@ class TaskResourcesTest {
   /// Runs a task and returns the objects that it wrote.
   private List<ByteBuffer> run(String task, MemoryBudget budget) {
     store.deleteAll(OUTPUT);
-    CallContext context = CallContext.background(task).cancelledBy(cancellation);
+    CallContext context = CallContext.background(task).withCancellation(cancellation);
     try (DataNode node =
         new DataNode(
             threads,

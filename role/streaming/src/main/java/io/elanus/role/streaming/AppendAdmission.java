@@ -113,7 +113,8 @@ final class AppendAdmission {
       this.request = request;
       this.bytes = bytes;
       // The rest of the time is for the error to reach the client.
-      Duration maxWait = context.deadline().left(threads.clock()).dividedBy(10).multipliedBy(9);
+      Duration maxWait =
+          context.deadline().remaining(threads.clock()).dividedBy(10).multipliedBy(9);
       this.waitDeadline =
           Deadline.after(threads.clock(), maxWait.compareTo(MAX_WAIT) < 0 ? maxWait : MAX_WAIT);
     }

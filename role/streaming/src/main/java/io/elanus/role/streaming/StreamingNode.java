@@ -197,8 +197,8 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
     Span span =
         context.span().child("wal.append").with("message.vchannel", request.vchannel().name());
-    CallContext traced = context.within(span);
-    return span.until(
+    CallContext traced = context.withSpan(span);
+    return span.endAfter(
         onChannel(request.vchannel(), channel -> channel.admission().append(traced, request)));
   }
 

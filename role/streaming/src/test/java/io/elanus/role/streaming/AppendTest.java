@@ -80,7 +80,7 @@ final class AppendTest {
   void tracesAppendAndBatchWrite() {
     harness.open().createCollection(1);
     RecordedTraces traces = new RecordedTraces();
-    CallContext context = StreamingHarness.CONTEXT.within(traces.begin("client", null));
+    CallContext context = StreamingHarness.CONTEXT.withSpan(traces.begin("client", null));
     WalMessage message = insert(1, 1, 1);
     harness.log.holdCompletions();
 

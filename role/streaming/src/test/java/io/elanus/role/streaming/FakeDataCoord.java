@@ -105,7 +105,7 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
       return keyNotFound(segment.path());
     }
     return respond(
-        segment.place().vchannel(),
+        segment.location().vchannel(),
         () -> {
           flushReports.add(segment.id());
           segments.put(segment.id(), segment);

@@ -440,7 +440,7 @@ final class FlusherTest {
       harness.appendOne(insert(1, 0, 1));
       harness.threads.advance(Duration.ofSeconds(80));
       assertThat(harness.coord.segments).hasSize(1);
-      assertThat(harness.coord.segments.firstEntry().getValue().place().collectionId())
+      assertThat(harness.coord.segments.firstEntry().getValue().location().collectionId())
           .isEqualTo(new CollectionId(1));
     }
   }
@@ -482,7 +482,7 @@ final class FlusherTest {
       harness.threads.advance(Duration.ofSeconds(12));
 
       assertThat(harness.coord.segments.values())
-          .extracting(s -> s.place().collectionId())
+          .extracting(s -> s.location().collectionId())
           .contains(new CollectionId(1))
           .doesNotContain(new CollectionId(2));
       assertThat(harness.appendOne(insert(1, 1, 1))).isNotNull();

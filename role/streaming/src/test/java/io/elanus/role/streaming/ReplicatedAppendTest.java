@@ -46,7 +46,7 @@ final class ReplicatedAppendTest {
     ReplicateHeader source =
         new ReplicateHeader(
             cluster, message.vchannel(), new MessageId(tick), MessageId.NONE, new HybridTs(tick));
-    return message.withHeader(message.header().replicatedAs(source));
+    return message.withHeader(message.header().withReplicate(source));
   }
 
   private void assertRejected(WalMessage message, String reason) {

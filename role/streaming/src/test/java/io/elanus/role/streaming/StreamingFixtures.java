@@ -124,7 +124,7 @@ final class StreamingFixtures {
 
   /// The message as part of a proxy's write.
   static WalMessage write(WriteHeader write, WalMessage message) {
-    return message.withHeader(message.header().ofWrite(write));
+    return message.withHeader(message.header().withWrite(write));
   }
 
   /// The copy of a truncation for `vchannel`.

@@ -81,18 +81,18 @@ public final class FilterBench {
             IntStream.range(0, permille)
                 .mapToObj("\"city %03d\""::formatted)
                 .collect(Collectors.joining(",", "city in [", "]")),
-        (to, row) -> to.addText("city %03d".formatted(rng.nextInt(1000))));
+        (to, row) -> to.addString("city %03d".formatted(rng.nextInt(1000))));
     test(
         FieldSchema.of(105, "title", DataType.VARCHAR),
         Map.of("index_type", "NGRAM", "min_gram", "2", "max_gram", "3"),
         permille -> "title like \"%" + SHARES.get(permille) + "%\"",
-        (to, row) -> to.addText(title()));
+        (to, row) -> to.addString(title()));
     test(
         FieldSchema.of(106, "doc", DataType.JSON),
         Map.of("json_path", "/size", "json_cast_type", "DOUBLE"),
         permille -> "doc[\"size\"] < " + permille,
         (to, row) ->
-            to.addText("{\"name\": \"n%d\", \"size\": %d}".formatted(row, rng.nextInt(1000))));
+            to.addString("{\"name\": \"n%d\", \"size\": %d}".formatted(row, rng.nextInt(1000))));
     test(
         FieldSchema.of(107, "place", DataType.GEOMETRY),
         Map.of(),

@@ -63,7 +63,7 @@ public final class FullTextBench {
                 "c", "", false, 0, List.of(text, terms), List.of(), List.of(bm25)));
     function = (Bm25Function) Objects.requireNonNull(functions.of(terms));
     ColumnBuilder column = new ColumnBuilder(DataType.VARCHAR, 0, glosses.texts().size());
-    glosses.texts().forEach(column::addText);
+    glosses.texts().forEach(column::addString);
     ColumnBatch rows = new ColumnBatch(glosses.texts().size(), Map.of(text.id(), column.build()));
     Column counted = Objects.requireNonNull(functions.complete(rows).column(terms.id()));
     index =

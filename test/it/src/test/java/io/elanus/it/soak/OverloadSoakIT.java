@@ -106,7 +106,7 @@ class OverloadSoakIT {
         if (sample % 300 == 0) {
           System.out.printf(
               "soak: %d s left, RSS %d MB, reserved %s%n",
-              end.left(clock).toSeconds(), server.anonymousRssMb(), server.reservations());
+              end.remaining(clock).toSeconds(), server.anonymousRssMb(), server.reservations());
         }
       }
     } finally {

@@ -52,7 +52,7 @@ public final class WireJson {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind")
   @JsonSubTypes({
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Bool.class, name = "bool"),
-    @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Whole.class, name = "whole"),
+    @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Integral.class, name = "whole"),
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Real.class, name = "real"),
     @JsonSubTypes.Type(value = FieldSchema.DefaultValue.Text.class, name = "text")
   })
@@ -61,21 +61,22 @@ public final class WireJson {
   /// The settings of the mapper, for codecs that know more types.
   public static JsonMapper.Builder builder() {
     SimpleModule values = new SimpleModule("elanus");
-    number(values, DatabaseId.class, DatabaseId::value, DatabaseId::new);
-    number(values, CollectionId.class, CollectionId::value, CollectionId::new);
-    number(values, PartitionId.class, PartitionId::value, PartitionId::new);
-    number(values, SegmentId.class, SegmentId::value, SegmentId::new);
-    number(values, IndexId.class, IndexId::value, IndexId::new);
-    number(values, FieldId.class, FieldId::value, FieldId::new);
-    number(values, NodeId.class, NodeId::value, NodeId::new);
-    number(values, BroadcastId.class, BroadcastId::value, BroadcastId::new);
-    number(values, MessageId.class, MessageId::value, MessageId::new);
-    number(values, HybridTs.class, HybridTs::value, HybridTs::new);
-    text(values, PChannel.class, PChannel::name, PChannel::new);
-    text(values, VChannel.class, VChannel::name, VChannel::new);
-    bytes(values, ColumnBatch.class, ColumnCodec::write, in -> ColumnCodec.readBatch(in, 0));
-    bytes(values, Column.class, ColumnCodec::write, ColumnCodec::readColumn);
-    bytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
+    registerAsNumber(values, DatabaseId.class, DatabaseId::value, DatabaseId::new);
+    registerAsNumber(values, CollectionId.class, CollectionId::value, CollectionId::new);
+    registerAsNumber(values, PartitionId.class, PartitionId::value, PartitionId::new);
+    registerAsNumber(values, SegmentId.class, SegmentId::value, SegmentId::new);
+    registerAsNumber(values, IndexId.class, IndexId::value, IndexId::new);
+    registerAsNumber(values, FieldId.class, FieldId::value, FieldId::new);
+    registerAsNumber(values, NodeId.class, NodeId::value, NodeId::new);
+    registerAsNumber(values, BroadcastId.class, BroadcastId::value, BroadcastId::new);
+    registerAsNumber(values, MessageId.class, MessageId::value, MessageId::new);
+    registerAsNumber(values, HybridTs.class, HybridTs::value, HybridTs::new);
+    registerAsString(values, PChannel.class, PChannel::name, PChannel::new);
+    registerAsString(values, VChannel.class, VChannel::name, VChannel::new);
+    registerAsBytes(
+        values, ColumnBatch.class, ColumnCodec::write, in -> ColumnCodec.readBatch(in, 0));
+    registerAsBytes(values, Column.class, ColumnCodec::write, ColumnCodec::readColumn);
+    registerAsBytes(values, PrimaryKeys.class, ColumnCodec::write, ColumnCodec::readKeys);
     return JsonMapper.builder()
         .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
         // What once held one value and now holds several reads both.
@@ -108,7 +109,7 @@ public final class WireJson {
     }
   }
 
-  private static <T> void number(
+  private static <T> void registerAsNumber(
       SimpleModule module, Class<T> type, ToLongFunction<T> out, LongFunction<T> in) {
     module.addSerializer(
         type,
@@ -128,7 +129,7 @@ public final class WireJson {
         });
   }
 
-  private static <T> void text(
+  private static <T> void registerAsString(
       SimpleModule module, Class<T> type, Function<T, String> out, Function<String, T> in) {
     module.addSerializer(
         type,
@@ -152,7 +153,7 @@ public final class WireJson {
     void write(T value, ByteWriter out);
   }
 
-  private static <T> void bytes(
+  private static <T> void registerAsBytes(
       SimpleModule module, Class<T> type, Encoder<T> out, Function<ByteReader, T> in) {
     module.addSerializer(
         type,

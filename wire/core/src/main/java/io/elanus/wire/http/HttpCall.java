@@ -28,10 +28,10 @@ public record HttpCall(
     return headers.get(name);
   }
 
-  /// The same call, served by `step`.
-  public HttpCall within(Span step) {
-    return step.equals(context.span())
+  /// The same call, served by `span`.
+  public HttpCall withSpan(Span span) {
+    return span.equals(context.span())
         ? this
-        : new HttpCall(method, path, query, headers, body, context.within(step));
+        : new HttpCall(method, path, query, headers, body, context.withSpan(span));
   }
 }

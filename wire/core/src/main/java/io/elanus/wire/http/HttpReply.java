@@ -15,13 +15,13 @@ import java.util.TreeMap;
 /// Single use. Nobody may modify `body`.
 ///
 /// @param body the whole body, or the first chunk of a streamed one
-/// @param more produces the remaining chunks as the client reads them, on an event loop
+/// @param remainingChunks produces the remaining chunks as the client reads them, on an event loop
 public record HttpReply(
     int status,
     String contentType,
     Map<String, String> headers,
     byte[] body,
-    Iterator<byte[]> more) {
+    Iterator<byte[]> remainingChunks) {
   /// Creates a response whose body is complete.
   public HttpReply(int status, String contentType, Map<String, String> headers, byte[] body) {
     this(status, contentType, headers, body, Collections.emptyIterator());
@@ -31,10 +31,10 @@ public record HttpReply(
   public HttpReply withHeaders(Map<String, String> added) {
     Map<String, String> all = new TreeMap<>(headers);
     all.putAll(added);
-    return new HttpReply(status, contentType, all, body, more);
+    return new HttpReply(status, contentType, all, body, remainingChunks);
   }
 
-  /// Returns the body as a stream, which consumes [#more].
+  /// Returns the body as a stream, which consumes [#remainingChunks].
   @SuppressWarnings("JdkObsolete") // SequenceInputStream takes no Iterator.
   public InputStream openBody() {
     return new SequenceInputStream(
@@ -43,12 +43,12 @@ public record HttpReply(
             new Enumeration<InputStream>() {
               @Override
               public boolean hasMoreElements() {
-                return more.hasNext();
+                return remainingChunks.hasNext();
               }
 
               @Override
               public InputStream nextElement() {
-                return new ByteArrayInputStream(more.next());
+                return new ByteArrayInputStream(remainingChunks.next());
               }
             }));
   }

@@ -64,9 +64,10 @@ public sealed interface Message {
       implements Message {
     public static final PartitionId ALL_PARTITIONS = new PartitionId(-1);
 
-    /// Whether a delete in `where`, a partition or [#ALL_PARTITIONS], reaches rows of `partition`.
-    public static boolean concerns(PartitionId where, PartitionId partition) {
-      return where.equals(ALL_PARTITIONS) || where.equals(partition);
+    /// Whether a delete in `deletePartition`, a partition or [#ALL_PARTITIONS], reaches rows of
+    /// `partition`.
+    public static boolean appliesTo(PartitionId deletePartition, PartitionId partition) {
+      return deletePartition.equals(ALL_PARTITIONS) || deletePartition.equals(partition);
     }
   }
 
@@ -169,35 +170,35 @@ public sealed interface Message {
   record AlterAccess(
       List<UserMeta> users,
       List<String> droppedUsers,
-      Change<RoleMeta> roles,
-      Change<GrantMeta> grants,
-      Change<PrivilegeGroupMeta> groups)
+      ChangeSet<RoleMeta> roles,
+      ChangeSet<GrantMeta> grants,
+      ChangeSet<PrivilegeGroupMeta> groups)
       implements Broadcast {
-    public static final AlterAccess NONE = of(Change.none());
+    public static final AlterAccess NONE = of(ChangeSet.none());
 
     public AlterAccess {
       users = List.copyOf(users);
       droppedUsers = List.copyOf(droppedUsers);
-      roles = Change.orNone(roles);
-      grants = Change.orNone(grants);
-      groups = Change.orNone(groups);
+      roles = ChangeSet.orNone(roles);
+      grants = ChangeSet.orNone(grants);
+      groups = ChangeSet.orNone(groups);
     }
 
-    public static AlterAccess of(Change<UserMeta> users) {
+    public static AlterAccess of(ChangeSet<UserMeta> users) {
       return new AlterAccess(
-          users.put(), users.dropped(), Change.none(), Change.none(), Change.none());
+          users.put(), users.dropped(), ChangeSet.none(), ChangeSet.none(), ChangeSet.none());
     }
 
-    public static AlterAccess ofRoles(Change<RoleMeta> roles) {
-      return new AlterAccess(List.of(), List.of(), roles, Change.none(), Change.none());
+    public static AlterAccess ofRoles(ChangeSet<RoleMeta> roles) {
+      return new AlterAccess(List.of(), List.of(), roles, ChangeSet.none(), ChangeSet.none());
     }
 
-    public static AlterAccess ofGrants(Change<GrantMeta> grants) {
-      return new AlterAccess(List.of(), List.of(), Change.none(), grants, Change.none());
+    public static AlterAccess ofGrants(ChangeSet<GrantMeta> grants) {
+      return new AlterAccess(List.of(), List.of(), ChangeSet.none(), grants, ChangeSet.none());
     }
 
-    public static AlterAccess ofGroups(Change<PrivilegeGroupMeta> groups) {
-      return new AlterAccess(List.of(), List.of(), Change.none(), Change.none(), groups);
+    public static AlterAccess ofGroups(ChangeSet<PrivilegeGroupMeta> groups) {
+      return new AlterAccess(List.of(), List.of(), ChangeSet.none(), ChangeSet.none(), groups);
     }
   }
 

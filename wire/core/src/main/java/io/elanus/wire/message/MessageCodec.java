@@ -55,7 +55,7 @@ public final class MessageCodec {
     ReplicateHeader replicate = header.replicate();
     int layout = replicate == null ? PLAIN : REPLICATED;
     out.u8(layout | (type.version() - 1) << 4).varint(type.number());
-    out.text(header.vchannel().name());
+    out.string(header.vchannel().name());
     out.i64(header.timeTick().value()).i64(header.lastConfirmed().value());
     out.varint(header.txnId());
     out.blob(message.broadcastJson());
@@ -63,7 +63,7 @@ public final class MessageCodec {
       out.blob(WireJson.write(replicate));
     }
     out.varint(header.properties().size());
-    header.properties().forEach((key, value) -> out.text(key).text(value));
+    header.properties().forEach((key, value) -> out.string(key).string(value));
     encodeBody(message, out);
   }
 
@@ -112,7 +112,7 @@ public final class MessageCodec {
     int version = in.u8();
     boolean replicated = layoutOf(version) == REPLICATED;
     MessageType type = typeOf(Math.toIntExact(in.varint()), 1 + (version >> 4));
-    VChannel vchannel = new VChannel(in.text());
+    VChannel vchannel = new VChannel(in.string());
     HybridTs tick = new HybridTs(in.i64());
     MessageId confirmed = new MessageId(in.i64());
     long txnId = in.varint();
@@ -123,7 +123,7 @@ public final class MessageCodec {
         replicated ? WireJson.read(in.blob(), ReplicateHeader.class) : null;
     Map<String, String> properties = new TreeMap<>();
     for (long i = in.varint(); i > 0; i--) {
-      properties.put(in.text(), in.text());
+      properties.put(in.string(), in.string());
     }
     MessageHeader header =
         new MessageHeader(vchannel, tick, confirmed, txnId, broadcast, replicate, properties);
@@ -133,7 +133,7 @@ public final class MessageCodec {
   private static int layoutOf(int version) {
     int layout = version & 15;
     if (layout > REPLICATED) {
-      throw FormatErrors.newer("WAL message", layout, REPLICATED);
+      throw FormatErrors.versionTooNew("WAL message", layout, REPLICATED);
     }
     if (layout < PLAIN) {
       throw DbException.described(
@@ -146,7 +146,7 @@ public final class MessageCodec {
     for (MessageType type : MessageType.values()) {
       if (type.number() == number) {
         if (bodyVersion > type.version()) {
-          throw FormatErrors.newer("WAL message " + type, bodyVersion, type.version());
+          throw FormatErrors.versionTooNew("WAL message " + type, bodyVersion, type.version());
         }
         return type;
       }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// What every WAL message carries besides its body (rule W-06). Before the append, `timeTick` is
-/// zero and `lastConfirmed` is [io.elanus.base.id.MessageId#NONE]; the sequencer sets both.
+/// zero and `lastConfirmed` is [MessageId#NONE]; the sequencer sets both.
 ///
 /// `txnId` is 0 outside transactions. `replicate` is there on messages of another cluster.
 /// `properties` holds the optional extras: trace context, `_ik`, `_ur`, `_wr`. Immutable.
@@ -48,7 +48,7 @@ public record MessageHeader(
 
   /// Whether the consumer of the channel acknowledges the message to the Broadcaster: copies of
   /// broadcasts with AckSyncUp and of another cluster's broadcasts (rules B-13, B-31).
-  public boolean wantsAck() {
+  public boolean requiresConsumerAck() {
     return broadcast != null && (broadcast.ackSyncUp() || replicate != null);
   }
 
@@ -66,29 +66,29 @@ public record MessageHeader(
         vchannel, timeTick, lastConfirmed, txnId, header, replicate, properties);
   }
 
-  public MessageHeader on(VChannel target) {
+  public MessageHeader withVChannel(VChannel target) {
     return new MessageHeader(
         target, timeTick, lastConfirmed, txnId, broadcast, replicate, properties);
   }
 
   /// The header of a copy of another cluster's message; null makes it one of this cluster.
-  public MessageHeader replicatedAs(@Nullable ReplicateHeader source) {
+  public MessageHeader withReplicate(@Nullable ReplicateHeader source) {
     return new MessageHeader(
         vchannel, timeTick, lastConfirmed, txnId, broadcast, source, properties);
   }
 
-  /// The header of a message that `step` makes: what happens to it later belongs to the same trace.
-  public MessageHeader madeBy(Span step) {
-    String traceparent = step.traceparent();
+  /// The header of a message that `span` makes: what happens to it later belongs to the same trace.
+  public MessageHeader withTraceContext(Span span) {
+    String traceparent = span.traceparent();
     if (traceparent.isEmpty()) {
       return this;
     }
-    return with(TRACE_PARENT, traceparent);
+    return withProperty(TRACE_PARENT, traceparent);
   }
 
   /// The header of a message that is part of a client's write.
-  public MessageHeader ofWrite(WriteHeader write) {
-    return with(WRITE, write.text());
+  public MessageHeader withWrite(WriteHeader write) {
+    return withProperty(WRITE, write.encode());
   }
 
   /// The write that the message is part of; null when it is none of this cluster's clients.
@@ -97,14 +97,15 @@ public record MessageHeader(
     return text == null ? null : WriteHeader.parse(text);
   }
 
-  private MessageHeader with(String key, String value) {
-    Map<String, String> more = new TreeMap<>(properties);
-    more.put(key, value);
-    return new MessageHeader(vchannel, timeTick, lastConfirmed, txnId, broadcast, replicate, more);
+  private MessageHeader withProperty(String key, String value) {
+    Map<String, String> extended = new TreeMap<>(properties);
+    extended.put(key, value);
+    return new MessageHeader(
+        vchannel, timeTick, lastConfirmed, txnId, broadcast, replicate, extended);
   }
 
   /// The step that made the message, however long ago and in whatever process.
-  public Span maker(Tracer tracer) {
+  public Span resumeTrace(Tracer tracer) {
     String traceparent = properties.get(TRACE_PARENT);
     return traceparent == null ? Span.NONE : tracer.resume(traceparent);
   }

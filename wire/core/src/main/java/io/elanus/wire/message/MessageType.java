@@ -1,17 +1,17 @@
 package io.elanus.wire.message;
 
-import static io.elanus.wire.message.KeyShape.ACCESS;
-import static io.elanus.wire.message.KeyShape.CLUSTER;
-import static io.elanus.wire.message.KeyShape.COLLECTION;
-import static io.elanus.wire.message.KeyShape.DATABASE;
-import static io.elanus.wire.message.KeyShape.RENAME;
+import static io.elanus.wire.message.BroadcastTargets.CONTROL;
+import static io.elanus.wire.message.BroadcastTargets.PCHANNELS;
+import static io.elanus.wire.message.BroadcastTargets.SHARDS;
+import static io.elanus.wire.message.LockPattern.ACCESS;
+import static io.elanus.wire.message.LockPattern.CLUSTER;
+import static io.elanus.wire.message.LockPattern.COLLECTION;
+import static io.elanus.wire.message.LockPattern.DATABASE;
+import static io.elanus.wire.message.LockPattern.RENAME;
 import static io.elanus.wire.message.MessageType.Scope.NONE;
 import static io.elanus.wire.message.MessageType.Scope.PCHANNEL;
 import static io.elanus.wire.message.MessageType.Scope.SHARED;
 import static io.elanus.wire.message.MessageType.Scope.VCHANNEL;
-import static io.elanus.wire.message.Targets.CONTROL;
-import static io.elanus.wire.message.Targets.PCHANNELS;
-import static io.elanus.wire.message.Targets.SHARDS;
 
 import java.util.HashMap;
 import java.util.List;
@@ -98,14 +98,14 @@ public enum MessageType {
   private final int version;
   private final Class<? extends Message> body;
   private final Scope scope;
-  private final Targets targets;
+  private final BroadcastTargets targets;
   private final Acks acks;
 
   @SuppressWarnings("ImmutableEnumChecker") // The list is.
-  private final List<KeyShape> keys;
+  private final List<LockPattern> keys;
 
   MessageType(int number, int version, Class<? extends Message> body, Scope scope) {
-    this(number, version, body, scope, Targets.ONE, Acks.FAST);
+    this(number, version, body, scope, BroadcastTargets.ONE, Acks.FAST);
   }
 
   MessageType(
@@ -113,8 +113,8 @@ public enum MessageType {
       int version,
       Class<? extends Message.Broadcast> body,
       Scope scope,
-      Targets targets,
-      KeyShape... keys) {
+      BroadcastTargets targets,
+      LockPattern... keys) {
     this(number, version, body, scope, targets, Acks.FAST, keys);
   }
 
@@ -123,9 +123,9 @@ public enum MessageType {
       int version,
       Class<? extends Message> body,
       Scope scope,
-      Targets targets,
+      BroadcastTargets targets,
       Acks acks,
-      KeyShape... keys) {
+      LockPattern... keys) {
     this.number = number;
     this.version = version;
     this.body = body;
@@ -160,10 +160,10 @@ public enum MessageType {
   }
 
   public boolean isBroadcast() {
-    return targets != Targets.ONE;
+    return targets != BroadcastTargets.ONE;
   }
 
-  public Targets targets() {
+  public BroadcastTargets targets() {
     return targets;
   }
 
@@ -172,7 +172,7 @@ public enum MessageType {
   }
 
   /// One of these shapes has to fit the keys; empty for what is not broadcast.
-  public List<KeyShape> keys() {
+  public List<LockPattern> keys() {
     return keys;
   }
 

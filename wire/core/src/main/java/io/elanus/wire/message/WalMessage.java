@@ -10,24 +10,24 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable to its users; the JSON is made by whoever encodes a copy first.
 public final class WalMessage {
-  private static final byte[] NOTHING = {};
+  private static final byte[] NO_BYTES = {};
 
   private final MessageHeader header;
   private final Message body;
-  private final Json json;
+  private final JsonCache json;
 
-  private static final class Json {
+  private static final class JsonCache {
     volatile byte @Nullable [] body;
-    volatile @Nullable OfBroadcast broadcast;
+    volatile @Nullable EncodedHeader broadcast;
   }
 
-  private record OfBroadcast(BroadcastHeader header, byte[] json) {}
+  private record EncodedHeader(BroadcastHeader header, byte[] json) {}
 
   public WalMessage(MessageHeader header, Message body) {
-    this(header, body, new Json());
+    this(header, body, new JsonCache());
   }
 
-  private WalMessage(MessageHeader header, Message body, Json json) {
+  private WalMessage(MessageHeader header, Message body, JsonCache json) {
     this.header = header;
     this.body = body;
     this.json = json;
@@ -43,12 +43,12 @@ public final class WalMessage {
 
   /// The body's JSON; nobody may write to it.
   byte[] bodyJson() {
-    byte[] known = json.body;
-    if (known == null) {
-      known = WireJson.write(body);
-      json.body = known;
+    byte[] cached = json.body;
+    if (cached == null) {
+      cached = WireJson.write(body);
+      json.body = cached;
     }
-    return known;
+    return cached;
   }
 
   /// The broadcast header's JSON, empty without one; nobody may write to it.
@@ -56,14 +56,14 @@ public final class WalMessage {
   byte[] broadcastJson() {
     BroadcastHeader broadcast = header.broadcast();
     if (broadcast == null) {
-      return NOTHING;
+      return NO_BYTES;
     }
-    OfBroadcast known = json.broadcast;
-    if (known == null || known.header() != broadcast) {
-      known = new OfBroadcast(broadcast, WireJson.write(broadcast));
-      json.broadcast = known;
+    EncodedHeader cached = json.broadcast;
+    if (cached == null || cached.header() != broadcast) {
+      cached = new EncodedHeader(broadcast, WireJson.write(broadcast));
+      json.broadcast = cached;
     }
-    return known.json();
+    return cached.json();
   }
 
   /// A message that is about to be appended to `vchannel`.
@@ -106,7 +106,7 @@ public final class WalMessage {
   /// What the message locks where it is appended (rule W-08). A control channel's copy never
   /// blocks, save when it stands for the whole PChannel.
   public MessageType.Scope scope() {
-    return vchannel().isControlChannel() && type().targets() != Targets.PCHANNELS
+    return vchannel().isControlChannel() && type().targets() != BroadcastTargets.PCHANNELS
         ? MessageType.Scope.SHARED
         : type().scope();
   }

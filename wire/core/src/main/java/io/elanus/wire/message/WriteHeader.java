@@ -13,7 +13,7 @@ public record WriteHeader(long writer, long sequence, long settled) {
         Long.parseLong(parts[0]), Long.parseLong(parts[1]), Long.parseLong(parts[2]));
   }
 
-  String text() {
+  String encode() {
     return writer + "/" + sequence + "/" + settled;
   }
 }

@@ -46,10 +46,10 @@ public record AccessMeta(
     return found;
   }
 
-  private static DbException notFound(String what) {
+  private static DbException notFound(String kind) {
     return DbException.invalid(
         "not found the %1$s, maybe the %1$s isn't existed or internal system error"
-            .formatted(what));
+            .formatted(kind));
   }
 
   /// Ordered by object, then privilege.

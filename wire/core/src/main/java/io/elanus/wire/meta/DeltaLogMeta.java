@@ -17,7 +17,7 @@ public record DeltaLogMeta(
     HybridTs minTs,
     HybridTs maxTs) {
   /// With its file elsewhere.
-  public DeltaLogMeta at(String newPath) {
+  public DeltaLogMeta withPath(String newPath) {
     return new DeltaLogMeta(id, collectionId, vchannel, newPath, entries, minTs, maxTs);
   }
 }

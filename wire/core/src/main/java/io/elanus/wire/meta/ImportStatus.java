@@ -21,7 +21,7 @@ public record ImportStatus(
   /// Milliseconds since 1970; `finishedMs` is 0 before the end.
   public record Times(long createdMs, long finishedMs) {
     /// 0 before the end.
-    public long tookMs() {
+    public long durationMs() {
       return finishedMs == 0 ? 0 : finishedMs - createdMs;
     }
   }

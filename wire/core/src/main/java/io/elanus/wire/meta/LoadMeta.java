@@ -24,9 +24,9 @@ public record LoadMeta(
   public LoadMeta {
     partitions = List.copyOf(partitions);
     fields = List.copyOf(fields);
-    boolean standard =
+    boolean allDefault =
         groups == null || groups.stream().allMatch(ResourceGroupMeta.DEFAULT.name()::equals);
-    groups = standard ? null : List.copyOf(groups);
+    groups = allDefault ? null : List.copyOf(groups);
   }
 
   /// All replicas in the default resource group.
@@ -41,7 +41,7 @@ public record LoadMeta(
   }
 
   /// The resource group of each replica.
-  public List<String> groupsOfReplicas() {
+  public List<String> replicaGroups() {
     return groups == null
         ? Collections.nCopies(replicas, ResourceGroupMeta.DEFAULT.name())
         : groups;

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 /// what they don't say.
 ///
 /// Immutable.
-public record LoadMode(@Nullable Boolean isMapped, @Nullable Warmup warmup) {
-  public static final LoadMode UNSAID = new LoadMode(null, null);
+public record LoadMode(@Nullable Boolean isMapped, @Nullable WarmupPolicy warmup) {
+  public static final LoadMode UNSPECIFIED = new LoadMode(null, null);
 
   /// What the properties of a field, a struct or an index say.
   static LoadMode of(Map<String, String> properties) {
     return new LoadMode(
-        PropertyKeys.mmap(properties), Warmup.ofStored(properties.get(PropertyKeys.WARMUP)));
+        PropertyKeys.mmap(properties), WarmupPolicy.ofStored(properties.get(PropertyKeys.WARMUP)));
   }
 
   /// This, and what `other` says of the rest.

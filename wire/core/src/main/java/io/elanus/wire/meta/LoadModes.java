@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes) {
-  public static final LoadModes UNSAID = new LoadModes(Map.of(), Map.of());
+  public static final LoadModes UNSPECIFIED = new LoadModes(Map.of(), Map.of());
 
   public LoadModes {
     fields = Collections.unmodifiableMap(new TreeMap<>(fields));
@@ -33,33 +33,34 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
   public static LoadModes of(CollectionMeta collection, List<IndexMeta> indexes) {
     CollectionSchema schema = collection.schema();
     Map<String, String> properties = collection.options().properties();
-    Map<Long, LoadMode> ofFields = new TreeMap<>();
-    put(ofFields, CollectionSchema.TIMESTAMP.value(), ofCollection(properties, false));
+    Map<Long, LoadMode> fieldModes = new TreeMap<>();
+    put(fieldModes, CollectionSchema.TIMESTAMP.value(), collectionDefault(properties, false));
     for (FieldSchema field : schema.fields()) {
       StructSchema struct = schema.structOf(field);
       LoadMode own = LoadMode.of(field.typeParams());
-      LoadMode outer = struct == null ? LoadMode.UNSAID : LoadMode.of(struct.typeParams());
-      LoadMode rest = ofCollection(properties, field.type().isVector());
-      put(ofFields, field.id().value(), own.or(outer).or(rest));
+      LoadMode structMode =
+          struct == null ? LoadMode.UNSPECIFIED : LoadMode.of(struct.typeParams());
+      LoadMode fallback = collectionDefault(properties, field.type().isVector());
+      put(fieldModes, field.id().value(), own.or(structMode).or(fallback));
     }
-    Map<Long, LoadMode> ofIndexes = new TreeMap<>();
+    Map<Long, LoadMode> indexModes = new TreeMap<>();
     for (IndexMeta index : indexes) {
       FieldSchema field = schema.field(index.fieldId());
       boolean isVector = field != null && field.type().isVector();
       boolean isOnDisk = "DISKANN".equals(index.buildParams().get(IndexParamKeys.INDEX_TYPE));
-      LoadMode fixed = isOnDisk ? new LoadMode(true, null) : LoadMode.UNSAID;
+      LoadMode fixed = isOnDisk ? new LoadMode(true, null) : LoadMode.UNSPECIFIED;
       LoadMode own = LoadMode.of(index.userParams());
-      Warmup rest =
+      WarmupPolicy fallback =
           warmup(
               properties,
               isVector ? PropertyKeys.WARMUP_VECTOR_INDEX : PropertyKeys.WARMUP_SCALAR_INDEX);
-      put(ofIndexes, index.id().value(), fixed.or(own).or(new LoadMode(null, rest)));
+      put(indexModes, index.id().value(), fixed.or(own).or(new LoadMode(null, fallback)));
     }
-    return new LoadModes(ofFields, ofIndexes);
+    return new LoadModes(fieldModes, indexModes);
   }
 
   /// The same, but with everything mapped.
-  public LoadModes mapped(CollectionMeta collection, List<IndexMeta> ofCollection) {
+  public LoadModes withAllMapped(CollectionMeta collection, List<IndexMeta> collectionIndexes) {
     LoadMode mapped = new LoadMode(true, null);
     Map<Long, LoadMode> allFields = new TreeMap<>();
     allFields.put(CollectionSchema.TIMESTAMP.value(), mapped.or(of(CollectionSchema.TIMESTAMP)));
@@ -67,13 +68,13 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
       allFields.put(field.id().value(), mapped.or(of(field.id())));
     }
     Map<Long, LoadMode> allIndexes = new TreeMap<>();
-    for (IndexMeta index : ofCollection) {
+    for (IndexMeta index : collectionIndexes) {
       allIndexes.put(index.id().value(), mapped.or(of(index.id())));
     }
     return new LoadModes(allFields, allIndexes);
   }
 
-  private static LoadMode ofCollection(Map<String, String> properties, boolean isVector) {
+  private static LoadMode collectionDefault(Map<String, String> properties, boolean isVector) {
     return new LoadMode(
         PropertyKeys.mmap(properties),
         warmup(
@@ -81,21 +82,21 @@ public record LoadModes(Map<Long, LoadMode> fields, Map<Long, LoadMode> indexes)
             isVector ? PropertyKeys.WARMUP_VECTOR_FIELD : PropertyKeys.WARMUP_SCALAR_FIELD));
   }
 
-  private static @Nullable Warmup warmup(Map<String, String> properties, String key) {
-    return Warmup.ofStored(properties.get(key));
+  private static @Nullable WarmupPolicy warmup(Map<String, String> properties, String key) {
+    return WarmupPolicy.ofStored(properties.get(key));
   }
 
   private static void put(Map<Long, LoadMode> modes, long id, LoadMode mode) {
-    if (!mode.equals(LoadMode.UNSAID)) {
+    if (!mode.equals(LoadMode.UNSPECIFIED)) {
       modes.put(id, mode);
     }
   }
 
   public LoadMode of(FieldId field) {
-    return fields.getOrDefault(field.value(), LoadMode.UNSAID);
+    return fields.getOrDefault(field.value(), LoadMode.UNSPECIFIED);
   }
 
   public LoadMode of(IndexId index) {
-    return indexes.getOrDefault(index.value(), LoadMode.UNSAID);
+    return indexes.getOrDefault(index.value(), LoadMode.UNSPECIFIED);
   }
 }

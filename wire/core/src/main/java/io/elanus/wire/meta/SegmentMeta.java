@@ -14,7 +14,7 @@ import java.util.List;
 /// Immutable.
 public record SegmentMeta(
     SegmentId id,
-    @JsonProperty("place") Place place,
+    @JsonProperty("place") Location location,
     SegmentState state,
     String path,
     SegmentStats stats,
@@ -22,9 +22,9 @@ public record SegmentMeta(
     List<SegmentIndexMeta> indexes) {
 
   /// Where its rows belong.
-  public record Place(CollectionId collectionId, PartitionId partitionId, VChannel vchannel) {
+  public record Location(CollectionId collectionId, PartitionId partitionId, VChannel vchannel) {
     /// The folder of the segment `id` there.
-    public String folder(SegmentId id) {
+    public String directory(SegmentId id) {
       return "segments/" + collectionId + "/" + partitionId + "/" + id;
     }
   }
@@ -34,30 +34,32 @@ public record SegmentMeta(
   }
 
   /// One whose files in the folder `path` were just written.
-  public static SegmentMeta written(SegmentId id, Place place, String path, SegmentStats stats) {
-    return new SegmentMeta(id, place, SegmentState.FLUSHED, path, stats, HybridTs.ZERO, List.of());
+  public static SegmentMeta flushed(
+      SegmentId id, Location location, String path, SegmentStats stats) {
+    return new SegmentMeta(
+        id, location, SegmentState.FLUSHED, path, stats, HybridTs.ZERO, List.of());
   }
 
   public SegmentMeta withState(SegmentState newState) {
-    return new SegmentMeta(id, place, newState, path, stats, deletesAppliedTs, indexes);
+    return new SegmentMeta(id, location, newState, path, stats, deletesAppliedTs, indexes);
   }
 
   /// With its files in another folder.
-  public SegmentMeta at(String newPath) {
-    return new SegmentMeta(id, place, state, newPath, stats, deletesAppliedTs, indexes);
+  public SegmentMeta withPath(String newPath) {
+    return new SegmentMeta(id, location, state, newPath, stats, deletesAppliedTs, indexes);
   }
 
   /// With other files of the same rows.
   public SegmentMeta withStats(SegmentStats newStats) {
-    return new SegmentMeta(id, place, state, path, newStats, deletesAppliedTs, indexes);
+    return new SegmentMeta(id, location, state, path, newStats, deletesAppliedTs, indexes);
   }
 
   /// Without the rows that were deleted up to `ts`.
   public SegmentMeta withDeletesApplied(HybridTs ts) {
-    return new SegmentMeta(id, place, state, path, stats, ts, indexes);
+    return new SegmentMeta(id, location, state, path, stats, ts, indexes);
   }
 
   public SegmentMeta withIndexes(List<SegmentIndexMeta> newIndexes) {
-    return new SegmentMeta(id, place, state, path, stats, deletesAppliedTs, newIndexes);
+    return new SegmentMeta(id, location, state, path, stats, deletesAppliedTs, newIndexes);
   }
 }

@@ -21,7 +21,7 @@ public record SnapshotMeta(
   /// Somebody reads the files: until `untilMs` (since 1970; 0 for no end) the snapshot can't be
   /// dropped.
   public record Pin(long id, long untilMs) {
-    public boolean holdsAt(long ms) {
+    public boolean isActiveAt(long ms) {
       return untilMs == 0 || untilMs > ms;
     }
   }
@@ -39,8 +39,8 @@ public record SnapshotMeta(
     return new SnapshotMeta(id, name, description, collection, indexes, contents, newPins);
   }
 
-  /// The same with its files elsewhere; `moved` says where from where they were.
-  public SnapshotMeta at(UnaryOperator<String> moved) {
+  /// The same with its files elsewhere; `pathMapper` says where from where they were.
+  public SnapshotMeta relocate(UnaryOperator<String> pathMapper) {
     return new SnapshotMeta(
         id,
         name,
@@ -50,9 +50,11 @@ public record SnapshotMeta(
         new Contents(
             contents.ts(),
             contents.segments().stream()
-                .map(segment -> segment.at(moved.apply(segment.path())))
+                .map(segment -> segment.withPath(pathMapper.apply(segment.path())))
                 .toList(),
-            contents.deltas().stream().map(delta -> delta.at(moved.apply(delta.path()))).toList()),
+            contents.deltas().stream()
+                .map(delta -> delta.withPath(pathMapper.apply(delta.path())))
+                .toList()),
         pins);
   }
 
@@ -64,18 +66,18 @@ public record SnapshotMeta(
       deltas = List.copyOf(deltas);
     }
 
-    public boolean has(SegmentId id) {
+    public boolean contains(SegmentId id) {
       return segments.stream().anyMatch(segment -> segment.id().equals(id));
     }
 
     /// Those that may delete rows of the segment.
     public List<DeltaLogMeta> deltasOf(SegmentMeta segment) {
       return deltas.stream()
-          .filter(delta -> delta.vchannel().equals(segment.place().vchannel()))
+          .filter(delta -> delta.vchannel().equals(segment.location().vchannel()))
           .toList();
     }
 
-    public boolean has(DeltaLogMeta delta) {
+    public boolean contains(DeltaLogMeta delta) {
       return deltas.stream().anyMatch(own -> own.id() == delta.id());
     }
   }

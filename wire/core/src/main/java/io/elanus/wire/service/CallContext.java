@@ -12,15 +12,15 @@ import java.util.concurrent.CompletableFuture;
 /// What accompanies every call between roles: by when it must be answered, the id of the client
 /// request that it serves (in logs and on every error), the client's idempotency key, empty for
 /// none, under which a DDL runs once (rule B-41), and the step of the request's trace that makes
-/// the call, [io.elanus.base.trace.Span#NONE] when it is not traced.
+/// the call, [Span#NONE] when it is not traced.
 ///
 /// Thread-safe.
 ///
 /// @param cancellation is cancelled when the deadline passes or the client disconnects
 /// @param memory holds the memory that the request uses in this process. Whoever allocates grows it
 ///   first; the creator of the context closes it once the response is written.
-/// @param caller is [io.elanus.wire.access.Caller#NONE] in a new context. A context derived from
-///   another must keep its caller, which binds the request's names to the ids that were authorized.
+/// @param caller is [Caller#NONE] in a new context. A context derived from another must keep its
+///   caller, which binds the request's names to the ids that were authorized.
 public record CallContext(
     Deadline deadline,
     String requestId,
@@ -52,15 +52,16 @@ public record CallContext(
   }
 
   /// For work that no client waits for.
-  public static CallContext background(String what) {
-    return new CallContext(Deadline.NONE, what);
+  public static CallContext background(String taskName) {
+    return new CallContext(Deadline.NONE, taskName);
   }
 
-  /// The same for calls that `step` makes.
-  public CallContext within(Span step) {
-    return step.equals(span)
+  /// The same for calls that `newSpan` makes.
+  public CallContext withSpan(Span newSpan) {
+    return newSpan.equals(span)
         ? this
-        : new CallContext(deadline, requestId, idempotencyKey, step, cancellation, memory, caller);
+        : new CallContext(
+            deadline, requestId, idempotencyKey, newSpan, cancellation, memory, caller);
   }
 
   /// Returns the same context with another caller.
@@ -69,12 +70,12 @@ public record CallContext(
   }
 
   /// Returns this context with another cancellation.
-  public CallContext cancelledBy(Cancellation other) {
+  public CallContext withCancellation(Cancellation other) {
     return new CallContext(deadline, requestId, idempotencyKey, span, other, memory, caller);
   }
 
   /// Returns this context with another reservation.
-  public CallContext reservingIn(Reservation other) {
+  public CallContext withMemory(Reservation other) {
     return new CallContext(deadline, requestId, idempotencyKey, span, cancellation, other, caller);
   }
 

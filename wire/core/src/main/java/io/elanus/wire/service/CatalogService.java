@@ -155,8 +155,8 @@ public interface CatalogService {
     }
   }
 
-  /// `content` is [io.elanus.wire.meta.FileResourceMeta#content].
-  record ReadFile(@JsonProperty("content") String content, long offset) {}
+  /// `contentPath` is [FileResourceMeta#contentPath].
+  record ReadFile(@JsonProperty("content") String contentPath, long offset) {}
 
   /// Nobody may write the bytes.
   record FilePart(byte[] bytes, boolean last) {}
@@ -195,7 +195,7 @@ public interface CatalogService {
   }
 
   record ExportSnapshot(
-      CollectionId collectionId, String name, @JsonProperty("folder") String folder) {}
+      CollectionId collectionId, String name, @JsonProperty("folder") String directory) {}
 
   /// `uri` leads to all of it.
   record SnapshotExported(String uri) {}

@@ -79,8 +79,8 @@ public interface DataNodeService {
     }
   }
 
-  /// What rows are read from: a unit of files (see `FileFormat`), as the client named them, and the
-  /// options of the import.
+  /// What rows are read from: a unit of files (see `ImportFileFormat`), as the client named them,
+  /// and the options of the import.
   record FileUnit(List<String> paths, Map<String, String> options) {
     public FileUnit {
       paths = List.copyOf(paths);
@@ -119,12 +119,12 @@ public interface DataNodeService {
     }
   }
 
-  /// Rows of `from` go to segment `id` at `place` of `collection`, all with timestamp `ts`.
+  /// Rows of `from` go to segment `id` at `location` of `collection`, all with timestamp `ts`.
   record RestoreSegment(
       CollectionMeta collection,
       Origin from,
       SegmentId id,
-      @JsonProperty("place") SegmentMeta.Place place,
+      @JsonProperty("place") SegmentMeta.Location location,
       HybridTs ts) {
 
     /// Rows with timestamps up to `readTs` that no delete up to it covers and that had not expired

@@ -266,7 +266,7 @@ public sealed interface DdlRequest {
 
   /// Rows of files into a collection, by a job that goes on after the answer. An empty `partition`
   /// means the default one, or those that a partition key chooses. Each of `files` is a unit (see
-  /// `FileFormat`).
+  /// `ImportFileFormat`).
   record Import(
       String database,
       String collection,

@@ -20,7 +20,7 @@ public interface NodeLinks<S> {
 
   /// Makes a node end that can't be reached from here but may well serve others: it leaves [#nodes]
   /// within the time after which a silent node counts as gone. Does nothing within one process.
-  default void dismiss(NodeId id) {}
+  default void evict(NodeId id) {}
 
   /// The service of a node; error 901 when it is not (any more) known.
   S node(NodeId id);

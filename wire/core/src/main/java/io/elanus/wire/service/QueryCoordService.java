@@ -33,13 +33,13 @@ public interface QueryCoordService {
     LOADED
   }
 
-  /// `progress` 0..100; `loadedPartitions` are those asked for by a load. `refusal` says why a node
-  /// has no memory for what is being loaded, null when it has; that is tried again and again.
+  /// `progress` 0..100; `loadedPartitions` are those asked for by a load. `memoryError` says why a
+  /// node has no memory for what is being loaded, null when it has; that is tried again and again.
   record LoadStatus(
       LoadState state,
       int progress,
       List<PartitionId> loadedPartitions,
-      @JsonProperty("refusal") @Nullable String refusal) {
+      @JsonProperty("refusal") @Nullable String memoryError) {
     public LoadStatus(LoadState state, int progress, List<PartitionId> loadedPartitions) {
       this(state, progress, loadedPartitions, null);
     }

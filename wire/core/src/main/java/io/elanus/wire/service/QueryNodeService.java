@@ -49,11 +49,11 @@ public interface QueryNodeService {
   /// `modes` say which files are mapped and which held in memory, and when they are read.
   record LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas, @Nullable LoadModes modes) {
     public LoadSegment {
-      modes = modes == null ? LoadModes.UNSAID : modes; // Coordinators of 0.1 may send none.
+      modes = modes == null ? LoadModes.UNSPECIFIED : modes; // Coordinators of 0.1 may send none.
     }
 
     public LoadSegment(SegmentMeta segment, List<DeltaLogMeta> deltas) {
-      this(segment, deltas, LoadModes.UNSAID);
+      this(segment, deltas, LoadModes.UNSPECIFIED);
     }
 
     @Override
@@ -68,7 +68,7 @@ public interface QueryNodeService {
 
   record ListHeldSegments() {}
 
-  record HeldSegment(SegmentId id, @JsonProperty("place") SegmentMeta.Place place) {}
+  record HeldSegment(SegmentId id, @JsonProperty("place") SegmentMeta.Location location) {}
 
   record HeldSegments(List<HeldSegment> segments) {}
 
@@ -86,22 +86,24 @@ public interface QueryNodeService {
       return Objects.requireNonNull(partition);
     }
 
-    public ApplyDeletes to(List<SegmentId> others) {
-      return new ApplyDeletes(others, partition, keys, ticks);
+    public ApplyDeletes withSegments(List<SegmentId> newSegments) {
+      return new ApplyDeletes(newSegments, partition, keys, ticks);
     }
   }
 
   /// When a read takes place, and what the collection is then: segments may have been loaded before
   /// it was altered. Rows with ticks up to `truncatedTo` are gone then.
-  record Moment(HybridTs readTs, HybridTs truncatedTo, CollectionSchema schema, long ttlMs) {}
+  record ReadSnapshot(HybridTs readTs, HybridTs truncatedTo, CollectionSchema schema, long ttlMs) {}
 
   record SearchSegments(
-      List<SegmentId> segments, @JsonProperty("moment") Moment moment, ReadRequest.Search search) {}
+      List<SegmentId> segments,
+      @JsonProperty("moment") ReadSnapshot snapshot,
+      ReadRequest.Search search) {}
 
   /// Hits of all queries one after another (`counts[i]` for query `i`), best first; `rowTs` is the
   /// insert timestamp, by which duplicates of a key are told apart; `rows` locates each hit. With
   /// grouping, a column of `groups` has each hit's group, under the grouping field's id; another
-  /// one is [io.elanus.base.schema.CollectionSchema#ELEMENT] when hits are elements of structs.
+  /// one is [CollectionSchema#ELEMENT] when hits are elements of structs.
   record SegmentHits(
       int[] counts,
       PrimaryKeys keys,
@@ -117,7 +119,7 @@ public interface QueryNodeService {
   /// all).
   record QuerySegments(
       List<SegmentId> segments,
-      @JsonProperty("moment") Moment moment,
+      @JsonProperty("moment") ReadSnapshot snapshot,
       String filter,
       List<Long> partitionIds,
       long limit,
@@ -128,7 +130,7 @@ public interface QueryNodeService {
 
   record CountSegmentTerms(
       List<SegmentId> segments,
-      @JsonProperty("moment") Moment moment,
+      @JsonProperty("moment") ReadSnapshot snapshot,
       ReadRequest.CountTerms request) {}
 
   /// As in [ReadReply.TermCounts].

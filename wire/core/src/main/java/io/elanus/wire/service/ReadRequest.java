@@ -30,7 +30,7 @@ public sealed interface ReadRequest {
   String filter();
 
   /// The same with at most so many bytes of outputs; as it is when it has none.
-  default ReadRequest within(long outputBytes) {
+  default ReadRequest withOutputLimit(long outputBytes) {
     return this;
   }
 
@@ -98,7 +98,7 @@ public sealed interface ReadRequest {
     }
 
     @Override
-    public Search within(long outputBytes) {
+    public Search withOutputLimit(long outputBytes) {
       OutputLimit limit = new OutputLimit("search", outputBytes);
       return new Search(scope, guarantee, filter, target, outputs, grouping, boosting, limit);
     }
@@ -106,21 +106,21 @@ public sealed interface ReadRequest {
 
   /// Groups hits by a scalar field, or by the value at `path` of a JSON one, which has to be a
   /// `jsonType` (null = any, compared as text; with `strict` another type is an error); and by the
-  /// scalar fields `others` too.
+  /// scalar fields `additionalFields` too.
   ///
-  /// Without `wanted` the answer is the best hit of each of the `k` best groups; with it, the best
-  /// `size` hits of each of those groups.
+  /// Without `selectedGroups` the answer is the best hit of each of the `k` best groups; with it,
+  /// the best `size` hits of each of those groups.
   record Grouping(
       FieldSchema field,
       List<String> path,
       @Nullable DataType jsonType,
       boolean strict,
-      @JsonProperty("others") List<FieldSchema> others,
+      @JsonProperty("others") List<FieldSchema> additionalFields,
       int size,
-      @JsonProperty("wanted") @Nullable Groups wanted) {
+      @JsonProperty("wanted") @Nullable Groups selectedGroups) {
     public Grouping {
       path = List.copyOf(path);
-      others = List.copyOf(others);
+      additionalFields = List.copyOf(additionalFields);
     }
   }
 
@@ -167,7 +167,7 @@ public sealed interface ReadRequest {
     }
 
     @Override
-    public Query within(long outputBytes) {
+    public Query withOutputLimit(long outputBytes) {
       OutputLimit outputLimit = new OutputLimit("query", outputBytes);
       return new Query(scope, guarantee, filter, outputs, limit, outputLimit);
     }

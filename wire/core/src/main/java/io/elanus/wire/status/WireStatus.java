@@ -1,8 +1,8 @@
 package io.elanus.wire.status;
 
-import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.loop.Futures;
 import io.elanus.wire.proto.common.Status;
 import java.util.concurrent.CancellationException;
@@ -42,11 +42,11 @@ public final class WireStatus {
     Status.Builder status =
         Status.newBuilder()
             .setCode(error.code().number())
-            .setErrorCode(oldCode(error.code()))
+            .setErrorCode(legacyCode(error.code()))
             .setReason(text)
             .setDetail(text)
             .setRetriable(error.isRetriable());
-    if (error.blame() == Blame.INPUT) {
+    if (error.type() == ErrorType.INPUT) {
       status.putExtraInfo(IS_INPUT_ERROR, "true");
     }
     if (!requestId.isEmpty()) {
@@ -56,8 +56,9 @@ public final class WireStatus {
   }
 
   /// The same status under another old code, as access-control calls want it (section 4).
-  public static Status withOldCode(Status status, io.elanus.wire.proto.common.ErrorCode oldCode) {
-    return isSuccess(status) ? status : status.toBuilder().setErrorCode(oldCode).build();
+  public static Status withLegacyCode(
+      Status status, io.elanus.wire.proto.common.ErrorCode legacyCode) {
+    return isSuccess(status) ? status : status.toBuilder().setErrorCode(legacyCode).build();
   }
 
   /// The product's error in `failure`: unwrapped from the wrappers of futures, and code 65535 for
@@ -83,7 +84,9 @@ public final class WireStatus {
       return null;
     }
     ErrorCode code =
-        status.getCode() != 0 ? ofNumber(status.getCode()) : ofOldCode(status.getErrorCodeValue());
+        status.getCode() != 0
+            ? ofNumber(status.getCode())
+            : ofLegacyCode(status.getErrorCodeValue());
     DbException error = DbException.verbatim(code, status.getReason());
     return "true".equals(status.getExtraInfoMap().get(IS_INPUT_ERROR)) ? error.asInput() : error;
   }
@@ -97,8 +100,8 @@ public final class WireStatus {
     return ErrorCode.UNEXPECTED;
   }
 
-  private static ErrorCode ofOldCode(int oldCode) {
-    return switch (oldCode) {
+  private static ErrorCode ofLegacyCode(int legacyCode) {
+    return switch (legacyCode) {
       case 4 -> ErrorCode.COLLECTION_NOT_FOUND;
       case 5 -> ErrorCode.PARAMETER_INVALID;
       case 15 -> ErrorCode.CHANNEL_NOT_FOUND;
@@ -115,7 +118,7 @@ public final class WireStatus {
   }
 
   /// The deprecated `error_code` of a code (section 3).
-  public static io.elanus.wire.proto.common.ErrorCode oldCode(ErrorCode code) {
+  public static io.elanus.wire.proto.common.ErrorCode legacyCode(ErrorCode code) {
     return switch (code) {
       case SERVICE_NOT_READY -> io.elanus.wire.proto.common.ErrorCode.NotReadyServe;
       case MEMORY_LIMIT_EXCEEDED -> io.elanus.wire.proto.common.ErrorCode.InsufficientMemoryToLoad;

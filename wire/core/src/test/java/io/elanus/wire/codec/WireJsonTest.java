@@ -18,7 +18,7 @@ class WireJsonTest {
   }
 
   @Test
-  void schemasThatWereStoredBeforeThereWereStructsAreRead() {
+  void readsLegacySchemaWithoutStructs() {
     String stored =
         """
         {"description":"d","dynamicFieldEnabled":true,"fields":[],"name":"c","version":3}\
@@ -28,7 +28,7 @@ class WireJsonTest {
   }
 
   @Test
-  void functionsThatWereStoredBeforeTheyCouldComeLaterAreRead() {
+  void readsLegacyFunctionWithoutSinceVersion() {
     String stored =
         """
         {"description":"","dynamicFieldEnabled":false,"fields":[],"functions":[{"description":"",\
@@ -42,7 +42,7 @@ class WireJsonTest {
   }
 
   @Test
-  void structsReadBack() {
+  void roundTripsStructs() {
     StructSchema struct = new StructSchema(new FieldId(7), "s", "", Map.of("max_capacity", "9"));
     CollectionSchema schema = new CollectionSchema("c", "", false, 0, List.of(), List.of(struct));
     assertThat(read(WireJson.write(schema))).isEqualTo(schema);

@@ -39,7 +39,7 @@ class MessageCodecTest {
   private static final VChannel VCHANNEL = VChannel.of(PCHANNEL, new CollectionId(7), 0);
 
   @Test
-  void insertComesBackWithItsRows() {
+  void roundTripsInsert() {
     ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 2);
     ids.addInteger(5);
     ids.addInteger(-6);
@@ -55,7 +55,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void headerComesBackWhole() {
+  void roundTripsHeader() {
     BroadcastHeader broadcast =
         new BroadcastHeader(
             new BroadcastId(4),
@@ -78,7 +78,7 @@ class MessageCodecTest {
     WalMessage message = new WalMessage(header, delete);
     WalMessage copied =
         message.withHeader(
-            header.replicatedAs(
+            header.withReplicate(
                 new ReplicateHeader(
                     "by-prod",
                     VCHANNEL,
@@ -91,7 +91,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void messageWithoutAReplicateHeaderHasTheFirstForm() {
+  void usesLayoutOneWithoutReplicateHeader() {
     byte[] first =
         HexFormat.of()
             .parseHex(
@@ -104,7 +104,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void copyWithAnotherBodyOrBroadcastIsEncodedAsItIs() {
+  void doesNotReuseCachedJsonOfModifiedCopy() {
     BroadcastHeader first =
         new BroadcastHeader(new BroadcastId(4), List.of(VCHANNEL), List.of(), false);
     BroadcastHeader second =
@@ -122,13 +122,13 @@ class MessageCodecTest {
   }
 
   @Test
-  void schemaInACreateCollectionComesBackWhole() {
+  void roundTripsCreateCollection() {
     FieldSchema key =
         FieldSchema.of(100, "id", DataType.INT64)
             .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
     FieldSchema vector =
         FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "8"));
-    FieldSchema filled =
+    FieldSchema withDefault =
         new FieldSchema(
             new FieldId(102),
             "grade",
@@ -137,11 +137,11 @@ class MessageCodecTest {
             null,
             FieldSchema.Flags.NONE,
             Map.of(),
-            new FieldSchema.DefaultValue.Whole(5));
+            new FieldSchema.DefaultValue.Integral(5));
     CollectionMeta meta =
         new CollectionMeta(
             new CollectionMeta.Owner(new DatabaseId(1), "default", new CollectionId(7)),
-            new CollectionSchema("c", "", false, 0, List.of(key, vector, filled)),
+            new CollectionSchema("c", "", false, 0, List.of(key, vector, withDefault)),
             List.of(VCHANNEL),
             List.of(new PartitionMeta(new PartitionId(8), "_default", HybridTs.ZERO)),
             new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of("timezone", "UTC")),
@@ -153,7 +153,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void usersFromBeforeThereWereRolesAreRead() {
+  void readsLegacyAlterAccessWithoutRoles() {
     String json =
         """
         {"users":[{"name":"ann","passwordHash":"h","description":""}],"droppedUsers":["bob"]}\
@@ -162,11 +162,11 @@ class MessageCodecTest {
     assertThat(WireJson.read(json.getBytes(StandardCharsets.UTF_8), Message.AlterAccess.class))
         .isEqualTo(
             Message.AlterAccess.of(
-                new Change<>(List.of(new UserMeta("ann", "h", "")), List.of("bob"))));
+                new ChangeSet<>(List.of(new UserMeta("ann", "h", "")), List.of("bob"))));
   }
 
   @Test
-  void importsFromBeforeThereWereUnitsAreRead() {
+  void readsLegacyImportWithFlatFileList() {
     String json =
         """
         {"jobId":1,"collectionId":7,"partitionId":8,"files":["a.json"],"options":{}}\
@@ -179,7 +179,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void newerVersionIsRefusedForGood() {
+  void rejectsNewerLayoutAsNonRetriable() {
     byte[] bytes = MessageCodec.encode(WalMessage.of(VCHANNEL, new Message.TimeTick()));
     bytes[0] = 9;
 
@@ -194,7 +194,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void bodyOfANewerVersionIsRefusedByItsType() {
+  void rejectsNewerBodyVersion() {
     byte[] bytes = MessageCodec.encode(WalMessage.of(VCHANNEL, new Message.TimeTick()));
     bytes[0] = 0x11;
 
@@ -203,7 +203,7 @@ class MessageCodecTest {
   }
 
   @Test
-  void versionThatNeverWasIsAnIntegrityError() {
+  void rejectsLayoutZeroAsCorrupt() {
     byte[] bytes = MessageCodec.encode(WalMessage.of(VCHANNEL, new Message.TimeTick()));
     bytes[0] = 0;
 

@@ -17,7 +17,7 @@ class MessageTypeTest {
   private static final VChannel PHYSICAL = new VChannel(SECOND.name());
 
   @Test
-  void everyBodyHasOneEntryAndEveryNumberOneMeaning() {
+  void mapsBodiesAndNumbersOneToOne() {
     assertThat(MessageType.values()).extracting(MessageType::body).doesNotHaveDuplicates();
     assertThat(MessageType.values()).extracting(MessageType::number).doesNotHaveDuplicates();
     assertThat(Message.class.getPermittedSubclasses())
@@ -28,34 +28,35 @@ class MessageTypeTest {
   }
 
   @Test
-  void targetsFitWhenEveryOneIsOfTheRightKindAndTheControlChannelIsAmongThem() {
-    assertThat(Targets.CONTROL.fits(List.of(CONTROL))).isTrue();
-    assertThat(Targets.CONTROL.fits(List.of(CONTROL, SHARD))).isFalse();
-    assertThat(Targets.SHARDS.fits(List.of(CONTROL, SHARD))).isTrue();
-    assertThat(Targets.SHARDS.fits(List.of(CONTROL))).isFalse();
-    assertThat(Targets.SHARDS.fits(List.of(CONTROL, PHYSICAL))).isFalse();
-    assertThat(Targets.PCHANNELS.fits(List.of(CONTROL, PHYSICAL))).isTrue();
-    assertThat(Targets.PCHANNELS.fits(List.of(CONTROL, new VChannel(FIRST.name())))).isFalse();
-    assertThat(Arrays.stream(Targets.values()))
-        .noneMatch(targets -> targets.fits(List.of(SHARD)) || targets.fits(List.of()));
+  void targetsRequireControlChannelAndMatchingKinds() {
+    assertThat(BroadcastTargets.CONTROL.matches(List.of(CONTROL))).isTrue();
+    assertThat(BroadcastTargets.CONTROL.matches(List.of(CONTROL, SHARD))).isFalse();
+    assertThat(BroadcastTargets.SHARDS.matches(List.of(CONTROL, SHARD))).isTrue();
+    assertThat(BroadcastTargets.SHARDS.matches(List.of(CONTROL))).isFalse();
+    assertThat(BroadcastTargets.SHARDS.matches(List.of(CONTROL, PHYSICAL))).isFalse();
+    assertThat(BroadcastTargets.PCHANNELS.matches(List.of(CONTROL, PHYSICAL))).isTrue();
+    assertThat(BroadcastTargets.PCHANNELS.matches(List.of(CONTROL, new VChannel(FIRST.name()))))
+        .isFalse();
+    assertThat(Arrays.stream(BroadcastTargets.values()))
+        .noneMatch(targets -> targets.matches(List.of(SHARD)) || targets.matches(List.of()));
   }
 
   @Test
-  void keysFitByKindWhateverTheyName() {
-    List<ResourceKey> keys = KeyShape.COLLECTION.of("d", "c");
+  void lockPatternsMatchByDomainAndMode() {
+    List<ResourceKey> keys = LockPattern.COLLECTION.of("d", "c");
 
     assertThat(keys)
         .containsExactly(
             ResourceKey.sharedDatabase("d"), ResourceKey.exclusiveCollection("d", "c"));
-    assertThat(KeyShape.COLLECTION.fits(keys)).isTrue();
-    assertThat(KeyShape.DATABASE.fits(keys)).isFalse();
+    assertThat(LockPattern.COLLECTION.matches(keys)).isTrue();
+    assertThat(LockPattern.DATABASE.matches(keys)).isFalse();
     assertThat(
-            KeyShape.DATABASE.fits(
+            LockPattern.DATABASE.matches(
                 List.of(
                     ResourceKey.exclusiveDatabase("a"),
                     ResourceKey.exclusiveDatabase("b"),
                     ResourceKey.sharedCluster())))
         .isTrue();
-    assertThat(KeyShape.DATABASE.fits(List.of(ResourceKey.sharedDatabase("a")))).isFalse();
+    assertThat(LockPattern.DATABASE.matches(List.of(ResourceKey.sharedDatabase("a")))).isFalse();
   }
 }

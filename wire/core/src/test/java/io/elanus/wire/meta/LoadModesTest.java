@@ -65,13 +65,13 @@ class LoadModesTest {
   }
 
   @Test
-  void nothingIsSaidByDefault() {
+  void isUnspecifiedByDefault() {
     assertThat(modes(Map.of(), Map.of(), Map.of(), index(VECTOR, "HNSW", Map.of())))
-        .isEqualTo(LoadModes.UNSAID);
+        .isEqualTo(LoadModes.UNSPECIFIED);
   }
 
   @Test
-  void aCollectionSpeaksForItsFieldsByKind() {
+  void fieldsInheritCollectionProperties() {
     LoadModes modes =
         modes(
             Map.of(
@@ -81,29 +81,30 @@ class LoadModesTest {
             Map.of(),
             Map.of());
 
-    assertThat(modes.of(CollectionSchema.TIMESTAMP)).isEqualTo(new LoadMode(false, Warmup.SYNC));
-    assertThat(modes.of(NUMBER)).isEqualTo(new LoadMode(false, Warmup.SYNC));
-    assertThat(modes.of(VECTOR)).isEqualTo(new LoadMode(false, Warmup.DISABLE));
-    assertThat(modes.of(MEMBER)).isEqualTo(new LoadMode(false, Warmup.DISABLE));
+    assertThat(modes.of(CollectionSchema.TIMESTAMP))
+        .isEqualTo(new LoadMode(false, WarmupPolicy.SYNC));
+    assertThat(modes.of(NUMBER)).isEqualTo(new LoadMode(false, WarmupPolicy.SYNC));
+    assertThat(modes.of(VECTOR)).isEqualTo(new LoadMode(false, WarmupPolicy.DISABLE));
+    assertThat(modes.of(MEMBER)).isEqualTo(new LoadMode(false, WarmupPolicy.DISABLE));
   }
 
   @Test
-  void structsComeBeforeCollectionsAndFieldsBeforeStructs() {
+  void fieldOverridesStructOverridesCollection() {
     Map<String, String> collection = Map.of("mmap.enabled", "false", "warmup.vectorField", "sync");
     Map<String, String> struct = Map.of("mmap.enabled", "true", "warmup", "async");
 
     assertThat(modes(collection, struct, Map.of()).of(MEMBER))
-        .isEqualTo(new LoadMode(true, Warmup.ASYNC));
+        .isEqualTo(new LoadMode(true, WarmupPolicy.ASYNC));
     assertThat(modes(collection, struct, Map.of()).of(VECTOR))
-        .isEqualTo(new LoadMode(false, Warmup.SYNC));
+        .isEqualTo(new LoadMode(false, WarmupPolicy.SYNC));
     assertThat(modes(collection, struct, Map.of("mmap_enabled", "false")).of(MEMBER))
-        .isEqualTo(new LoadMode(false, Warmup.ASYNC));
+        .isEqualTo(new LoadMode(false, WarmupPolicy.ASYNC));
     assertThat(modes(collection, struct, Map.of("warmup", "disable")).of(MEMBER))
-        .isEqualTo(new LoadMode(true, Warmup.DISABLE));
+        .isEqualTo(new LoadMode(true, WarmupPolicy.DISABLE));
   }
 
   @Test
-  void aCollectionSaysWhenIndexesAreReadButNotWhere() {
+  void indexesInheritWarmupButNotMmap() {
     Map<String, String> collection =
         Map.of(
             "mmap.enabled", "false",
@@ -111,18 +112,18 @@ class LoadModesTest {
             "warmup.vectorIndex", "async");
 
     assertThat(modes(collection, Map.of(), Map.of(), index(NUMBER, "INVERTED", Map.of())).of(INDEX))
-        .isEqualTo(new LoadMode(null, Warmup.DISABLE));
+        .isEqualTo(new LoadMode(null, WarmupPolicy.DISABLE));
     assertThat(modes(collection, Map.of(), Map.of(), index(VECTOR, "HNSW", Map.of())).of(INDEX))
-        .isEqualTo(new LoadMode(null, Warmup.ASYNC));
+        .isEqualTo(new LoadMode(null, WarmupPolicy.ASYNC));
     Map<String, String> own = Map.of("mmap.enabled", "false", "warmup", "sync");
     assertThat(modes(collection, Map.of(), Map.of(), index(VECTOR, "HNSW", own)).of(INDEX))
-        .isEqualTo(new LoadMode(false, Warmup.SYNC));
+        .isEqualTo(new LoadMode(false, WarmupPolicy.SYNC));
     assertThat(modes(collection, Map.of(), Map.of(), index(VECTOR, "DISKANN", own)).of(INDEX))
-        .isEqualTo(new LoadMode(true, Warmup.SYNC));
+        .isEqualTo(new LoadMode(true, WarmupPolicy.SYNC));
   }
 
   @Test
-  void theirJsonReadsBack() {
+  void roundTripsThroughJson() {
     LoadModes modes =
         modes(
             Map.of("mmap.enabled", "false"),
@@ -134,11 +135,11 @@ class LoadModesTest {
   }
 
   @Test
-  void aLoadCarriesThemAndOneWithoutSaysNothing() {
+  void loadRequestDefaultsToUnspecifiedModes() {
     SegmentMeta segment =
-        SegmentMeta.written(
+        SegmentMeta.flushed(
             new SegmentId(3),
-            new SegmentMeta.Place(
+            new SegmentMeta.Location(
                 new CollectionId(2),
                 new PartitionId(4),
                 new VChannel("by-dev-rootcoord-dml_0_2v0")),
@@ -156,11 +157,11 @@ class LoadModesTest {
   }
 
   @Test
-  void onlyTheValuesOfTheContractAreWarmups() {
+  void rejectsUnknownWarmupPolicies() {
     for (String text : List.of("", "Sync", "DISABLE", "true")) {
-      assertThatThrownBy(() -> Warmup.check(text, "invalid warmup params"))
+      assertThatThrownBy(() -> WarmupPolicy.check(text, "invalid warmup params"))
           .hasMessageStartingWith("invalid warmup params: invalid warmup policy: " + text);
     }
-    assertThat(Warmup.of("async")).isEqualTo(Warmup.ASYNC);
+    assertThat(WarmupPolicy.of("async")).isEqualTo(WarmupPolicy.ASYNC);
   }
 }

@@ -14,25 +14,27 @@ import org.junit.jupiter.api.Test;
 final class CallContextTest {
   private static final CallContext CONTEXT = CallContext.background("test");
   private static final MessageHeader HEADER = MessageHeader.of(new VChannel("p_0_1v0"));
-  private static final CompletableFuture<String> ANSWER = CompletableFuture.completedFuture("done");
+  private static final CompletableFuture<String> RESPONSE =
+      CompletableFuture.completedFuture("done");
 
   /// What a call does for its trace on the way through the roles.
-  private static boolean passesThrough() {
-    Span step = CONTEXT.span().child("step").with("vchannel", "v").with("tick", 1L << 60);
-    CallContext inner = CONTEXT.within(step);
-    MessageHeader header = HEADER.madeBy(inner.span());
-    step.end();
-    return step.until(ANSWER).isDone() && header.maker(Tracer.NONE).traceparent().isEmpty();
+  private static boolean propagateTrace() {
+    Span span = CONTEXT.span().child("step").with("vchannel", "v").with("tick", 1L << 60);
+    CallContext inner = CONTEXT.withSpan(span);
+    MessageHeader header = HEADER.withTraceContext(inner.span());
+    span.end();
+    return span.endAfter(RESPONSE).isDone()
+        && header.resumeTrace(Tracer.NONE).traceparent().isEmpty();
   }
 
   @Test
-  void aCallThatIsNotTracedAllocatesNothingForIt() {
+  void untracedCallAllocatesNothing() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
-    boolean passed = passesThrough();
+    boolean passed = propagateTrace();
     long before = threads.getCurrentThreadAllocatedBytes();
 
     for (int i = 0; i < 100_000; i++) {
-      passed &= passesThrough();
+      passed &= propagateTrace();
     }
 
     long allocated = threads.getCurrentThreadAllocatedBytes() - before;

@@ -66,12 +66,12 @@ class WireStatusTest {
     "DEADLINE_EXCEEDED, 10001, 1, false, false",
     "UNEXPECTED, 65535, 1, false, false"
   })
-  void mapsEveryCodeAsTheContractSays(
-      ErrorCode code, int number, int oldNumber, boolean retriable, boolean input) {
+  void mapsCodesLikeMilvus(
+      ErrorCode code, int number, int legacyNumber, boolean retriable, boolean input) {
     Status status = WireStatus.of(DbException.of(code), "");
 
     assertThat(status.getCode()).isEqualTo(number);
-    assertThat(status.getErrorCodeValue()).isEqualTo(oldNumber);
+    assertThat(status.getErrorCodeValue()).isEqualTo(legacyNumber);
     assertThat(status.getRetriable()).isEqualTo(retriable);
     assertThat(status.getExtraInfoMap().containsKey("is_input_error")).isEqualTo(input);
     assertThat(status.getReason()).isEqualTo(code.text()).isEqualTo(status.getDetail());
@@ -79,15 +79,15 @@ class WireStatusTest {
 
   @ParameterizedTest
   @EnumSource(ErrorCode.class)
-  void givesEveryCodeBackFromItsStatus(ErrorCode code) {
-    DbException back = WireStatus.toException(WireStatus.of(DbException.of(code, "why"), "r1"));
+  void roundTripsEveryCode(ErrorCode code) {
+    DbException decoded = WireStatus.toException(WireStatus.of(DbException.of(code, "why"), "r1"));
 
-    assertThat(back).hasMessage("why: " + code.text());
-    assertThat(back).extracting("code").isEqualTo(code);
+    assertThat(decoded).hasMessage("why: " + code.text());
+    assertThat(decoded).extracting("code").isEqualTo(code);
   }
 
   @Test
-  void neverCallsAnInputErrorRetriable() {
+  void inputErrorIsNeverRetriable() {
     Status status = WireStatus.of(DbException.of(ErrorCode.RATE_LIMIT).asInput(), "");
 
     assertThat(status.getRetriable()).isFalse();
@@ -102,7 +102,7 @@ class WireStatusTest {
   }
 
   @Test
-  void unwrapsFuturesAndNamesTheUnforeseen() {
+  void unwrapsFuturesAndMapsUnexpectedExceptions() {
     Status wrapped = WireStatus.of(new CompletionException(DbException.invalid("too big")), "");
     Status bug = WireStatus.of(new IllegalStateException("no such state"), "");
 
@@ -112,32 +112,33 @@ class WireStatusTest {
   }
 
   @Test
-  void mapsWaitsAndQueuesToTheirCodes() {
+  void mapsTimeoutCancellationAndRejection() {
     assertThat(WireStatus.of(new TimeoutException(), "").getCode()).isEqualTo(10001);
     assertThat(WireStatus.of(new CancellationException(), "").getCode()).isEqualTo(10000);
     assertThat(WireStatus.of(new RejectedExecutionException("full"), "").getCode()).isEqualTo(4);
   }
 
   @Test
-  void readsServersThatFillOnlyTheOldCode() {
-    Status old =
+  void readsStatusWithOnlyLegacyCode() {
+    Status legacy =
         Status.newBuilder()
             .setErrorCode(io.elanus.wire.proto.common.ErrorCode.RateLimit)
             .setReason("slow down")
             .build();
 
-    assertThat(WireStatus.toException(old)).extracting("code").isEqualTo(ErrorCode.RATE_LIMIT);
+    assertThat(WireStatus.toException(legacy)).extracting("code").isEqualTo(ErrorCode.RATE_LIMIT);
     assertThat(WireStatus.toException(WireStatus.success())).isNull();
   }
 
   @Test
-  void overwritesTheOldCodeOfFailuresOnly() {
-    io.elanus.wire.proto.common.ErrorCode old =
+  void overridesLegacyCodeOfFailuresOnly() {
+    io.elanus.wire.proto.common.ErrorCode legacy =
         io.elanus.wire.proto.common.ErrorCode.CreateRoleFailure;
-    Status failed = WireStatus.withOldCode(WireStatus.of(DbException.invalid("x"), ""), old);
+    Status failed = WireStatus.withLegacyCode(WireStatus.of(DbException.invalid("x"), ""), legacy);
 
     assertThat(failed.getErrorCodeValue()).isEqualTo(35);
     assertThat(failed.getCode()).isEqualTo(1100);
-    assertThat(WireStatus.isSuccess(WireStatus.withOldCode(WireStatus.success(), old))).isTrue();
+    assertThat(WireStatus.isSuccess(WireStatus.withLegacyCode(WireStatus.success(), legacy)))
+        .isTrue();
   }
 }

@@ -75,15 +75,15 @@ final class ElementRows implements ColumnSource {
         continue;
       }
       int offset = arrays.locate(row);
-      int first = ArrayRows.textStart(arrays.window(), offset, 0);
-      int length = ArrayRows.textStart(arrays.window(), offset, count) - first;
+      int first = ArrayRows.stringOffset(arrays.window(), offset, 0);
+      int length = ArrayRows.stringOffset(arrays.window(), offset, count) - first;
       if (size + length > text.length) {
         WorkScope.reserve(Math.max(size + length, 2L * text.length));
         text = Arrays.copyOf(text, Math.max(size + length, 2 * text.length));
       }
       System.arraycopy(arrays.window(), first, text, size, length);
       for (int i = 1; i <= count; i++) {
-        int end = size + ArrayRows.textStart(arrays.window(), offset, i) - first;
+        int end = size + ArrayRows.stringOffset(arrays.window(), offset, i) - first;
         ends.set(INT, 4L * (starts[row] + i), end);
       }
       size += length;

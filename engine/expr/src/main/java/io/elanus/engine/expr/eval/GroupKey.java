@@ -77,7 +77,7 @@ public record GroupKey(
       for (Column part : parts) {
         append(text, valueAt(part, row));
       }
-      values.addText(text.toString());
+      values.addString(text.toString());
     }
     return values.build();
   }
@@ -122,7 +122,7 @@ public record GroupKey(
       return NONE;
     }
     if (values.offsets() != null) {
-      return values.textAt(row);
+      return values.stringAt(row);
     }
     return values.type() == DataType.BOOL ? (Object) values.boolAt(row) : values.integerAt(row);
   }

@@ -146,8 +146,8 @@ public final class ScalarIndexBuilder {
               sink.add(
                   row,
                   bytes,
-                  ArrayRows.textStart(bytes, 0, i),
-                  ArrayRows.textStart(bytes, 0, i + 1));
+                  ArrayRows.stringOffset(bytes, 0, i),
+                  ArrayRows.stringOffset(bytes, 0, i + 1));
             } else if (element.isFloating()) {
               addReal(row, ArrayRows.realAt(element, bytes, 0, i), key, sink);
             } else {

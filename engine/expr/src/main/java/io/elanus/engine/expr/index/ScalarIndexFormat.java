@@ -45,7 +45,7 @@ public final class ScalarIndexFormat {
     ValueIndex values = index.values();
     header.i32(VERSION).u8(index.kind().code).varint(values.rows).varint(values.widthBytes);
     header.u8(values.truncated ? 1 : 0).varint(index.detail()).varint(index.path().size());
-    index.path().forEach(header::text);
+    index.path().forEach(header::string);
     header.varint(index.extent().size());
     index.extent().forEach(number -> header.i64(Double.doubleToRawLongBits(number)));
     for (MemorySegment section : sections) {
@@ -116,7 +116,7 @@ public final class ScalarIndexFormat {
     ByteReader in = new ByteReader(header.toArray(ValueLayout.JAVA_BYTE));
     int version = in.i32();
     if (version > VERSION) {
-      throw FormatErrors.newer("object " + key, version, VERSION);
+      throw FormatErrors.versionTooNew("object " + key, version, VERSION);
     }
     Kind kind = kindOf(key, in.u8());
     int storedRows = (int) in.varint();
@@ -128,7 +128,7 @@ public final class ScalarIndexFormat {
     int detail = (int) in.varint();
     List<String> path = new ArrayList<>();
     for (long remaining = in.varint(); remaining > 0; remaining--) {
-      path.add(in.text());
+      path.add(in.string());
     }
     List<Double> extent = new ArrayList<>();
     for (long remaining = in.varint(); remaining > 0; remaining--) {

@@ -84,7 +84,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
   }
 
   private boolean addText(String value) {
-    out.addText(value);
+    out.addString(value);
     return true;
   }
 

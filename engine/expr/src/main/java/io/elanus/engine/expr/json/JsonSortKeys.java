@@ -56,7 +56,7 @@ public final class JsonSortKeys {
         numbers.addNull();
       }
       if (isText) {
-        strings.addText(parser.getString());
+        strings.addString(parser.getString());
       } else {
         strings.addNull();
       }

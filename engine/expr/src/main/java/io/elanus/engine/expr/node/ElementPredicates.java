@@ -165,8 +165,8 @@ final class ElementPredicates {
 
   private static ElementPredicate string(StringNodes.VariableWidthNode test) {
     return (bytes, from, index) -> {
-      int start = ArrayRows.textStart(bytes, from, index);
-      int end = ArrayRows.textStart(bytes, from, index + 1);
+      int start = ArrayRows.stringOffset(bytes, from, index);
+      int end = ArrayRows.stringOffset(bytes, from, index + 1);
       return test.acceptsLength(end - start) && test.test(bytes, start, end);
     };
   }

@@ -38,7 +38,7 @@ final class TopologyPredicate implements Predicate<Geometry> {
     }
   }
 
-  /// The caller's [WorkScope] releases the memory.
+  /// The caller's [io.elanus.base.work.WorkScope] releases the memory.
   @Override
   public boolean test(Geometry value) {
     if (box.intersects(value.getEnvelopeInternal())) {

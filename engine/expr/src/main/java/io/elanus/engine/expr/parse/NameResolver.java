@@ -44,7 +44,7 @@ final class NameResolver {
       throw ParseFailure.parameter(
           text + " syntax can only be used inside element_filter or match_*");
     }
-    FieldSchema field = memberOf(currentStruct.fieldOf(member));
+    FieldSchema field = memberOf(currentStruct.fieldName(member));
     if (field.type() != DataType.ARRAY) {
       throw ParseFailure.parameter("filter on vector field (" + field.name() + ") is unsupported");
     }

@@ -20,10 +20,10 @@ final class TimestampLiterals {
 
   private TimestampLiterals() {}
 
-  /// As [TimestampText#micros].
+  /// As [TimestampText#parseMicros].
   static long instantMicros(String text, ZoneId zone) {
     try {
-      return TimestampText.micros(text, zone);
+      return TimestampText.parseMicros(text, zone);
     } catch (DateTimeException e) {
       throw ParseFailure.parameter(String.valueOf(e.getMessage()));
     }

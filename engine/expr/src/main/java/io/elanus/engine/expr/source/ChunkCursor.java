@@ -90,13 +90,13 @@ public final class ChunkCursor {
       switch (value) {
         case null -> {
           if (field.isDynamic()) {
-            builder.addText("{}");
+            builder.addString("{}");
           } else {
             builder.addNull();
           }
         }
         case FieldSchema.DefaultValue.Bool(boolean v) -> builder.addBool(v);
-        case FieldSchema.DefaultValue.Whole(long v) -> builder.addInteger(v);
+        case FieldSchema.DefaultValue.Integral(long v) -> builder.addInteger(v);
         case FieldSchema.DefaultValue.Real(double v) -> {
           if (field.type() == DataType.FLOAT) {
             builder.addFloat((float) v);

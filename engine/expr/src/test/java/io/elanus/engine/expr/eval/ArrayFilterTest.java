@@ -21,7 +21,7 @@ final class ArrayFilterTest {
       switch (element) {
         case BOOL -> writer.addBool(part.equals("true"));
         case FLOAT, DOUBLE -> writer.addReal(Double.parseDouble(part));
-        case VARCHAR -> writer.addText(part);
+        case VARCHAR -> writer.addString(part);
         default -> writer.addInteger(Long.parseLong(part));
       }
     }

@@ -22,15 +22,15 @@ final class GroupKeyTest {
 
   private static Column documents() {
     ColumnBuilder rows = new ColumnBuilder(DataType.JSON, 0, 9);
-    rows.addText("{\"a\": {\"b\": 1}}");
-    rows.addText("{\"z\": [1, {}], \"a\": {\"x\": 0, \"b\": \"1\\u00e4\"}}");
-    rows.addText("{\"a\": {\"b\": true}}");
-    rows.addText("{\"a\": {\"b\": null}}");
-    rows.addText("{\"a\": {\"b\": 300.5}}");
-    rows.addText("{\"a\": {\"b\": 300}}");
-    rows.addText("{\"a\": {\"b\": [1, {\"c\": 2}], \"d\": 1}}");
+    rows.addString("{\"a\": {\"b\": 1}}");
+    rows.addString("{\"z\": [1, {}], \"a\": {\"x\": 0, \"b\": \"1\\u00e4\"}}");
+    rows.addString("{\"a\": {\"b\": true}}");
+    rows.addString("{\"a\": {\"b\": null}}");
+    rows.addString("{\"a\": {\"b\": 300.5}}");
+    rows.addString("{\"a\": {\"b\": 300}}");
+    rows.addString("{\"a\": {\"b\": [1, {\"c\": 2}], \"d\": 1}}");
     rows.addNull();
-    rows.addText("{}");
+    rows.addString("{}");
     return rows.build();
   }
 
@@ -99,7 +99,7 @@ final class GroupKeyTest {
     if (text == null) {
       out.addNull();
     } else {
-      out.addText(text);
+      out.addString(text);
     }
   }
 

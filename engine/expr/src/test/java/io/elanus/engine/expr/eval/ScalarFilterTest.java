@@ -253,7 +253,7 @@ final class ScalarFilterTest {
     TestTable table =
         numbers()
             .addedField("none", DataType.VARCHAR, null)
-            .addedField("seven", DataType.INT64, new FieldSchema.DefaultValue.Whole(7))
+            .addedField("seven", DataType.INT64, new FieldSchema.DefaultValue.Integral(7))
             .dynamic();
 
     assertThat(table.select("none is null")).hasSize(5);

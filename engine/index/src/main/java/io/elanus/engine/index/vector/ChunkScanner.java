@@ -35,7 +35,7 @@ public final class ChunkScanner {
       scanSparse(chunk, from, to, filter);
       return;
     }
-    VectorOrdinals ordinals = chunk.vectors.places();
+    VectorOrdinals ordinals = chunk.vectors.ordinals();
     if (ordinals != null) {
       scanNullable(chunk, ordinals, from, to, filter);
       return;
@@ -69,7 +69,8 @@ public final class ChunkScanner {
     RowSet accepted =
         filter == null
             ? null
-            : RowSet.of(ordinals.placesOf(filter.words(), chunk.firstRow >> 6), ordinals.count());
+            : RowSet.of(
+                ordinals.toOrdinalBits(filter.words(), chunk.firstRow >> 6), ordinals.count());
     TopK[] found = new TopK[outs.length];
     for (int q = from; q < to; q++) {
       found[q] = new TopK();

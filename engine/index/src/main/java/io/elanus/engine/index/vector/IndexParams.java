@@ -281,7 +281,7 @@ public final class IndexParams {
       checkRange(metric, radius, rangeFilter);
       boolean isRefined = type.isCoded() && type != IndexType.IVF_PQ && type != IndexType.DISKANN;
       float refineK = isRefined ? refineK(type, k, minEf, params) : 1;
-      if (metric.isOfLists()) {
+      if (metric.isMaxSim()) {
         refineK = nearestPerHit(params);
       }
       SparseParams sparse = parseSparse(metric, params);

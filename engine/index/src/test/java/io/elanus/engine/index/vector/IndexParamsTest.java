@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
 import java.util.List;
@@ -32,7 +32,7 @@ class IndexParamsTest {
       IndexParams.parseSearch(type, MetricType.L2, k, Map.of(key, value));
       return "";
     } catch (DbException e) {
-      assertThat(e.blame()).isEqualTo(Blame.INPUT);
+      assertThat(e.type()).isEqualTo(ErrorType.INPUT);
       return e.code().number() + " " + e.getMessage();
     }
   }

@@ -70,7 +70,7 @@ record LogSegmentHeader(
     }
     int version = in.getInt(8);
     if (version > VERSION) {
-      throw FormatErrors.newer("log file " + name, version, VERSION);
+      throw FormatErrors.versionTooNew("log file " + name, version, VERSION);
     }
     int nameBytes = in.getInt(44);
     if (version != VERSION || nameBytes != length - FIXED_BYTES - 4) {

@@ -40,8 +40,8 @@ public final class Bm25Function extends TextFunction {
     TermCounter counter = new TermCounter();
     ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, to - from);
     for (int row = from; row < to; row++) {
-      String text = texts.isNull(row) ? "" : texts.textAt(row);
-      String name = names == null || names.isNull(row) ? "" : names.textAt(row);
+      String text = texts.isNull(row) ? "" : texts.stringAt(row);
+      String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
       out.addBytes(counter.count(text, analyzer.named(name)));
     }
     return out.build();

@@ -42,7 +42,7 @@ public final class MinHashFunction extends TextFunction {
     MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);
     ColumnBuilder out = new ColumnBuilder(DataType.BINARY_VECTOR, output().dim(), to - from);
     for (int row = from; row < to; row++) {
-      out.addBytes(hasher.signature(texts.isNull(row) ? "" : texts.textAt(row)));
+      out.addBytes(hasher.signature(texts.isNull(row) ? "" : texts.stringAt(row)));
     }
     return out.build();
   }

@@ -7,7 +7,8 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// Texts as sparse vectors: how often each term is there, under the term's number ([TermId]).
+/// Texts as sparse vectors: how often each term is there, under the term's number
+/// ([io.elanus.engine.text.analyzer.TermId]).
 ///
 /// Confined to the caller.
 final class TermCounter {

@@ -96,7 +96,7 @@ public final class TextFunctions {
   private static void checkExpansion(@Nullable Column texts, Analyzer analyzer) {
     for (int row = 0; texts != null && row < texts.rows(); row++) {
       if (!texts.isNull(row)) {
-        analyzer.tokenize(texts.textAt(row), _ -> {});
+        analyzer.tokenize(texts.stringAt(row), _ -> {});
       }
     }
   }

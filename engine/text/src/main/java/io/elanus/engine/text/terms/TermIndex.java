@@ -84,7 +84,7 @@ public final class TermIndex {
           WorkScope.checkCancelled();
           int row = firstRow + rows;
           if (!column.isNull(row)) {
-            block.add(rows, column.textAt(row), analyzer);
+            block.add(rows, column.stringAt(row), analyzer);
           }
           rows++;
         }
@@ -135,7 +135,7 @@ public final class TermIndex {
     for (int row = 0; row < rows; row++) {
       if ((mask[row >> 6] >>> row & 1) != 0 && !column.isNull(from + row)) {
         WorkScope.checkCancelled();
-        block.add(row, column.textAt(from + row), analyzer);
+        block.add(row, column.stringAt(from + row), analyzer);
       }
       if (block.bufferedBytes() > MAX_UNINDEXED_BUFFER_BYTES) {
         block.match(query, found);

@@ -64,9 +64,9 @@ class MinHashFunctionTest {
   void rowsAndQueriesHaveTheSameSignatures() {
     TextFunctions functions = functions(Map.of("num_hashes", "4", "shingle_size", "2"));
     ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 3);
-    texts.addText("to be or not to be");
+    texts.addString("to be or not to be");
     texts.addNull();
-    texts.addText("");
+    texts.addString("");
 
     ColumnBatch rows = functions.complete(new ColumnBatch(3, Map.of(TEXT.id(), texts.build())));
     Column signatures = Objects.requireNonNull(rows.column(SIGNATURE.id()));

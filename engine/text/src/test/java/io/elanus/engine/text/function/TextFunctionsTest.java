@@ -42,7 +42,7 @@ class TextFunctionsTest {
       if (value == null) {
         out.addNull();
       } else {
-        out.addText(value);
+        out.addString(value);
       }
     }
     return out.build();

@@ -40,7 +40,7 @@ class TermIndexTest {
       if (text == null) {
         builder.addNull();
       } else {
-        builder.addText(text);
+        builder.addString(text);
       }
     }
     return builder.build();

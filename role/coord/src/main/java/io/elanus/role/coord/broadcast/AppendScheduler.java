@@ -88,7 +88,7 @@ final class AppendScheduler {
     Deadline deadline = Deadline.after(deps.threads().clock(), APPEND_TIMEOUT);
     CallContext context =
         new CallContext(deadline, "broadcast-" + task.id())
-            .within(task.message().header().maker(deps.telemetry().tracer()));
+            .withSpan(task.message().header().resumeTrace(deps.telemetry().tracer()));
     int[] outstanding = {1};
     for (BroadcastTask.Copy copy : task.copies()) {
       if (copy.appended) {

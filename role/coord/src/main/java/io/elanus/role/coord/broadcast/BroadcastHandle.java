@@ -38,7 +38,7 @@ public final class BroadcastHandle implements AutoCloseable {
     }
     Span span = context.span().child("wal.broadcast");
     span.with("message.type", message.body().type().name());
-    return span.until(
+    return span.endAfter(
         broadcaster.broadcast(guard, context.deadline(), message.withTraceContext(span)));
   }
 

@@ -56,11 +56,11 @@ public record BroadcastMessage(
   /// @throws IllegalArgumentException if they do not
   void validate(List<ResourceKey> keys) {
     MessageType type = body.type();
-    if (!type.targets().fits(targets)) {
+    if (!type.targets().matches(targets)) {
       throw new IllegalArgumentException(
           "broadcast of " + type + " must target " + type.targets() + ", not " + targets);
     }
-    if (type.keys().stream().noneMatch(shape -> shape.fits(keys))) {
+    if (type.keys().stream().noneMatch(shape -> shape.matches(keys))) {
       throw new IllegalArgumentException(
           "broadcast of " + type + " must lock " + type.keys() + ", not " + keys);
     }

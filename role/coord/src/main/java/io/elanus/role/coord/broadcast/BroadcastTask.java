@@ -57,8 +57,7 @@ final class BroadcastTask {
     }
   }
 
-  /// One target's copy. `position` is [io.elanus.base.id.MessageId#NONE] and `tick` zero until
-  /// known.
+  /// One target's copy. `position` is [MessageId#NONE] and `tick` zero until known.
   static final class Copy {
     final VChannel vchannel;
     MessageId position = MessageId.NONE;
@@ -126,7 +125,9 @@ final class BroadcastTask {
   static BroadcastTask replicated(WalMessage copy) {
     BroadcastTask task = new BroadcastTask(State.REPLICATED, copy);
     MessageHeader header =
-        copy.header().on(task.controlCopy().vchannel).stamped(HybridTs.ZERO, MessageId.NONE);
+        copy.header()
+            .withVChannel(task.controlCopy().vchannel)
+            .stamped(HybridTs.ZERO, MessageId.NONE);
     return new BroadcastTask(State.REPLICATED, copy.withHeader(header));
   }
 
@@ -197,7 +198,7 @@ final class BroadcastTask {
 
   /// What this cluster appends to `target`.
   WalMessage copyFor(VChannel target) {
-    return message.withHeader(message.header().on(target).replicatedAs(null));
+    return message.withHeader(message.header().withVChannel(target).withReplicate(null));
   }
 
   /// Whether another cluster made the broadcast.

@@ -79,13 +79,13 @@ final class BroadcastTaskCodec {
     ByteWriter out = new ByteWriter(state == BroadcastTask.State.TOMBSTONE ? 256 : 1024);
     out.u8(VERSION).u8(state.number()).u8(task.tombstoneKind().number());
     if (state == BroadcastTask.State.TOMBSTONE) {
-      out.text(Objects.requireNonNullElse(task.idempotencyKey(), ""));
+      out.string(Objects.requireNonNullElse(task.idempotencyKey(), ""));
     } else {
       out.blob(MessageCodec.encode(task.message()));
     }
     out.varint(task.copies().size());
     for (BroadcastTask.Copy copy : task.copies()) {
-      out.text(copy.vchannel.name());
+      out.string(copy.vchannel.name());
       out.u8((copy.appended ? APPENDED : 0) | (copy.acked || copy.ackReceived ? ACKED : 0));
       out.i64(copy.position.value()).i64(copy.tick.value());
     }
@@ -119,7 +119,7 @@ final class BroadcastTaskCodec {
   private static int readVersion(BroadcastId id, ByteReader in) {
     int version = in.u8();
     if (version > VERSION) {
-      throw FormatErrors.newer("broadcast task " + id, version, VERSION);
+      throw FormatErrors.versionTooNew("broadcast task " + id, version, VERSION);
     }
     if (version < 1) {
       throw DbException.described(
@@ -132,7 +132,7 @@ final class BroadcastTaskCodec {
     int count = Math.toIntExact(in.varint());
     List<BroadcastTask.Copy> copies = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
-      BroadcastTask.Copy copy = new BroadcastTask.Copy(new VChannel(in.text()));
+      BroadcastTask.Copy copy = new BroadcastTask.Copy(new VChannel(in.string()));
       int bits = in.u8();
       copy.appended = (bits & APPENDED) != 0;
       copy.acked = (bits & ACKED) != 0;

@@ -105,7 +105,7 @@ final class CallbackScheduler {
       task.callbackSpan =
           task.message()
               .header()
-              .maker(deps.telemetry().tracer())
+              .resumeTrace(deps.telemetry().tracer())
               .child("wal.bc_callback")
               .with("broadcast.id", task.id().value());
       started.add(task);

@@ -90,7 +90,7 @@ final class LockAcquirer {
           threads
               .timers()
               .after(
-                  context.deadline().left(threads.clock()),
+                  context.deadline().remaining(threads.clock()),
                   Waits.unlessClosed(loop),
                   () -> onTimeout(waiter, request));
     }

@@ -3,9 +3,9 @@ package io.elanus.role.coord.catalog;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.rows.JsonWeight;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
 import java.util.function.Predicate;
@@ -50,7 +50,8 @@ public final class CatalogSize {
 
   private static long storedWeight(Object entry) {
     byte[] stored = WireJson.write(entry);
-    return Math.max(COPIES * stored.length, JsonWeight.of(stored, 0, stored.length));
+    return Math.max(
+        COPIES * stored.length, JsonHeapEstimator.estimateBytes(stored, 0, stored.length));
   }
 
   /// Throws error 3 if `request` would grow the catalog beyond `limitBytes`.

@@ -106,7 +106,7 @@ public final class ProxyInvalidator {
                       .evictionDeadlines()
                       .getOrDefault(node, Deadline.NONE)
                       .hasPassed(threads.clock()))
-              .forEach(proxies::dismiss);
+              .forEach(proxies::evict);
           Duration delay = BACKOFF.delay(attempt);
           threads.timers().after(delay, timeouts, () -> send(round, attempt + 1));
         });

@@ -3,7 +3,7 @@ package io.elanus.role.coord.catalog;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.CollectionMeta;
@@ -39,14 +39,14 @@ public final class RbacCatalog {
     }
 
     /// A backup may name a thing twice, a transaction may not.
-    void write(Change<T> change, Txn.Builder txn) {
+    void write(ChangeSet<T> change, Txn.Builder txn) {
       TreeMap<String, T> put = new TreeMap<>();
       change.put().forEach(entry -> put.put(name.apply(entry), entry));
       put.forEach((key, entry) -> txn.put(prefix + key, WireJson.write(entry)));
       change.dropped().forEach(entry -> txn.delete(prefix + entry));
     }
 
-    void apply(Change<T> change) {
+    void apply(ChangeSet<T> change) {
       change.put().forEach(entry -> entries.put(name.apply(entry), entry));
       change.dropped().forEach(entries::remove);
     }
@@ -84,14 +84,14 @@ public final class RbacCatalog {
   }
 
   void write(AlterAccess change, Txn.Builder txn) {
-    users.write(new Change<>(change.users(), change.droppedUsers()), txn);
+    users.write(new ChangeSet<>(change.users(), change.droppedUsers()), txn);
     roles.write(change.roles(), txn);
     grants.write(change.grants(), txn);
     groups.write(change.groups(), txn);
   }
 
   void apply(AlterAccess change) {
-    users.apply(new Change<>(change.users(), change.droppedUsers()));
+    users.apply(new ChangeSet<>(change.users(), change.droppedUsers()));
     roles.apply(change.roles());
     grants.apply(change.grants());
     groups.apply(change.groups());
@@ -120,17 +120,17 @@ public final class RbacCatalog {
               after.owner().databaseName(), grant.scope().objectType(), after.name());
       moved.add(new GrantMeta(grant.role(), scope, grant.privilege(), grant.grantor()));
     }
-    return AlterAccess.ofGrants(new Change<>(moved, keys(grantsOn(before))));
+    return AlterAccess.ofGrants(new ChangeSet<>(moved, keys(grantsOn(before))));
   }
 
   /// Grants on a collection end with it: a later one of its name is another.
   AlterAccess revokeGrants(CollectionMeta collection) {
-    return AlterAccess.ofGrants(new Change<>(List.of(), keys(grantsOn(collection))));
+    return AlterAccess.ofGrants(new ChangeSet<>(List.of(), keys(grantsOn(collection))));
   }
 
   /// Grants in a database end with it too.
   AlterAccess revokeGrants(String database) {
-    return AlterAccess.ofGrants(new Change<>(List.of(), keys(grantsIn(database).toList())));
+    return AlterAccess.ofGrants(new ChangeSet<>(List.of(), keys(grantsIn(database).toList())));
   }
 
   private static List<String> keys(List<GrantMeta> grants) {

@@ -5,7 +5,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -86,7 +86,7 @@ public final class RbacDefaults {
     List<UserMeta> users =
         current.users().containsKey(UserMeta.ROOT) ? List.of() : List.of(root.get());
     if (current.roles().containsKey(RoleMeta.PUBLIC)) {
-      return AlterAccess.of(new Change<>(users, List.of()));
+      return AlterAccess.of(new ChangeSet<>(users, List.of()));
     }
     List<GrantMeta> grants = new ArrayList<>();
     if (config.roles().publicPrivileges()) {
@@ -101,11 +101,11 @@ public final class RbacDefaults {
     return new AlterAccess(
         users,
         List.of(),
-        new Change<>(
+        new ChangeSet<>(
             List.of(new RoleMeta(RoleMeta.ADMIN, ""), new RoleMeta(RoleMeta.PUBLIC, "")),
             List.of()),
-        new Change<>(grants, List.of()),
-        Change.none());
+        new ChangeSet<>(grants, List.of()),
+        ChangeSet.none());
   }
 
   /// The settings' roles, which are not stored: so they follow the settings.
@@ -121,9 +121,9 @@ public final class RbacDefaults {
     return new AlterAccess(
         List.of(),
         List.of(),
-        new Change<>(roles, List.of()),
-        new Change<>(grants, List.of()),
-        Change.none());
+        new ChangeSet<>(roles, List.of()),
+        new ChangeSet<>(grants, List.of()),
+        ChangeSet.none());
   }
 
   private static GrantMeta grant(String role, GrantMeta.Scope scope, String privilege) {

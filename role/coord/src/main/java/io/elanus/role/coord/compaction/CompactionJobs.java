@@ -96,9 +96,9 @@ public final class CompactionJobs {
         if (live && first != null) {
           CompactionPlan plan =
               new CompactionPlan(
-                  first.meta().place(),
+                  first.meta().location(),
                   step.inputs(),
-                  state.checkpointTick(first.meta().place().vchannel()),
+                  state.checkpointTick(first.meta().location().vchannel()),
                   job.sortedBy());
           scheduler.resume(plan, new StepHook(job.id(), i));
         } else {
@@ -169,7 +169,7 @@ public final class CompactionJobs {
       }
     }
     long groups =
-        segments.of(collection).live().stream().map(r -> r.meta().place()).distinct().count();
+        segments.of(collection).live().stream().map(r -> r.meta().location()).distinct().count();
     if (groups == 0) {
       return CompletableFuture.completedFuture(NOTHING_TO_DO);
     }

@@ -4,7 +4,7 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.FieldId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.meta.SegmentMeta.Place;
+import io.elanus.wire.meta.SegmentMeta.Location;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public record CompactionPlan(
-    Place place, List<SegmentId> inputs, HybridTs readTs, @Nullable FieldId sortedBy) {
+    Location place, List<SegmentId> inputs, HybridTs readTs, @Nullable FieldId sortedBy) {
   public CompactionPlan {
     inputs = List.copyOf(inputs);
   }

@@ -114,7 +114,9 @@ public final class CompactionPlanner {
       if (!busy.contains(record.id())) {
         Group group =
             new Group(
-                meta.place().vchannel(), meta.place().partitionId(), meta.stats().schemaVersion());
+                meta.location().vchannel(),
+                meta.location().partitionId(),
+                meta.stats().schemaVersion());
         groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(meta);
       }
     }
@@ -128,10 +130,10 @@ public final class CompactionPlanner {
   /// Plans that put all rows of each shard and partition in the order of a field; a place with more
   /// segments than a compaction may take is cut.
   List<CompactionPlan> planClustering(Set<SegmentId> busy, FieldId clusteringKey) {
-    Map<SegmentMeta.Place, List<SegmentMeta>> groups = new LinkedHashMap<>();
+    Map<SegmentMeta.Location, List<SegmentMeta>> groups = new LinkedHashMap<>();
     for (SegmentRecord record : state.live()) {
       if (!busy.contains(record.id())) {
-        groups.computeIfAbsent(record.meta().place(), _ -> new ArrayList<>()).add(record.meta());
+        groups.computeIfAbsent(record.meta().location(), _ -> new ArrayList<>()).add(record.meta());
       }
     }
     List<CompactionPlan> plans = new ArrayList<>();
@@ -166,12 +168,15 @@ public final class CompactionPlanner {
   }
 
   private CompactionPlan planOf(List<SegmentMeta> inputs, @Nullable FieldId sortedBy) {
-    HybridTs readTs = deleteHorizon(inputs.getFirst().place().vchannel());
+    HybridTs readTs = deleteHorizon(inputs.getFirst().location().vchannel());
     for (SegmentMeta input : inputs) {
       readTs = HybridTs.max(readTs, input.deletesAppliedTs());
     }
     return new CompactionPlan(
-        inputs.getFirst().place(), inputs.stream().map(SegmentMeta::id).toList(), readTs, sortedBy);
+        inputs.getFirst().location(),
+        inputs.stream().map(SegmentMeta::id).toList(),
+        readTs,
+        sortedBy);
   }
 
   /// Up to which tick a compaction applies deletes.
@@ -234,12 +239,13 @@ public final class CompactionPlanner {
   }
 
   private boolean needsRewrite(SegmentMeta segment) {
-    HybridTs deleteHorizon = deleteHorizon(segment.place().vchannel());
+    HybridTs deleteHorizon = deleteHorizon(segment.location().vchannel());
     if (needsRewrite(segment, deleteHorizon) || hasExpired(segment, deleteHorizon)) {
       return true;
     }
     hasDeferredWork =
-        hasDeferredWork || needsRewrite(segment, state.checkpointTick(segment.place().vchannel()));
+        hasDeferredWork
+            || needsRewrite(segment, state.checkpointTick(segment.location().vchannel()));
     return false;
   }
 
@@ -260,12 +266,13 @@ public final class CompactionPlanner {
   /// Whether many rows have reached the time in the field `name`.
   private boolean hasExpiredByField(SegmentMeta segment, String name, HybridTs deleteHorizon) {
     FieldSchema field = Objects.requireNonNull(collection).schema().field(name);
-    SegmentStats.Spread expiryTimes = field == null ? null : segment.stats().spread(field.id());
+    SegmentStats.Quintiles expiryTimes =
+        field == null ? null : segment.stats().quintiles(field.id());
     if (expiryTimes == null || expiryTimes.fifths().isEmpty()) {
       return false;
     }
     hasDeferredWork = true;
-    double ratio = expiryTimes.upTo(deleteHorizon.physicalMs() * 1000);
+    double ratio = expiryTimes.fractionAtOrBefore(deleteHorizon.physicalMs() * 1000);
     return ratio > 0 && ratio >= config.deletedRatio();
   }
 

@@ -387,7 +387,7 @@ public final class CompactionScheduler {
     }
     List<Compact.Output> outputs = new ArrayList<>();
     for (SegmentId id : ids) {
-      outputs.add(new Compact.Output(id, plan.place().folder(id), plan.readTs()));
+      outputs.add(new Compact.Output(id, plan.place().directory(id), plan.readTs()));
     }
     Compact request =
         new Compact(collection, inputs, List.copyOf(deltas.values()), outputs, plan.sortedBy());
@@ -413,7 +413,7 @@ public final class CompactionScheduler {
     List<SegmentId> ids = written.stream().map(SegmentMeta::id).toList();
     Invariant.check(
         outputs.stream().map(Compact.Output::id).toList().containsAll(ids)
-            && written.stream().allMatch(segment -> segment.place().equals(plan.place())),
+            && written.stream().allMatch(segment -> segment.location().equals(plan.place())),
         "compaction wrote %s instead of %s at %s",
         written,
         outputs,

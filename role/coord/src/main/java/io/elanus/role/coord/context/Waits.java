@@ -48,7 +48,7 @@ public final class Waits {
         threads
             .timers()
             .after(
-                deadline.left(threads.clock()),
+                deadline.remaining(threads.clock()),
                 executor,
                 () -> bounded.completeExceptionally(DbException.of(ErrorCode.DEADLINE_EXCEEDED)));
     work.whenComplete((value, failure) -> {

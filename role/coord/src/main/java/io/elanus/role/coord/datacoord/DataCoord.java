@@ -270,11 +270,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   }
 
   private boolean isGone(CollectionSegments state, SegmentMeta segment) {
-    if (state.truncatedTo(segment.place().vchannel()).isAtLeast(segment.stats().maxTs())) {
+    if (state.truncatedTo(segment.location().vchannel()).isAtLeast(segment.stats().maxTs())) {
       return true;
     }
-    CollectionMeta collection = catalog.collection(segment.place().collectionId());
-    return collection != null && collection.partition(segment.place().partitionId()) == null;
+    CollectionMeta collection = catalog.collection(segment.location().collectionId());
+    return collection != null && collection.partition(segment.location().partitionId()) == null;
   }
 
   /// Takes indexes that are not defined any more off the segments.
@@ -318,7 +318,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   // Events of the loop's own workers.
 
   private void onBuildFinished(CollectionId collection, SegmentRecord record) {
-    listener.onSegmentsChanged(collection, record.meta().place().vchannel());
+    listener.onSegmentsChanged(collection, record.meta().location().vchannel());
   }
 
   private final class CompactionObserver implements CompactionScheduler.Observer {
@@ -369,7 +369,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   }
 
   private boolean isRetirable(CollectionId id, SegmentRecord record) {
-    return record.isReplaced() && !usage.isUsed(id, record.meta().place().vchannel(), record.id());
+    return record.isReplaced()
+        && !usage.isUsed(id, record.meta().location().vchannel(), record.id());
   }
 
   // What imports ask, on the loop.
@@ -429,7 +430,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   /// The segment with its finished indexes, those without a file included.
   public SegmentMeta withFinishedIndexes(SegmentRecord record) {
-    CollectionId id = record.meta().place().collectionId();
+    CollectionId id = record.meta().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
     return collection == null
         ? record.meta().withIndexes(List.of())
@@ -444,7 +445,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   /// Whether no index of the segment is still to come: each is built, needs no file, or fails.
   public boolean isIndexed(SegmentRecord record) {
-    CollectionId id = record.meta().place().collectionId();
+    CollectionId id = record.meta().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
     if (collection == null) {
       return true;
@@ -564,7 +565,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       for (SegmentId segment : segmentIds) {
         SegmentRecord record = state.record(segment);
         if (record != null) {
-          return record.meta().place().collectionId();
+          return record.meta().location().collectionId();
         }
       }
     }
@@ -594,7 +595,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
       for (SegmentRecord record : segments.of(collection.id()).live()) {
         boolean matches =
             request.partitionId() == null
-                || record.meta().place().partitionId().equals(request.partitionId());
+                || record.meta().location().partitionId().equals(request.partitionId());
         rows += matches ? record.meta().stats().rows() : 0;
       }
       return now(new RowCount(rows));
@@ -677,7 +678,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   @Override
   public CompletableFuture<Done> reportFlushed(CallContext context, SegmentMeta segment) {
     return serve(() -> {
-      CollectionId id = segment.place().collectionId();
+      CollectionId id = segment.location().collectionId();
       if (gc.isDropping(id)) {
         return now(Done.INSTANCE); // Its files go with the rest of the collection.
       }
@@ -690,7 +691,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
                 // known was compacted or dropped, and comes from a replay.
                 if (state.record(segment.id()) != null
                     || state
-                        .checkpointTick(segment.place().vchannel())
+                        .checkpointTick(segment.location().vchannel())
                         .isAtLeast(segment.stats().maxTs())) {
                   return false;
                 }
@@ -703,7 +704,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
           outcome -> {
             if (outcome instanceof CallOutcome.Success<Boolean>(var isNew) && isNew) {
               indexing.scheduleMissing(id);
-              listener.onSegmentsChanged(id, segment.place().vchannel());
+              listener.onSegmentsChanged(id, segment.location().vchannel());
               compaction.requestCheck(id);
               gc.collect(id);
             }

@@ -3,7 +3,7 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.AliasMeta;
@@ -31,7 +31,7 @@ final class AliasDdl {
   }
 
   private static List<ResourceKey> keys(String database) {
-    return KeyShape.DATABASE.of(database, "");
+    return LockPattern.DATABASE.of(database, "");
   }
 
   CompletableFuture<DdlReply> create(CallContext context, CreateAlias request) {

@@ -13,8 +13,8 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.ExpiryRules;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.TtlValidator;
+import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest.AddField;
@@ -83,7 +83,7 @@ final class AlterCollectionDdl {
     checkEitherSetOrDelete(request.set(), request.deleteKeys());
     PropertyKeys.checkTimezone(request.set());
     CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
-    ExpiryRules.check(meta.schema(), meta.options().properties(), request.set());
+    TtlValidator.check(meta.schema(), meta.options().properties(), request.set());
     if (request.deleteKeys().contains(DdlPropertyRules.DYNAMIC_FIELD)) {
       throw DbException.invalid(
           "cannot delete key "
@@ -179,7 +179,7 @@ final class AlterCollectionDdl {
     return fields.equals(schema.fields()) && structs.equals(schema.structs())
         ? DdlPlan.NO_OP
         : planAlter(
-            meta, meta.withSchema(schema.altered(fields, structs, schema.functions())), true);
+            meta, meta.withSchema(schema.nextVersion(fields, structs, schema.functions())), true);
   }
 
   private static Map<String, String> applyChanges(
@@ -218,7 +218,7 @@ final class AlterCollectionDdl {
       }
     }
     if (request.set().containsKey(PropertyKeys.WARMUP)) {
-      Warmup.of(String.valueOf(request.set().get(PropertyKeys.WARMUP)));
+      WarmupPolicy.of(String.valueOf(request.set().get(PropertyKeys.WARMUP)));
     }
     for (String key : request.deleteKeys()) {
       if (!DELETABLE_FIELD_KEYS.contains(key)) {
@@ -258,7 +258,7 @@ final class AlterCollectionDdl {
     CollectionMeta meta = catalog.requireCollection(request.database(), request.collection());
     CollectionSchema schema = meta.schema();
     String name = request.struct().name();
-    if (schema.isTaken(name)) {
+    if (schema.hasFieldOrStruct(name)) {
       throw DbException.invalid("duplicated field name " + name);
     }
     CollectionSchema after =
@@ -299,7 +299,7 @@ final class AlterCollectionDdl {
         && field.dim() == 0) {
       throw DbException.invalid("vector field must have dimension specified, field name = " + name);
     }
-    if (schema.isTaken(name)) {
+    if (schema.hasFieldOrStruct(name)) {
       throw DbException.invalid("duplicate field name: " + name);
     }
   }

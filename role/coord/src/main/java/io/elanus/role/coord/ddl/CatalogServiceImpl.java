@@ -9,7 +9,7 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.AliasMeta;
@@ -109,7 +109,7 @@ final class CatalogServiceImpl implements CatalogService {
           runner.run(
               context,
               r,
-              () -> KeyShape.CLUSTER.of("", ""),
+              () -> LockPattern.CLUSTER.of("", ""),
               () -> DdlPlan.change(runner.route(new Message.FlushAll())));
       case DdlRequest.CreateDatabase r -> databases.create(context, r);
       case DdlRequest.AlterDatabase r -> databases.alter(context, r);

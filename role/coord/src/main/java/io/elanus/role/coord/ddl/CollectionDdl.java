@@ -15,7 +15,7 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.message.ResourceKey;
@@ -72,7 +72,10 @@ final class CollectionDdl {
     String database = request.database();
     String name = request.schema().name();
     return runner.run(
-        context, request, () -> KeyShape.COLLECTION.of(database, name), () -> checkCreate(request));
+        context,
+        request,
+        () -> LockPattern.COLLECTION.of(database, name),
+        () -> checkCreate(request));
   }
 
   private DdlPlan checkCreate(CreateCollection request) {
@@ -309,7 +312,7 @@ final class CollectionDdl {
     return runner.run(
         context,
         request,
-        () -> KeyShape.COLLECTION.of(database, name),
+        () -> LockPattern.COLLECTION.of(database, name),
         () -> checkDrop(database, name));
   }
 
@@ -356,8 +359,8 @@ final class CollectionDdl {
         context,
         request,
         () -> {
-          List<ResourceKey> keys = new ArrayList<>(KeyShape.RENAME.of(source, ""));
-          keys.addAll(KeyShape.RENAME.of(target, ""));
+          List<ResourceKey> keys = new ArrayList<>(LockPattern.RENAME.of(source, ""));
+          keys.addAll(LockPattern.RENAME.of(target, ""));
           return keys;
         },
         () -> checkRename(request, target));

@@ -7,7 +7,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -37,7 +37,7 @@ final class DatabaseDdl {
   }
 
   private static List<ResourceKey> keys(String database) {
-    return KeyShape.DATABASE.of(database, "");
+    return LockPattern.DATABASE.of(database, "");
   }
 
   CompletableFuture<DdlReply> create(CallContext context, CreateDatabase request) {

@@ -9,7 +9,7 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.WarmupPolicy;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class DdlPropertyRules {
             "invalid " + key + " value: " + value + ", expected: true, false");
       }
     }
-    Warmup.check(set.getOrDefault(PropertyKeys.WARMUP, "sync"), "invalid warmup params");
+    WarmupPolicy.check(set.getOrDefault(PropertyKeys.WARMUP, "sync"), "invalid warmup params");
   }
 
   /// An index with this property has to be one that knows it.

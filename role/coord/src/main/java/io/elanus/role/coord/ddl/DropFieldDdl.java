@@ -82,7 +82,7 @@ final class DropFieldDdl {
           "cannot drop sub-field of struct array field: "
               + struct.name()
               + "."
-              + struct.memberOf(field));
+              + struct.memberName(field));
     }
   }
 
@@ -127,10 +127,10 @@ final class DropFieldDdl {
     List<FieldSchema> fields = new ArrayList<>(schema.fields());
     fields.removeAll(dropped);
     List<StructSchema> structs = new ArrayList<>(schema.structs());
-    structs.removeIf(struct -> dropped.stream().anyMatch(struct::has));
+    structs.removeIf(struct -> dropped.stream().anyMatch(struct::hasMember));
     List<FunctionSchema> functions = new ArrayList<>(schema.functions());
     functions.removeIf(f -> dropped.stream().anyMatch(field -> f.outputs().contains(field.name())));
-    CollectionSchema after = schema.altered(fields, structs, functions);
+    CollectionSchema after = schema.nextVersion(fields, structs, functions);
     if (after.vectorFields().isEmpty()) {
       throw DbException.invalid(noVectorFieldError);
     }

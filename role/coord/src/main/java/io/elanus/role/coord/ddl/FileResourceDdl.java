@@ -10,7 +10,7 @@ import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
@@ -65,7 +65,7 @@ final class FileResourceDdl {
     return switch (request) {
       case AddFileResource r -> add(context, r);
       case RemoveFileResource r ->
-          runner.run(context, r, () -> KeyShape.CLUSTER.of("", ""), () -> checkRemove(r.name()));
+          runner.run(context, r, () -> LockPattern.CLUSTER.of("", ""), () -> checkRemove(r.name()));
     };
   }
 
@@ -79,7 +79,8 @@ final class FileResourceDdl {
             tso.allocId(context, new AllocId(1))
                 .thenApplyAsync(ids -> storeCopy(ids.first(), request, bytes), blocking))
         .thenCompose(added ->
-            runner.run(context, request, () -> KeyShape.CLUSTER.of("", ""), () -> checkAdd(added)));
+            runner.run(
+                context, request, () -> LockPattern.CLUSTER.of("", ""), () -> checkAdd(added)));
   }
 
   private byte[] read(AddFileResource request) {
@@ -129,7 +130,7 @@ final class FileResourceDdl {
   }
 
   private FileResourceMeta storeCopy(long id, AddFileResource request, byte[] bytes) {
-    String content = FileResourceMeta.content(id, Sha256.hex(bytes));
+    String content = FileResourceMeta.contentPath(id, Sha256.hex(bytes));
     objects.put(content, bytes);
     return new FileResourceMeta(id, request.name(), request.path(), content);
   }
@@ -168,7 +169,7 @@ final class FileResourceDdl {
     catalog.snapshots(collection.id()).forEach(snapshot -> versions.add(snapshot.collection()));
     return versions.stream()
         .flatMap(state -> state.schema().fields().stream())
-        .anyMatch(field -> field.files().containsValue(resource.content()));
+        .anyMatch(field -> field.files().containsValue(resource.contentPath()));
   }
 
   /// The schema with the files that there are now; with the resources' keys held. Error 1100 when
@@ -184,18 +185,18 @@ final class FileResourceDdl {
         .forEach((name, content) -> {
           requireNoReplication();
           FileResourceMeta resource = catalog.fileResource(name);
-          if (resource == null || !resource.hasContentOf(content)) {
+          if (resource == null || !resource.hasSameContentAs(content)) {
             throw DbException.invalid(
                 "file resource " + name + " of field " + field.name() + " is gone or has changed");
           }
-          files.put(name, resource.content());
+          files.put(name, resource.contentPath());
         });
     return field.withFiles(files);
   }
 
   CompletableFuture<FilePart> read(ReadFile request) {
-    String content = request.content();
-    if (!content.startsWith(FileResourceMeta.FOLDER)) {
+    String content = request.contentPath();
+    if (!content.startsWith(FileResourceMeta.DIRECTORY)) {
       return CompletableFuture.failedFuture(
           DbException.invalid(content + " is the content of no file resource"));
     }

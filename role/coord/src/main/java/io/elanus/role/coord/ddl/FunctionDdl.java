@@ -162,7 +162,8 @@ final class FunctionDdl {
         field.withFlags(
             field
                 .flags()
-                .computed(functions.stream().anyMatch(f -> f.outputs().contains(field.name())))));
-    return schema.altered(fields, schema.structs(), functions);
+                .withFunctionOutput(
+                    functions.stream().anyMatch(f -> f.outputs().contains(field.name())))));
+    return schema.nextVersion(fields, schema.structs(), functions);
   }
 }

@@ -169,7 +169,7 @@ final class LoadDdl {
     List<String> requested = request.groups();
     if (replicas <= 0 && requested.isEmpty()) {
       if (current != null) {
-        return current.groupsOfReplicas();
+        return current.replicaGroups();
       }
       replicas = defaultReplicas(meta);
       String value = property(meta, COLLECTION_GROUPS, DATABASE_GROUPS);

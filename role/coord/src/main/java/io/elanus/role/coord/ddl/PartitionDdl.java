@@ -5,7 +5,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.CollectionMeta;
@@ -34,7 +34,7 @@ final class PartitionDdl {
 
   /// Keys of a DDL on one collection, which may be named by an alias.
   static List<ResourceKey> keys(Catalog catalog, String database, String collection) {
-    return KeyShape.COLLECTION.of(database, catalog.resolveName(database, collection));
+    return LockPattern.COLLECTION.of(database, catalog.resolveName(database, collection));
   }
 
   /// Error 1100: `disable <action> if partition key mode is used`.

@@ -6,7 +6,7 @@ import io.elanus.role.coord.rbac.PrivilegeGroupRules;
 import io.elanus.role.coord.rbac.RbacRestoreRules;
 import io.elanus.role.coord.rbac.RoleRules;
 import io.elanus.role.coord.rbac.UserRules;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.service.CallContext;
@@ -38,7 +38,7 @@ final class RbacDdl {
     return runner.run(
         context,
         request,
-        () -> KeyShape.ACCESS.of("", ""),
+        () -> LockPattern.ACCESS.of("", ""),
         () -> {
           AlterAccess change = change(catalog.rbac().current(), request);
           return change == null ? DdlPlan.NO_OP : DdlPlan.change(runner.route(change));

@@ -2,7 +2,7 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
@@ -40,7 +40,7 @@ final class ReplicationDdl {
   }
 
   private CompletableFuture<DdlReply> run(CallContext context, AlterReplication request) {
-    return runner.run(context, request, () -> KeyShape.CLUSTER.of("", ""), () -> check(request));
+    return runner.run(context, request, () -> LockPattern.CLUSTER.of("", ""), () -> check(request));
   }
 
   private boolean isAlreadyApplied(AlterReplication request) {

@@ -6,7 +6,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
@@ -38,7 +38,7 @@ final class ResourceGroupDdl {
   }
 
   CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.ResourceGroups request) {
-    return runner.run(context, request, () -> KeyShape.CLUSTER.of("", ""), () -> check(request));
+    return runner.run(context, request, () -> LockPattern.CLUSTER.of("", ""), () -> check(request));
   }
 
   private DdlPlan check(DdlRequest.ResourceGroups request) {
@@ -211,7 +211,7 @@ final class ResourceGroupDdl {
       throw DbException.withFields(
           ErrorCode.COLLECTION_NOT_LOADED, "collection", collection.name());
     }
-    List<String> after = new ArrayList<>(load.groupsOfReplicas());
+    List<String> after = new ArrayList<>(load.replicaGroups());
     for (int i = 0; i < count; i++) {
       if (!after.remove(request.source())) {
         throw DbException.invalid(

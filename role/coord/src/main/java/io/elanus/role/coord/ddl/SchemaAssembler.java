@@ -114,7 +114,7 @@ final class SchemaAssembler {
     List<FieldSchema> fields = new ArrayList<>(schema.fields());
     boolean dynamicIsLast = !fields.isEmpty() && fields.getLast().isDynamic();
     fields.add(dynamicIsLast ? fields.size() - 1 : fields.size(), added);
-    return schema.altered(fields, schema.structs(), functions);
+    return schema.nextVersion(fields, schema.structs(), functions);
   }
 
   /// `schema` with one more array of structs, in front of the dynamic field, and the next version.
@@ -128,7 +128,7 @@ final class SchemaAssembler {
     for (FieldSchema member : members) {
       fields.add(end++, member.withId(new FieldId(id++)));
     }
-    return schema.altered(fields, structs, schema.functions());
+    return schema.nextVersion(fields, structs, schema.functions());
   }
 
   static boolean hasPartitionKey(CollectionSchema schema) {

@@ -11,7 +11,7 @@ import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.CollectionMeta;
@@ -199,7 +199,7 @@ final class SnapshotDdl {
         () -> {
           List<ResourceKey> keys =
               new ArrayList<>(PartitionDdl.keys(catalog, request.database(), request.collection()));
-          keys.addAll(KeyShape.COLLECTION.of(request.targetDatabase(), request.target()));
+          keys.addAll(LockPattern.COLLECTION.of(request.targetDatabase(), request.target()));
           return keys.stream().distinct().toList();
         },
         () -> checkRestore(request));
@@ -226,7 +226,7 @@ final class SnapshotDdl {
     return runner.run(
         context,
         request,
-        () -> KeyShape.COLLECTION.of(request.targetDatabase(), request.target()),
+        () -> LockPattern.COLLECTION.of(request.targetDatabase(), request.target()),
         () -> {
           requireNoReplication();
           return collections.restore(snapshot, true, request.targetDatabase(), request.target());
@@ -237,7 +237,7 @@ final class SnapshotDdl {
   CompletableFuture<SnapshotExported> export(ExportSnapshot request) {
     CollectionMeta collection = require(request.collectionId());
     SnapshotMeta snapshot = require(catalog, collection, request.name());
-    SnapshotDirectory directory = SnapshotDirectory.of(objects, request.folder());
+    SnapshotDirectory directory = SnapshotDirectory.of(objects, request.directory());
     exporting.merge(snapshot.id(), 1, Integer::sum);
     return runBlocking(
             () -> {

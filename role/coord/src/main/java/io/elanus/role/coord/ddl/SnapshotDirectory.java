@@ -140,6 +140,6 @@ final class SnapshotDirectory {
           ErrorCode.OPERATION_UNSUPPORTED,
           uri() + " has version " + manifest.version() + ", this server reads " + VERSION);
     }
-    return manifest.snapshot().at(path -> root + "/" + path);
+    return manifest.snapshot().relocate(path -> root + "/" + path);
   }
 }

@@ -4,7 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.time.Clock;
 import io.elanus.role.coord.catalog.Catalog;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
@@ -41,7 +41,7 @@ final class SnapshotPinDdl {
 
   private List<Pin> activePins(SnapshotMeta snapshot) {
     long now = clock.wallMs();
-    return snapshot.pins().stream().filter(pin -> pin.holdsAt(now)).toList();
+    return snapshot.pins().stream().filter(pin -> pin.isActiveAt(now)).toList();
   }
 
   CompletableFuture<DdlReply> pin(CallContext context, PinSnapshotData request) {
@@ -82,7 +82,7 @@ final class SnapshotPinDdl {
         () -> {
           CollectionMeta current = catalog.collection(pinned.collection().id());
           CollectionMeta meta = current == null ? pinned.collection() : current;
-          return KeyShape.COLLECTION.of(meta.owner().databaseName(), meta.name());
+          return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
         },
         () -> checkUnpin(request.pinId()));
   }

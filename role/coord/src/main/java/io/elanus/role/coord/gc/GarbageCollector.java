@@ -203,7 +203,7 @@ public final class GarbageCollector {
       pendingDeletion.remove(segment); // Looked at again when a snapshot is dropped.
       return;
     }
-    if (usage.isUsed(collection, meta.place().vchannel(), segment)) {
+    if (usage.isUsed(collection, meta.location().vchannel(), segment)) {
       loop.schedule(config.dropTolerance(), () -> removeFiles(collection, segment));
       return;
     }
@@ -228,7 +228,9 @@ public final class GarbageCollector {
                 return true;
               }
               SegmentMeta meta = record.meta();
-              if (!state.checkpointTick(meta.place().vchannel()).isAtLeast(meta.stats().maxTs())) {
+              if (!state
+                  .checkpointTick(meta.location().vchannel())
+                  .isAtLeast(meta.stats().maxTs())) {
                 return false;
               }
               if (state.records().stream().anyMatch(r -> r.replacedBy().contains(segment))) {
@@ -296,7 +298,7 @@ public final class GarbageCollector {
       return;
     }
     for (SegmentRecord record : segments.of(id).records()) {
-      if (usage.isUsed(id, record.meta().place().vchannel(), record.id())) {
+      if (usage.isUsed(id, record.meta().location().vchannel(), record.id())) {
         loop.schedule(config.dropTolerance(), () -> removeCollection(id));
         return;
       }
@@ -338,7 +340,7 @@ public final class GarbageCollector {
           for (ObjectStat stat : objects.list(ObjectPaths.DELTAS)) {
             found.add(directoryOf(stat.key(), 4));
           }
-          for (ObjectStat stat : objects.list(FileResourceMeta.FOLDER)) {
+          for (ObjectStat stat : objects.list(FileResourceMeta.DIRECTORY)) {
             found.add(directoryOf(stat.key(), 2));
           }
           return found;
@@ -395,7 +397,7 @@ public final class GarbageCollector {
     TreeSet<String> referenced = new TreeSet<>();
     holds.get().writtenPaths().forEach(path -> referenced.add(ObjectPaths.asDirectory(path)));
     for (FileResourceMeta resource : catalog.fileResources()) {
-      referenced.add(directoryOf(resource.content(), 2));
+      referenced.add(directoryOf(resource.contentPath(), 2));
     }
     for (CollectionSegments state : segments.all()) {
       for (SegmentRecord record : state.records()) {

@@ -2,8 +2,8 @@ package io.elanus.role.coord.imports;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.wire.rows.CsvOptions;
-import io.elanus.wire.rows.FileFormat;
+import io.elanus.common.ingest.CsvOptions;
+import io.elanus.common.ingest.ImportFileFormat;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +43,7 @@ public final class ImportRequestValidator {
         throw rejection("imports with option " + kind + " are not supported yet");
       }
     }
-    files.forEach(FileFormat::of);
+    files.forEach(ImportFileFormat::of);
     CsvOptions.of(options);
     String autoCommit = options.getOrDefault(AUTO_COMMIT, "true");
     if (!autoCommit.equalsIgnoreCase("true") && !autoCommit.equalsIgnoreCase("false")) {

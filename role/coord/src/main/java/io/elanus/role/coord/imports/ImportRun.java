@@ -50,9 +50,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One import job on its way (states: [io.elanus.wire.meta.ImportPhase]). Each step is durable
-/// before the next begins: after a restart the job goes on behind the last one. What a lost step
-/// had written is under ids that nothing names.
+/// One import job on its way (states: [ImportPhase]). Each step is durable before the next begins:
+/// after a restart the job goes on behind the last one. What a lost step had written is under ids
+/// that nothing names.
 ///
 /// Owned by: the coordinator's data loop.
 final class ImportRun {
@@ -530,13 +530,13 @@ final class ImportRun {
   private void restore(
       CollectionMeta collection, int index, SnapshotMeta snapshot, SegmentId newId) {
     SegmentMeta segment = snapshot.contents().segments().get(index);
-    PartitionMeta before = snapshot.collection().partition(segment.place().partitionId());
+    PartitionMeta before = snapshot.collection().partition(segment.location().partitionId());
     PartitionMeta now = before == null ? null : collection.partition(before.name());
     if (now == null) {
       save(file(index).withSegments(List.of())); // Dropped since.
       return;
     }
-    int shard = snapshot.collection().vchannels().indexOf(segment.place().vchannel());
+    int shard = snapshot.collection().vchannels().indexOf(segment.location().vchannel());
     RestoreSegment request =
         new RestoreSegment(
             collection,
@@ -546,7 +546,7 @@ final class ImportRun {
                 snapshot.contents().deltasOf(segment),
                 snapshot.contents().ts()),
             newId,
-            new SegmentMeta.Place(collection.id(), now.id(), collection.vchannels().get(shard)),
+            new SegmentMeta.Location(collection.id(), now.id(), collection.vchannels().get(shard)),
             job.ts());
     call(
         "restore " + path(index),
@@ -730,9 +730,9 @@ final class ImportRun {
   }
 
   private boolean isServed(SegmentMeta segment) {
-    return world.queryCoord().isServed(segment.place(), segment.id())
+    return world.queryCoord().isServed(segment.location(), segment.id())
         || now(segment).stream()
-            .allMatch(record -> world.queryCoord().isServed(segment.place(), record.id()));
+            .allMatch(record -> world.queryCoord().isServed(segment.location(), record.id()));
   }
 
   // What clients see.

@@ -117,7 +117,7 @@ final class CollectionLoad {
   }
 
   void update(LoadMeta newMeta) {
-    if (!newMeta.groupsOfReplicas().equals(meta.groupsOfReplicas())) {
+    if (!newMeta.replicaGroups().equals(meta.replicaGroups())) {
       shards.values().forEach(ShardLoad::replicasChanged);
     }
     meta = newMeta;
@@ -285,7 +285,7 @@ final class CollectionLoad {
     }
     DbException explained = DbException.verbatim(error.code(), error.getMessage() + ": " + message);
     boolean isCorrupt = shards.values().stream().anyMatch(shard -> shard.loader().hasCorruptData());
-    return isCorrupt ? explained.asFinal() : explained;
+    return isCorrupt ? explained.asNonRetriable() : explained;
   }
 
   private @Nullable String firstReason(Function<ShardLoad, @Nullable String> reason) {
@@ -315,6 +315,6 @@ final class CollectionLoad {
 
   private static LoadedSegment describeCopy(SegmentMeta segment, NodeId node, LoadedCopy loaded) {
     return new LoadedSegment(
-        segment.id(), segment.place().partitionId(), loaded.rows(), loaded.memoryBytes(), node);
+        segment.id(), segment.location().partitionId(), loaded.rows(), loaded.memoryBytes(), node);
   }
 }

@@ -45,8 +45,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Loads of the active coordinator. What is to be loaded stands in the catalog; this part brings
-/// the nodes there and keeps them there. Start it after the
-/// [io.elanus.role.coord.datacoord.DataCoord] that it is built with.
+/// the nodes there and keeps them there. Start it after the [DataCoord] that it is built with.
 ///
 /// Thread-safe: every request runs on the data loop.
 public final class QueryCoord implements QueryCoordService, SubCoordinator {
@@ -151,7 +150,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
               && !closed
               && leadership.isHeld()) {
             held.segments().stream()
-                .collect(groupingBy(copy -> copy.place().vchannel(), TreeMap::new, toList()))
+                .collect(groupingBy(copy -> copy.location().vchannel(), TreeMap::new, toList()))
                 .forEach((vchannel, copies) -> releaseStrays(node, vchannel, copies));
           }
         });
@@ -159,7 +158,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   private void releaseStrays(NodeId node, VChannel vchannel, List<HeldSegment> copies) {
     List<SegmentId> segments = copies.stream().map(HeldSegment::id).toList();
-    CollectionId id = copies.getFirst().place().collectionId();
+    CollectionId id = copies.getFirst().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
     CollectionLoad load = loads.get(id);
     if (load == null && collection != null && catalog.load(id) == null) {
@@ -301,7 +300,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   }
 
   /// The shard that has to serve what is stored at `location`; null when that is not loaded.
-  private @Nullable ShardLoad shardOf(SegmentMeta.Place location) {
+  private @Nullable ShardLoad shardOf(SegmentMeta.Location location) {
     CollectionLoad load = loads.get(location.collectionId());
     return load == null || load.isReleasing() || !load.partitions().contains(location.partitionId())
         ? null
@@ -310,14 +309,14 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   /// Whether reads find the rows of a stored segment, or don't look for them, because its partition
   /// is not loaded; on the loop.
-  public boolean isServed(SegmentMeta.Place location, SegmentId segment) {
+  public boolean isServed(SegmentMeta.Location location, SegmentId segment) {
     ShardLoad shard = shardOf(location);
     return shard == null || shard.view().segments().containsKey(segment);
   }
 
   /// Whether the segment could be in the view of its shard at once, or is there; on the loop.
   public boolean isReady(SegmentRecord record) {
-    ShardLoad shard = shardOf(record.meta().place());
+    ShardLoad shard = shardOf(record.meta().location());
     return shard == null || shard.isReady(record);
   }
 

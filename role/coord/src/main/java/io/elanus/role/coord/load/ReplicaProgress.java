@@ -50,7 +50,7 @@ final class ReplicaProgress {
     for (SegmentRecord record : targetSegments) {
       Copies copies = of(record);
       if (copies.loaded() < copies.target()) {
-        completed.remove(record.meta().place().partitionId());
+        completed.remove(record.meta().location().partitionId());
       }
     }
     complete.addAll(completed);

@@ -179,7 +179,7 @@ final class SegmentLoadScheduler {
   private LoadModes modes(SegmentRecord record, CopyId copy) {
     CollectionMeta meta = loadContext.catalog.collection(collection);
     if (meta == null) {
-      return LoadModes.UNSAID;
+      return LoadModes.UNSPECIFIED;
     }
     List<IndexMeta> indexes = loadContext.catalog.indexes(collection);
     LoadModes modes = LoadModes.of(meta, indexes);
@@ -187,8 +187,8 @@ final class SegmentLoadScheduler {
     // Until it is loaded, rows of a served partition stay in memory that nobody limits.
     return failure != null
             && failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
-            && shard.serves(record.meta().place().partitionId())
-        ? modes.mapped(meta, indexes)
+            && shard.serves(record.meta().location().partitionId())
+        ? modes.withAllMapped(meta, indexes)
         : modes;
   }
 

@@ -284,7 +284,7 @@ final class ShardLoad {
     List<SegmentRecord> wanted = new ArrayList<>();
     keepsGrowingCopies = false;
     for (SegmentRecord record : stored().recordsOf(vchannel)) {
-      PartitionId partition = record.meta().place().partitionId();
+      PartitionId partition = record.meta().location().partitionId();
       if (!record.isLive() || !partitions.contains(partition)) {
         continue;
       }
@@ -500,7 +500,7 @@ final class ShardLoad {
       SortedSet<NodeId> before = placesOf(id);
       SortedSet<NodeId> ready = readyCopies(record);
       boolean joins =
-          whole.contains(record.meta().place().partitionId())
+          whole.contains(record.meta().location().partitionId())
               && !ready.isEmpty()
               && (before != null || !waiting.contains(id));
       if (joins) {
@@ -571,7 +571,7 @@ final class ShardLoad {
       SegmentRecord record = stored().record(id);
       boolean isElsewhere =
           stored().isCovered(id, next.keySet())
-              || (record != null && !isServed.test(record.meta().place().partitionId()));
+              || (record != null && !isServed.test(record.meta().location().partitionId()));
       if (isElsewhere && !next.containsKey(id)) {
         replaced.add(id);
       }
@@ -584,7 +584,7 @@ final class ShardLoad {
       List<SegmentRecord> wanted, SortedSet<PartitionId> requested) {
     SortedSet<PartitionId> whole = new TreeSet<>(requested);
     for (SegmentRecord record : wanted) {
-      PartitionId partition = record.meta().place().partitionId();
+      PartitionId partition = record.meta().location().partitionId();
       if (!serves(partition) && !isReady(record)) {
         whole.remove(partition);
       }
@@ -602,7 +602,7 @@ final class ShardLoad {
       SortedMap<SegmentId, SortedSet<NodeId>> next,
       SortedSet<PartitionId> requested) {
     SegmentId id = record.id();
-    if (record.isDropped() || !requested.contains(record.meta().place().partitionId())) {
+    if (record.isDropped() || !requested.contains(record.meta().location().partitionId())) {
       return false;
     }
     // Of a segment and its successors in a view that may have been taken, the latter stay.
@@ -787,7 +787,7 @@ final class ShardLoad {
       served &= serves(partition);
     }
     for (SegmentRecord record : stored().recordsOf(vchannel)) {
-      PartitionId partition = record.meta().place().partitionId();
+      PartitionId partition = record.meta().location().partitionId();
       if (record.isLive() && partitions.contains(partition) && !isLoaded(partition)) {
         ReplicaProgress.Copies counted = copies.of(record);
         done += counted.loaded();

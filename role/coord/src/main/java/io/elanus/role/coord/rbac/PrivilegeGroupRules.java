@@ -2,7 +2,7 @@ package io.elanus.role.coord.rbac;
 
 import io.elanus.base.error.DbException;
 import io.elanus.wire.access.Privileges;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
@@ -39,7 +39,7 @@ public final class PrivilegeGroupRules {
   }
 
   private static AlterAccess put(PrivilegeGroupMeta group) {
-    return AlterAccess.ofGroups(Change.of(group));
+    return AlterAccess.ofGroups(ChangeSet.of(group));
   }
 
   public static @Nullable AlterAccess drop(
@@ -55,7 +55,7 @@ public final class PrivilegeGroupRules {
                 .formatted(name, grant.role()));
       }
     }
-    return AlterAccess.ofGroups(Change.without(name));
+    return AlterAccess.ofGroups(ChangeSet.without(name));
   }
 
   /// The first single privilege that a name stands for, which says the level of a group; null for a

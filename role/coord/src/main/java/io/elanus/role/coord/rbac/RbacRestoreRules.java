@@ -2,7 +2,7 @@ package io.elanus.role.coord.rbac;
 
 import io.elanus.base.error.DbException;
 import io.elanus.wire.access.Privileges;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
@@ -50,9 +50,9 @@ public record RbacRestoreRules(UserRules users, RoleRules roles) {
     return new AlterAccess(
         backup.users(),
         List.of(),
-        new Change<>(backup.roles(), List.of()),
-        new Change<>(backup.grants(), List.of()),
-        new Change<>(backup.groups(), List.of()));
+        new ChangeSet<>(backup.roles(), List.of()),
+        new ChangeSet<>(backup.grants(), List.of()),
+        new ChangeSet<>(backup.groups(), List.of()));
   }
 
   private static void requireNew(Map<String, ?> present, String name, String kind) {

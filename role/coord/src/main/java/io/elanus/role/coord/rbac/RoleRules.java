@@ -3,7 +3,7 @@ package io.elanus.role.coord.rbac;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.wire.access.Privileges;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.GrantMeta;
@@ -27,7 +27,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
       throw DbException.invalid("role [%s] already exists".formatted(formatRole(request)));
     }
     checkLimit(current, 1);
-    return AlterAccess.ofRoles(Change.of(new RoleMeta(request.role(), request.description())));
+    return AlterAccess.ofRoles(ChangeSet.of(new RoleMeta(request.role(), request.description())));
   }
 
   /// The documented text shows the role as it stands in the request.
@@ -52,7 +52,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     if (!current.roles().containsKey(request.role())) {
       throw DbException.verbatim(ErrorCode.UNEXPECTED, "role not exists").asInput();
     }
-    return AlterAccess.ofRoles(Change.of(new RoleMeta(request.role(), request.description())));
+    return AlterAccess.ofRoles(ChangeSet.of(new RoleMeta(request.role(), request.description())));
   }
 
   /// Takes the role from its users, and with `force` its grants from the role.
@@ -74,9 +74,9 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     return new AlterAccess(
         users,
         List.of(),
-        Change.without(role),
-        new Change<>(List.of(), grants.stream().map(GrantMeta::key).toList()),
-        Change.none());
+        ChangeSet.without(role),
+        new ChangeSet<>(List.of(), grants.stream().map(GrantMeta::key).toList()),
+        ChangeSet.none());
   }
 
   private void checkMutable(String role, String verb) {
@@ -120,7 +120,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     }
     return put.isEmpty() && dropped.isEmpty()
         ? null
-        : AlterAccess.ofGrants(new Change<>(put, dropped));
+        : AlterAccess.ofGrants(new ChangeSet<>(put, dropped));
   }
 
   /// The first version's: one privilege of the object's type.

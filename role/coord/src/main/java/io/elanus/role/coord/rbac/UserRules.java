@@ -2,7 +2,7 @@ package io.elanus.role.coord.rbac;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.wire.message.Change;
+import io.elanus.wire.message.ChangeSet;
 import io.elanus.wire.message.Message.AlterAccess;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.UserMeta;
@@ -25,7 +25,7 @@ public record UserRules(int maxUsers) {
   }
 
   private static AlterAccess put(UserMeta user) {
-    return AlterAccess.of(Change.of(user));
+    return AlterAccess.of(ChangeSet.of(user));
   }
 
   void checkLimit(AccessMeta current, int added) {
@@ -61,7 +61,7 @@ public record UserRules(int maxUsers) {
       throw DbException.of(ErrorCode.PRIVILEGE_NOT_PERMITTED, "root user cannot be deleted");
     }
     return current.users().containsKey(request.username())
-        ? AlterAccess.of(Change.without(request.username()))
+        ? AlterAccess.of(ChangeSet.without(request.username()))
         : null;
   }
 

@@ -153,7 +153,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
   @Override
   public List<GroupAssignment> of(LoadMeta load) {
     Map<String, List<NodeId>> nodes = nodes();
-    List<String> placed = load.groupsOfReplicas();
+    List<String> placed = load.replicaGroups();
     return new TreeSet<>(placed)
         .stream().map(group -> share(group, placed, nodes.getOrDefault(group, List.of()))).toList();
   }
@@ -168,7 +168,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
     for (LoadMeta load : catalog.loads()) {
       CollectionMeta collection = catalog.collection(load.collectionId());
       if (collection != null) {
-        for (String group : load.groupsOfReplicas()) {
+        for (String group : load.replicaGroups()) {
           replicas
               .computeIfAbsent(group, _ -> new TreeMap<>())
               .merge(collection.name(), 1, Integer::sum);

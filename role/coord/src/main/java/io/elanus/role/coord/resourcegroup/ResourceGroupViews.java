@@ -60,7 +60,7 @@ public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, Q
     for (LoadMeta load : catalog.loads()) {
       TreeSet<NodeId> outside =
           new TreeSet<>(servingNodes.getOrDefault(load.collectionId(), new TreeSet<>()));
-      load.groupsOfReplicas()
+      load.replicaGroups()
           .forEach(group -> nodes.getOrDefault(group, List.of()).forEach(outside::remove));
       misplacedNodes.put(load, outside);
     }
@@ -71,7 +71,7 @@ public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, Q
       ResourceGroupMeta group, Map<LoadMeta, TreeSet<NodeId>> misplacedNodes) {
     Map<String, Integer> outgoing = new TreeMap<>();
     misplacedNodes.forEach((load, nodes) -> {
-      if (load.groupsOfReplicas().contains(group.name())) {
+      if (load.replicaGroups().contains(group.name())) {
         count(outgoing, load, nodes.size());
       }
     });

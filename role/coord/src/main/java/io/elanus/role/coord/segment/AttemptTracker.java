@@ -1,8 +1,8 @@
 package io.elanus.role.coord.segment;
 
-import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
@@ -127,7 +127,7 @@ public final class AttemptTracker {
   private static boolean isRejection(DbException error) {
     return switch (error.code()) {
       case INDEX_NOT_SUPPORTED, UNIMPLEMENTED, MEMORY_LIMIT_EXCEEDED -> true;
-      default -> error.blame() == Blame.INPUT;
+      default -> error.type() == ErrorType.INPUT;
     };
   }
 
@@ -229,6 +229,6 @@ public final class AttemptTracker {
   }
 
   private @Nullable RecentErrors recentOf(SegmentRecord record, long task) {
-    return recent.get(new Key(record.meta().place().collectionId(), record.id(), task));
+    return recent.get(new Key(record.meta().location().collectionId(), record.id(), task));
   }
 }

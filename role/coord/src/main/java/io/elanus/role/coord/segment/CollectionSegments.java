@@ -87,7 +87,7 @@ public final class CollectionSegments {
     TreeMap<PartitionId, Long> bytes = new TreeMap<>();
     for (SegmentRecord record : live()) {
       bytes.merge(
-          record.meta().place().partitionId(), record.meta().stats().sizeBytes(), Long::sum);
+          record.meta().location().partitionId(), record.meta().stats().sizeBytes(), Long::sum);
     }
     return bytes.entrySet().stream()
         .map(entry -> new StoredSize(database, id, entry.getKey(), entry.getValue()))
@@ -96,7 +96,7 @@ public final class CollectionSegments {
 
   public List<SegmentRecord> recordsOf(VChannel vchannel) {
     return records.values().stream()
-        .filter(r -> r.meta().place().vchannel().equals(vchannel))
+        .filter(r -> r.meta().location().vchannel().equals(vchannel))
         .toList();
   }
 
@@ -110,7 +110,7 @@ public final class CollectionSegments {
   }
 
   public static boolean mayDeleteFrom(DeltaLogMeta delta, SegmentMeta segment) {
-    return delta.vchannel().equals(segment.place().vchannel())
+    return delta.vchannel().equals(segment.location().vchannel())
         && delta.maxTs().isAfter(segment.stats().minTs())
         && delta.maxTs().isAfter(segment.deletesAppliedTs());
   }

@@ -86,7 +86,7 @@ public final class SnapshotCapturer {
       List<SegmentMeta> captured = new ArrayList<>();
       for (SegmentRecord record : state.live()) {
         SegmentMeta meta = record.meta();
-        if (state.truncatedTo(meta.place().vchannel()).isAtLeast(meta.stats().maxTs())) {
+        if (state.truncatedTo(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
           continue; // Will be marked as dropped.
         }
         if (meta.deletesAppliedTs().isAfter(ts)) {
@@ -163,11 +163,11 @@ public final class SnapshotCapturer {
   }
 
   public boolean isReferenced(CollectionId collection, SegmentId segment) {
-    return retainedContents(collection).stream().anyMatch(contents -> contents.has(segment));
+    return retainedContents(collection).stream().anyMatch(contents -> contents.contains(segment));
   }
 
   public boolean isReferenced(DeltaLogMeta delta) {
     return retainedContents(delta.collectionId()).stream()
-        .anyMatch(contents -> contents.has(delta));
+        .anyMatch(contents -> contents.contains(delta));
   }
 }

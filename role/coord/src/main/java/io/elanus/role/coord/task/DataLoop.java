@@ -137,7 +137,7 @@ public final class DataLoop {
       Function<CallContext, CompletableFuture<T>> call,
       Consumer<CallOutcome<T>> callback) {
     CallContext context =
-        new CallContext(Deadline.after(clock, timeout), description).cancelledBy(cancellation);
+        new CallContext(Deadline.after(clock, timeout), description).withCancellation(cancellation);
     call(
         context,
         timeout,

@@ -24,7 +24,7 @@ import io.elanus.role.coord.tso.Tso;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
@@ -136,12 +136,12 @@ final class BroadcastFixture {
     /// Broadcasts as a step of `span`.
     CompletableFuture<BroadcastResult> send(Span span, String collection, String name) {
       return broadcaster
-          .withResourceKeys(CONTEXT.within(span), KeyShape.COLLECTION.of("d", collection))
+          .withResourceKeys(CONTEXT.withSpan(span), LockPattern.COLLECTION.of("d", collection))
           .thenCompose(handle -> handle.broadcast(message(name, false)));
     }
 
     CompletableFuture<BroadcastHandle> lock(String collection) {
-      return broadcaster.withResourceKeys(CONTEXT, KeyShape.COLLECTION.of("d", collection));
+      return broadcaster.withResourceKeys(CONTEXT, LockPattern.COLLECTION.of("d", collection));
     }
 
     /// Broadcasts `name` under the key of `collection`.

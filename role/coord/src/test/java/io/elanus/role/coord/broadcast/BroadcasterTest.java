@@ -22,7 +22,7 @@ import io.elanus.role.coord.broadcast.BroadcasterDeps.ClusterRole;
 import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.testkit.RecordedTraces.RecordedSpan;
 import io.elanus.wire.message.BroadcastHeader;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.message.WalMessage;
@@ -143,7 +143,7 @@ class BroadcasterTest {
     BroadcastHandle handle =
         instance.threads.await(
             instance.broadcaster.withResourceKeys(
-                BroadcastFixture.CONTEXT, KeyShape.DATABASE.of("d", "")));
+                BroadcastFixture.CONTEXT, LockPattern.DATABASE.of("d", "")));
 
     assertThatThrownBy(() -> instance.threads.await(handle.broadcast(message("7", false))))
         .hasMessageContaining("SharedDBName + ExclusiveCollectionName");
@@ -342,7 +342,7 @@ class BroadcasterTest {
     CallContext shortTimeout =
         new CallContext(Deadline.after(instance.threads.clock(), Duration.ofMillis(100)), "short");
     CompletableFuture<BroadcastHandle> waiting =
-        instance.broadcaster.withResourceKeys(shortTimeout, KeyShape.COLLECTION.of("d", "a"));
+        instance.broadcaster.withResourceKeys(shortTimeout, LockPattern.COLLECTION.of("d", "a"));
 
     instance.threads.advance(Duration.ofMillis(99));
     assertThat(waiting).isNotDone();
@@ -360,7 +360,7 @@ class BroadcasterTest {
     CallContext shortTimeout =
         new CallContext(Deadline.after(instance.threads.clock(), Duration.ofMillis(100)), "short");
     CompletableFuture<BroadcastHandle> withDeadline =
-        instance.broadcaster.withResourceKeys(shortTimeout, KeyShape.COLLECTION.of("d", "a"));
+        instance.broadcaster.withResourceKeys(shortTimeout, LockPattern.COLLECTION.of("d", "a"));
     CompletableFuture<BroadcastResult> withoutDeadline = instance.send("a", "8");
 
     instance.threads.advance(Duration.ofMillis(200));
@@ -668,7 +668,7 @@ class BroadcasterTest {
     CompletableFuture<BroadcastResult> withDeadline =
         instance
             .broadcaster
-            .withResourceKeys(soon, KeyShape.COLLECTION.of("d", "b"))
+            .withResourceKeys(soon, LockPattern.COLLECTION.of("d", "b"))
             .thenCompose(handle -> handle.broadcast(keyed("8", "k")));
     CompletableFuture<BroadcastResult> withoutDeadline = instance.send("b", keyed("8", "k"));
 

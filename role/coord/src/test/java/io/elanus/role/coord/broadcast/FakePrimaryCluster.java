@@ -9,7 +9,7 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.BroadcastHeader;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.ReplicateHeader;
@@ -65,8 +65,8 @@ final class FakePrimaryCluster {
             message.targets(),
             ResourceKeys.normalize(
                 collection.isEmpty()
-                    ? KeyShape.CLUSTER.of("", "")
-                    : KeyShape.COLLECTION.of("d", collection)),
+                    ? LockPattern.CLUSTER.of("", "")
+                    : LockPattern.COLLECTION.of("d", collection)),
             message.ackSyncUp());
     return message.targets().stream().map(target -> copy(target, header, message)).toList();
   }
@@ -115,7 +115,7 @@ final class FakePrimaryCluster {
   /// Acknowledges every copy in the log that waits for its consumer.
   void acknowledgeAll(BroadcastFixture.Instance instance) {
     for (WalMessage read : List.copyOf(fixture.wal.log())) {
-      if (read.header().wantsAck()) {
+      if (read.header().requiresConsumerAck()) {
         acknowledge(instance, read);
       }
     }

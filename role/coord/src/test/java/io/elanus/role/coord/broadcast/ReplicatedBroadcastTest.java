@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.KeyShape;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.WalMessage;
 import java.time.Duration;
 import java.util.List;
@@ -30,7 +30,7 @@ class ReplicatedBroadcastTest {
     CompletableFuture<BroadcastResult> copies =
         instance
             .broadcaster
-            .withResourceKeys(CONTEXT, KeyShape.CLUSTER.of("", ""))
+            .withResourceKeys(CONTEXT, LockPattern.CLUSTER.of("", ""))
             .thenCompose(handle ->
                 handle.broadcast(FakePrimaryCluster.alter(FakePrimaryCluster.SECONDARY, false)));
     instance.threads.pump();

@@ -125,7 +125,7 @@ class CatalogSimulationTest {
     private FieldSchema textField() {
       Map<String, String> files = new TreeMap<>();
       for (FileResourceMeta resource : instance.coordinator.catalogView().fileResources()) {
-        files.put(resource.name(), resource.content());
+        files.put(resource.name(), resource.contentPath());
       }
       return FieldSchema.of(0, "text", DataType.VARCHAR).withFiles(files);
     }
@@ -155,7 +155,7 @@ class CatalogSimulationTest {
         assertThat(image.startPositions(meta.id())).hasSize(meta.shards());
         for (FieldSchema field : meta.schema().fields()) {
           assertThat(image.fileResources())
-              .extracting(FileResourceMeta::content)
+              .extracting(FileResourceMeta::contentPath)
               .as("files of collections stay, seed %d", seed)
               .containsAll(field.files().values());
         }

@@ -336,7 +336,7 @@ class CompactionTest {
             100, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
     CollectionMeta after =
         before.withSchema(
-            schema.altered(schema.fields(), schema.structs(), List.of(function.since(next))));
+            schema.nextVersion(schema.fields(), schema.structs(), List.of(function.since(next))));
     fixture.catalog.collections.put(ID, after);
     fixture.dataCoord.collectionAltered(after);
 
@@ -359,9 +359,11 @@ class CompactionTest {
     long start = fixture.threads.clock().wallMs();
     long day = Duration.ofDays(1).toMillis();
     List<Long> expiryTimes = List.of((start + day) * 1000, (start + 2 * day) * 1000);
-    SegmentMeta.Place location = new SegmentMeta.Place(ID, P1, V0);
+    SegmentMeta.Location location = new SegmentMeta.Location(ID, P1, V0);
     fixture.flush(
-        1, location, DataCoordFixture.stats(1, 5000, new SegmentStats.Spread(NUMBER, expiryTimes)));
+        1,
+        location,
+        DataCoordFixture.stats(1, 5000, new SegmentStats.Quintiles(NUMBER, expiryTimes)));
     fixture.flush(2, location, DataCoordFixture.stats(2, 5000));
     fixture.checkpoint(V0, HybridTs.of(start + 3 * day, 0).value());
     fixture.dataNode.compactedRows = 4000;

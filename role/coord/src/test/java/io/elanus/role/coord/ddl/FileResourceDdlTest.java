@@ -45,7 +45,7 @@ class FileResourceDdlTest {
   private static DdlRequest collectionUsing(String collection, FileResourceMeta resource) {
     FieldSchema text =
         FieldSchema.of(0, "text", DataType.VARCHAR)
-            .withFiles(Map.of(resource.name(), resource.content()));
+            .withFiles(Map.of(resource.name(), resource.contentPath()));
     return newCollection(schema(collection, text), 1);
   }
 
@@ -60,8 +60,8 @@ class FileResourceDdlTest {
       FileResourceMeta resource = list(current).getFirst();
       assertThat(resource.name()).isEqualTo("x");
       assertThat(resource.path()).isEqualTo("words/a.txt");
-      assertThat(resource.file()).isEqualTo("a.txt");
-      assertThat(fixture.objects.get(resource.content())).asString().isEqualTo("a");
+      assertThat(resource.fileName()).isEqualTo("a.txt");
+      assertThat(fixture.objects.get(resource.contentPath())).asString().isEqualTo("a");
     }
 
     fixture.start().ddl(new RemoveFileResource("x"));
@@ -87,7 +87,7 @@ class FileResourceDdlTest {
             ErrorCode.IO_FAILED,
             new AddFileResource("y", "/etc/passwd"),
             ErrorCode.IO_FAILED,
-            new AddFileResource("y", list(instance).getFirst().content()),
+            new AddFileResource("y", list(instance).getFirst().contentPath()),
             ErrorCode.PARAMETER_INVALID)
         .forEach((request, code) ->
             assertThat(instance.expectFailure(request).code())
@@ -110,7 +110,7 @@ class FileResourceDdlTest {
     assertThat(next.expectFailure(new RemoveFileResource("x")))
         .hasMessageContaining("file resource x is still in use: 1");
     assertThat(next.collection("c").schema().fields().getLast().files())
-        .isEqualTo(Map.of("x", list(next).getFirst().content()));
+        .isEqualTo(Map.of("x", list(next).getFirst().contentPath()));
     next.ddl(drop("c"));
     next.ddl(new RemoveFileResource("x"));
   }
@@ -131,8 +131,8 @@ class FileResourceDdlTest {
     instance.ddl(new RemoveFileResource("x"));
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     instance.ddl(collectionUsing("c", first));
-    String content = list(instance).getFirst().content();
-    assertThat(content).isNotEqualTo(first.content());
+    String content = list(instance).getFirst().contentPath();
+    assertThat(content).isNotEqualTo(first.contentPath());
     assertThat(instance.collection("c").schema().fields().getLast().files())
         .containsEntry("x", content);
   }
@@ -150,7 +150,7 @@ class FileResourceDdlTest {
             "c",
             FieldSchema.of(0, "text", DataType.VARCHAR)
                 .withFlags(nullable)
-                .withFiles(Map.of("x", list(instance).getFirst().content()))));
+                .withFiles(Map.of("x", list(instance).getFirst().contentPath()))));
 
     assertThat(instance.expectFailure(new RemoveFileResource("x")))
         .hasMessageContaining("still in use");
@@ -163,7 +163,7 @@ class FileResourceDdlTest {
     fixture.objects.put("large", large);
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "large"));
-    String content = list(instance).getFirst().content();
+    String content = list(instance).getFirst().contentPath();
 
     FilePart first = read(instance, content, 0);
     FilePart second = read(instance, content, first.bytes().length);

@@ -67,7 +67,7 @@ class FunctionDdlTest {
   private static AddFunctionField withField(String function, String field, String index) {
     return new AddFunctionField(
         FieldSchema.of(0, field, DataType.SPARSE_FLOAT_VECTOR)
-            .withFlags(FieldSchema.Flags.NONE.computed(true)),
+            .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true)),
         new FunctionSchema(
             0, function, "", FunctionType.BM25, List.of("text"), List.of(field), Map.of()),
         index("c", field, index));

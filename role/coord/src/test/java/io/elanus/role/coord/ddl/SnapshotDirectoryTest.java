@@ -54,7 +54,7 @@ class SnapshotDirectoryTest {
     SnapshotMeta read = SnapshotDirectory.ofUri(objects, directory.uri()).read();
 
     assertThat(directory.uri()).isEqualTo("backups/monday/snapshot.json");
-    assertThat(read).isEqualTo(snapshot.at(path -> "backups/monday/" + path));
+    assertThat(read).isEqualTo(snapshot.relocate(path -> "backups/monday/" + path));
     String path = read.contents().segments().getFirst().path();
     assertThat(objects.get(path + "/f100.col")).containsExactly(1, 2, 3);
     assertThat(objects.get(read.contents().deltas().getFirst().path())).containsExactly(4);

@@ -97,8 +97,9 @@ class RestoreTest {
     assertThat(status().snapshot()).isEqualTo("s");
     assertThat(status().job().target().name()).isEqualTo("copy");
     assertThat(restored())
-        .extracting(SegmentMeta::place)
-        .containsExactly(new SegmentMeta.Place(COPY, C1, W0), new SegmentMeta.Place(COPY, C1, W1));
+        .extracting(SegmentMeta::location)
+        .containsExactly(
+            new SegmentMeta.Location(COPY, C1, W0), new SegmentMeta.Location(COPY, C1, W1));
     assertThat(restored()).extracting(segment -> segment.stats().rows()).containsExactly(10, 20);
     assertThat(fixture.importCoord.isRestoring(SNAPSHOT)).isFalse();
     assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, null))).imports())

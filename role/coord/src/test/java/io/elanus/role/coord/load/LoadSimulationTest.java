@@ -66,7 +66,7 @@ class LoadSimulationTest {
   /// A flushed segment before any compaction.
   private record Original(SegmentMeta meta) {
     VChannel vchannel() {
-      return meta.place().vchannel();
+      return meta.location().vchannel();
     }
   }
 
@@ -176,9 +176,9 @@ class LoadSimulationTest {
       fixture.objects.put(path + "/manifest", new byte[] {1});
       int rows = rng.nextInt(2) == 0 ? 100 : 2000;
       SegmentMeta meta =
-          SegmentMeta.written(
+          SegmentMeta.flushed(
               new SegmentId(id),
-              new SegmentMeta.Place(ID, partition, vchannel),
+              new SegmentMeta.Location(ID, partition, vchannel),
               path,
               DataCoordFixture.stats(id, rows));
       originals.put(meta.id(), new Original(meta));
@@ -355,7 +355,8 @@ class LoadSimulationTest {
       long rows = 0;
       for (SegmentMeta segment : fixture.live()) {
         rows += segment.stats().rows();
-        if (load.wholeCollection() || load.partitions().contains(segment.place().partitionId())) {
+        if (load.wholeCollection()
+            || load.partitions().contains(segment.location().partitionId())) {
           expected.add(segment.id());
         }
       }
@@ -399,7 +400,7 @@ class LoadSimulationTest {
             Original original = originals.get(id);
             return original == null
                 || shard.load().wholeCollection()
-                || shard.load().partitions().contains(original.meta().place().partitionId());
+                || shard.load().partitions().contains(original.meta().location().partitionId());
           })
           .toList();
     }
@@ -430,7 +431,7 @@ class LoadSimulationTest {
           new TreeMap<>();
 
       void grow(SegmentMeta meta) {
-        Shard shard = shards.get(meta.place().vchannel());
+        Shard shard = shards.get(meta.location().vchannel());
         if (shard != null) {
           shard.growing().add(meta.id());
         }
@@ -548,7 +549,7 @@ class LoadSimulationTest {
         for (Original original : originals.values()) {
           boolean served =
               shard.load().wholeCollection()
-                  || shard.load().partitions().contains(original.meta().place().partitionId());
+                  || shard.load().partitions().contains(original.meta().location().partitionId());
           if (original.vchannel().equals(vchannel) && served) {
             assertThat(RowSlice.of(original.meta().id()))
                 .as("copies of %s in %s", original.meta().id(), shard)

@@ -116,16 +116,16 @@ class QueryCoordTest {
     fixture.flush(1, P1, V0, 10);
     fixture.queryNode.autoComplete = false;
     fixture.load();
-    assertThat(fixture.status().refusal()).isNull();
+    assertThat(fixture.status().memoryError()).isNull();
 
     fixture.queryNode.fail(fixture.queryNode.loading.getFirst(), ErrorCode.MEMORY_LIMIT_EXCEEDED);
     fixture.threads.pump();
-    assertThat(fixture.status().refusal()).isEqualTo("memory limit exceeded");
+    assertThat(fixture.status().memoryError()).isEqualTo("memory limit exceeded");
 
     fixture.queryNode.autoComplete = true;
     fixture.threads.advance(Duration.ofMinutes(1));
     assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
-    assertThat(fixture.status().refusal()).isNull();
+    assertThat(fixture.status().memoryError()).isNull();
   }
 
   @Test
@@ -184,7 +184,7 @@ class QueryCoordTest {
     fixture.createIndex(1, VECTOR, "HNSW");
     fixture.load();
     fixture.dataNode.autoComplete = false;
-    SegmentMeta.Place location = new SegmentMeta.Place(ID, P1, V0);
+    SegmentMeta.Location location = new SegmentMeta.Location(ID, P1, V0);
     for (long id = 1; id <= 3; id++) {
       SegmentStats small = DataCoordFixture.stats(id, 2000);
       fixture.flush(

@@ -26,10 +26,10 @@ class CompactionPlannerTest {
   @Test
   void computesAffectedRowsOncePerDeltaLog() {
     for (long id = 1; id <= 20; id++) {
-      SegmentMeta.Place location = new SegmentMeta.Place(ID, P1, V0);
+      SegmentMeta.Location location = new SegmentMeta.Location(ID, P1, V0);
       state.put(
           SegmentRecord.live(
-              SegmentMeta.written(new SegmentId(id), location, "segment", stats(id, FULL))));
+              SegmentMeta.flushed(new SegmentId(id), location, "segment", stats(id, FULL))));
     }
     for (long id = 1; id <= 3; id++) {
       HybridTs ts = new HybridTs(1000 + id);

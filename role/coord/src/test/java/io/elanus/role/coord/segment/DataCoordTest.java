@@ -381,7 +381,7 @@ class DataCoordTest {
     SegmentMeta lost =
         new SegmentMeta(
             new SegmentId(77),
-            late.place(),
+            late.location(),
             late.state(),
             "segments/1/11/77",
             late.stats(),

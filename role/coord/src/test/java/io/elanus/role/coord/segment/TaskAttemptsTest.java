@@ -240,7 +240,7 @@ class TaskAttemptsTest {
             index.userParams(),
             index.buildParams(),
             index.createdTs()));
-    fixture.flush(4, new SegmentMeta.Place(other, P1, V0), DataCoordFixture.stats(4, 2000));
+    fixture.flush(4, new SegmentMeta.Location(other, P1, V0), DataCoordFixture.stats(4, 2000));
     fixture.threads.advance(Duration.ofSeconds(10));
 
     assertThat(fixture.dataNode.builds)

@@ -3,9 +3,9 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.wire.rows.ExactJson;
-import io.elanus.wire.rows.JsonText;
-import io.elanus.wire.rows.JsonWeight;
+import io.elanus.common.ingest.ExactJson;
+import io.elanus.common.ingest.JsonHeapEstimator;
+import io.elanus.common.ingest.JsonText;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -51,7 +51,7 @@ final class CellParser {
 
   /// A JSON document stays a string, so that it is stored byte for byte.
   private static JsonNode document(String column, String text) {
-    String error = JsonText.valueFault(text.getBytes(StandardCharsets.UTF_8));
+    String error = JsonText.findValueError(text.getBytes(StandardCharsets.UTF_8));
     if (error != null) {
       throw new MalformedFileException("column '" + column + "' holds no JSON: " + error);
     }
@@ -80,7 +80,7 @@ final class CellParser {
 
   private static long parsedBytes(String json) {
     byte[] bytes = json.getBytes(StandardCharsets.UTF_8);
-    return JsonWeight.of(bytes, 0, bytes.length);
+    return JsonHeapEstimator.estimateBytes(bytes, 0, bytes.length);
   }
 
   /// Decodes UTF-8 without replacing invalid bytes.

@@ -3,7 +3,7 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
-import io.elanus.wire.rows.CsvOptions;
+import io.elanus.common.ingest.CsvOptions;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.HashSet;

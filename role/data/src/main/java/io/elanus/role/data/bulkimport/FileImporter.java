@@ -154,7 +154,7 @@ public final class FileImporter {
       new SegmentWriter(store, segment.path(), request.collection().schema())
           .rewriteTimestamps(request.ts());
       workspace.releaseHeap(timestampBytes);
-      stamped.add(segment.withStats(segment.stats().at(request.ts())));
+      stamped.add(segment.withStats(segment.stats().withTimestamp(request.ts())));
     }
     return stamped;
   }

@@ -8,13 +8,13 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.CsvOptions;
+import io.elanus.common.ingest.ImportFileFormat;
+import io.elanus.common.ingest.JsonRows;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.rows.CsvOptions;
-import io.elanus.wire.rows.FileFormat;
-import io.elanus.wire.rows.RowAssembly;
-import io.elanus.wire.rows.RowGroups;
-import io.elanus.wire.rows.RowReader;
 import io.elanus.wire.service.DataNodeService.FileUnit;
 import java.io.IOException;
 import java.io.InputStream;
@@ -67,7 +67,7 @@ final class ImportBatchReader implements AutoCloseable {
 
   private RowSource open(ImportFiles files, FileUnit unit) {
     String path = unit.paths().getFirst();
-    return switch (FileFormat.of(unit.paths())) {
+    return switch (ImportFileFormat.of(unit.paths())) {
       case JSON ->
           openOrClose(files.open(path), in -> new JsonRowSource(in, false, schema, memory));
       case JSON_LINES ->
@@ -151,15 +151,15 @@ final class ImportBatchReader implements AutoCloseable {
   }
 
   private ColumnBatch assemble(List<JsonNode> batch, long firstKey) {
-    RowReader read = RowReader.read(schema, batch, RowReader.Mode.IMPORT);
-    RowAssembly assembly = new RowAssembly(collection, read.columns(), read.rows());
+    JsonRows read = JsonRows.read(schema, batch, JsonRows.Mode.IMPORT);
+    RowAssembler assembly = new RowAssembler(collection, read.columns(), read.rows());
     FieldSchema key = schema.primaryKey();
     if (rejectsKeys && assembly.has(key)) {
       throw DbException.invalid(
           "the primary key '" + key.name() + "' is auto-generated, no need to provide");
     }
     if (generatesKeys && !assembly.has(key)) {
-      assembly.put(key, RowGroups.automaticKeys(key, firstKey, read.rows()));
+      assembly.put(key, RowPartitioner.autoIdColumn(key, firstKey, read.rows()));
     }
     ColumnBatch complete = assembly.build();
     EmbeddingFiller.pendingFunctions(schema, complete)
@@ -169,9 +169,9 @@ final class ImportBatchReader implements AutoCloseable {
 
   /// Refuses what models would refuse while nobody has asked them yet.
   private void checkEmbeddingInput(String input, ColumnBatch batch) {
-    Column strings = RowGroups.column(batch, Objects.requireNonNull(schema.field(input)));
+    Column strings = RowPartitioner.column(batch, Objects.requireNonNull(schema.field(input)));
     for (int row = 0; row < batch.rows(); row++) {
-      if (strings.textAt(row).isEmpty()) {
+      if (strings.stringAt(row).isEmpty()) {
         throw DbException.invalid(
             "field '" + input + "' is empty, TextEmbedding function does not support that");
       }

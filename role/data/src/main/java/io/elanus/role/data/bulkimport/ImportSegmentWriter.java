@@ -6,10 +6,10 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.segment.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.rows.RowGroups;
 import io.elanus.wire.service.DataNodeService.ImportFile;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ final class ImportSegmentWriter implements AutoCloseable {
   private final ImportFile request;
   private final FileImporter.Limits limits;
   private final Workspace workspace;
-  private final RowGroups groups;
+  private final RowPartitioner groups;
   private final List<SegmentMeta> written = new ArrayList<>();
   private final List<String> paths = new ArrayList<>();
   private StagedRows staged;
@@ -44,13 +44,13 @@ final class ImportSegmentWriter implements AutoCloseable {
     this.request = request;
     this.limits = limits;
     this.workspace = workspace;
-    this.groups = new RowGroups(request.collection());
-    this.staged = new StagedRows(workspace, groups.count());
+    this.groups = new RowPartitioner(request.collection());
+    this.staged = new StagedRows(workspace, groups.groupCount());
   }
 
   void add(ColumnBatch rows) {
     staged.add(rows, groups.groupsOf(rows));
-    if (staged.sizeBytes() >= Math.min(MAX_STAGED_BYTES, limits.stagedBytes() * groups.count())
+    if (staged.sizeBytes() >= Math.min(MAX_STAGED_BYTES, limits.stagedBytes() * groups.groupCount())
         || staged.heapBytes() >= limits.heapBytes()) {
       flush();
     }
@@ -63,14 +63,14 @@ final class ImportSegmentWriter implements AutoCloseable {
   }
 
   private void flush() {
-    requireIds(IntStream.range(0, groups.count()).filter(staged::hasRows).count());
-    for (int group = 0; group < groups.count(); group++) {
+    requireIds(IntStream.range(0, groups.groupCount()).filter(staged::hasRows).count());
+    for (int group = 0; group < groups.groupCount(); group++) {
       while (staged.hasRows(group)) {
         writeSegment(group);
       }
     }
     staged.close();
-    staged = new StagedRows(workspace, groups.count());
+    staged = new StagedRows(workspace, groups.groupCount());
   }
 
   private void requireIds(long more) {
@@ -90,14 +90,14 @@ final class ImportSegmentWriter implements AutoCloseable {
     requireIds(1);
     workspace.reserveHeap(METADATA_BYTES);
     CollectionSchema schema = request.collection().schema();
-    SegmentMeta.Place location =
-        new SegmentMeta.Place(
+    SegmentMeta.Location location =
+        new SegmentMeta.Location(
             request.collection().id(),
             groups.partition(group, request.partitionId()),
             groups.vchannel(group));
     SegmentId id = new SegmentId(request.output().segmentIds().first() + paths.size());
-    paths.add(location.folder(id));
-    SegmentWriter writer = new SegmentWriter(store, location.folder(id), schema);
+    paths.add(location.directory(id));
+    SegmentWriter writer = new SegmentWriter(store, location.directory(id), schema);
     long maxBytes = request.output().maxSegmentBytes();
     try (Workspace segment = workspace.phase()) {
       long heapBytes = 0;
@@ -105,14 +105,15 @@ final class ImportSegmentWriter implements AutoCloseable {
         ColumnBatch chunk = staged.poll(group, maxBytes - writer.pendingBytes());
         long writerBytes =
             (long) WRITER_BYTES_PER_ROW * chunk.rows()
-                + RowGroups.column(chunk, schema.primaryKey()).sizeBytes();
+                + RowPartitioner.column(chunk, schema.primaryKey()).sizeBytes();
         segment.reserveHeap(writerBytes);
         heapBytes += writerBytes + StagedRows.overheadBytes(chunk);
         writer.add(StagedRows.copy(chunk, segment), request.output().ts());
       } while (staged.hasRows(group)
           && writer.pendingBytes() < maxBytes
           && heapBytes < limits.heapBytes());
-      written.add(SegmentMeta.written(id, location, location.folder(id), writer.finish(segment)));
+      written.add(
+          SegmentMeta.flushed(id, location, location.directory(id), writer.finish(segment)));
     }
   }
 

@@ -1,7 +1,7 @@
 package io.elanus.role.data.bulkimport;
 
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.wire.rows.ExactJson;
+import io.elanus.common.ingest.ExactJson;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.elanus.role.data.bulkimport;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.wire.rows.VectorValues;
+import io.elanus.common.ingest.VectorValues;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.JsonNodeFactory;
@@ -47,7 +47,7 @@ record ParquetValues(CollectionSchema schema, BatchMemory memory) {
   /// A list of integers holds the bytes of 16-bit floats. One that is half as long as it should be
   /// must not pass as the vector's numbers.
   private static void checkHalfFloatBytes(FieldSchema field, JsonNode value) {
-    if (VectorValues.isRounded(field.type())
+    if (VectorValues.isHalfPrecision(field.type())
         && value.path(0).isIntegralNumber()
         && value.size() != 2 * field.dim()) {
       throw new MalformedFileException(

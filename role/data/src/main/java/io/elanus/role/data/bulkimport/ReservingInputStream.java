@@ -1,6 +1,6 @@
 package io.elanus.role.data.bulkimport;
 
-import io.elanus.wire.rows.JsonWeight;
+import io.elanus.common.ingest.JsonHeapEstimator;
 import java.io.BufferedReader;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class ReservingInputStream extends FilterInputStream {
     int count = in.read(target, offset, length);
     if (count > 0) {
       // Parsers buffer two bytes per character, including whitespace inside strings.
-      memory.add(JsonWeight.of(target, offset, count) + 2L * count);
+      memory.add(JsonHeapEstimator.estimateBytes(target, offset, count) + 2L * count);
     }
     return count;
   }

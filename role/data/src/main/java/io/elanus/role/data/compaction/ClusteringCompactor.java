@@ -166,7 +166,7 @@ final class ClusteringCompactor {
             column.offsets() != null
                 ? column.lengthBytesAt(row)
                 : (long) column.type().widthBytes(column.dim())
-                    * (column.placeAt(row + 1) - column.placeAt(row));
+                    * (column.ordinalAt(row + 1) - column.ordinalAt(row));
       }
     }
     return bytes;
@@ -189,7 +189,7 @@ final class ClusteringCompactor {
                 .toArray())
         : PrimaryKeys.of(
             parts.stream()
-                .flatMap(part -> java.util.Arrays.stream(((PrimaryKeys.Texts) part).values()))
+                .flatMap(part -> java.util.Arrays.stream(((PrimaryKeys.Strings) part).values()))
                 .toArray(String[]::new));
   }
 

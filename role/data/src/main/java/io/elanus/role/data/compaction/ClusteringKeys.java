@@ -19,7 +19,7 @@ final class ClusteringKeys {
         ? PrimaryKeys.of(columnRows.mapToLong(row -> RowSorter.numericKey(column, row)).toArray())
         : PrimaryKeys.of(
             columnRows
-                .mapToObj(row -> column.isNull(row) ? "" : column.textAt(row))
+                .mapToObj(row -> column.isNull(row) ? "" : column.stringAt(row))
                 .toArray(String[]::new));
   }
 

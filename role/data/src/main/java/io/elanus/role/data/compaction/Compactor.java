@@ -50,10 +50,10 @@ public final class Compactor {
     if (request.inputs().isEmpty() || request.outputs().isEmpty()) {
       throw DbException.invalid("compaction without inputs or outputs");
     }
-    SegmentMeta.Place location = request.inputs().getFirst().place();
+    SegmentMeta.Location location = request.inputs().getFirst().location();
     for (SegmentMeta input : request.inputs()) {
-      if (!input.place().equals(location)) {
-        throw DbException.invalid("compaction of one place", location, input.place());
+      if (!input.location().equals(location)) {
+        throw DbException.invalid("compaction of one place", location, input.location());
       }
     }
   }
@@ -79,8 +79,8 @@ public final class Compactor {
   /// Writes the files of one output.
   static SegmentMeta finish(
       Compact request, Compact.Output output, SegmentWriter writer, Workspace workspace) {
-    SegmentMeta.Place location = request.inputs().getFirst().place();
-    return SegmentMeta.written(output.id(), location, output.path(), writer.finish(workspace))
+    SegmentMeta.Location location = request.inputs().getFirst().location();
+    return SegmentMeta.flushed(output.id(), location, output.path(), writer.finish(workspace))
         .withDeletesApplied(output.readTs());
   }
 }

@@ -33,7 +33,7 @@ final class InputSegments implements AutoCloseable {
   /// Returns the rows of segments of one partition that are neither deleted nor expired.
   List<LiveRows> live(List<SegmentMeta> metas, DeadRowFilter deadRows) {
     List<SealedSegment> segments = metas.stream().map(meta -> open(meta.path())).toList();
-    deadRows.applyTo(segments, metas.getFirst().place().partitionId(), store, workspace);
+    deadRows.applyTo(segments, metas.getFirst().location().partitionId(), store, workspace);
     return segments.stream()
         .map(segment ->
             select(

@@ -72,7 +72,7 @@ final class RowGatherer {
     Column first = columns.getFirst();
     boolean isVariable = first.offsets() != null;
     boolean hasNulls = columns.stream().anyMatch(Column::hasNulls);
-    boolean hasGaps = columns.stream().anyMatch(column -> column.places() != null);
+    boolean hasGaps = columns.stream().anyMatch(column -> column.ordinals() != null);
     // A unit is a byte of variable values, or a value.
     long unit = isVariable ? 1 : first.type().widthBytes(first.dim());
     int[] starts = isVariable || hasGaps ? starts(columns, sources, positions) : null;
@@ -91,7 +91,7 @@ final class RowGatherer {
           bits[position >> 3] |= (byte) (1 << (position & 7));
         }
         if (isPresent || !hasGaps) {
-          long sourceOffset = isVariable ? column.offsetAt(row) : unit * column.placeAt(row);
+          long sourceOffset = isVariable ? column.offsetAt(row) : unit * column.ordinalAt(row);
           long length = isVariable ? column.lengthBytesAt(row) : unit;
           long targetOffset = unit * (starts == null ? position : starts[position]);
           MemorySegment.copy(column.data(), sourceOffset, data, targetOffset, length);

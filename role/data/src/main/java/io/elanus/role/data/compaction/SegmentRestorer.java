@@ -25,7 +25,7 @@ public final class SegmentRestorer {
   /// Answers the new segment, which is in the object store, or none without a row. What a failure
   /// left is removed.
   public List<SegmentMeta> run(RestoreSegment request) {
-    String path = request.place().folder(request.id());
+    String path = request.location().directory(request.id());
     try {
       return copy(request, path);
     } catch (RuntimeException e) {
@@ -52,7 +52,7 @@ public final class SegmentRestorer {
       writer.add(
           new RowGatherer(workspace).take(request.collection().schema(), rows), request.ts());
       return List.of(
-          SegmentMeta.written(request.id(), request.place(), path, writer.finish(workspace)));
+          SegmentMeta.flushed(request.id(), request.location(), path, writer.finish(workspace)));
     }
   }
 }

@@ -30,8 +30,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the index of one segment. The object is stored whole or not at all, and carries checksums
-/// of every section ([io.elanus.engine.index.vector.VectorIndexFormat],
-/// [io.elanus.engine.expr.index.ScalarIndexFormat]).
+/// of every section ([VectorIndexFormat], [ScalarIndexFormat]).
 ///
 /// Confined to the caller, which it blocks.
 public final class IndexBuildTask {
@@ -82,7 +81,7 @@ public final class IndexBuildTask {
     IndexMeta index = request.index();
     Map<String, String> params = index.buildParams();
     BuildParams build = IndexParams.parseBuild(typeOf(params), params);
-    MetricType metric = IndexParamKeys.metricType(params).ofVectors();
+    MetricType metric = IndexParamKeys.metricType(params).elementMetric();
     DataType elementType =
         field != null && field.type() == DataType.ARRAY_OF_VECTOR ? field.arrayElement() : null;
     SealedSegment segment =

@@ -24,12 +24,12 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
 import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.rows.Hashing;
 import io.elanus.wire.service.DataNodeService.CheckFile;
 import io.elanus.wire.service.DataNodeService.FileChecked;
 import io.elanus.wire.service.DataNodeService.FileUnit;
@@ -136,8 +136,9 @@ class FileImporterTest {
         for (int i = 0; i < segment.rows(); i++) {
           long key = keys.longAt(i);
           assertThat(segment.rowTsAt(i)).isEqualTo(TS.value());
-          assertThat(meta.place().vchannel()).isEqualTo(Hashing.ofLong(key) % 2 == 0 ? V0 : V1);
-          assertThat(rows.put(key, extra.textAt(i))).as("key %d once", key).isNull();
+          assertThat(meta.location().vchannel())
+              .isEqualTo(KeyHashing.hashLong(key) % 2 == 0 ? V0 : V1);
+          assertThat(rows.put(key, extra.stringAt(i))).as("key %d once", key).isNull();
         }
       } finally {
         segment.release();
@@ -204,7 +205,7 @@ class FileImporterTest {
             .withTypeParams(Map.of("max_length", "20", "enable_analyzer", "true")));
     fields.add(
         FieldSchema.of(104, "terms", DataType.SPARSE_FLOAT_VECTOR)
-            .withFlags(FieldSchema.Flags.NONE.computed(true)));
+            .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true)));
     FunctionSchema function =
         new FunctionSchema(
             100, "f", "", FunctionType.BM25, List.of("text"), List.of("terms"), Map.of());
@@ -227,7 +228,7 @@ class FileImporterTest {
   void embedsMissingVectors() {
     CollectionMeta plain = collection(false);
     List<FieldSchema> fields = new ArrayList<>(plain.schema().fields());
-    fields.set(1, fields.get(1).withFlags(FieldSchema.Flags.NONE.computed(true)));
+    fields.set(1, fields.get(1).withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true)));
     fields.add(
         FieldSchema.of(103, "text", DataType.VARCHAR).withTypeParams(Map.of("max_length", "20")));
     FunctionSchema function =
@@ -263,7 +264,7 @@ class FileImporterTest {
     FieldSchema wide =
         FieldSchema.of(101, "v", DataType.FLOAT_VECTOR)
             .withTypeParams(Map.of("dim", "32768"))
-            .withFlags(FieldSchema.Flags.NONE.computed(true));
+            .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
     FieldSchema text = FieldSchema.of(103, "text", DataType.VARCHAR);
     FunctionSchema function =
         new FunctionSchema(
@@ -272,7 +273,7 @@ class FileImporterTest {
         new CollectionSchema("c", "", false, 1, List.of(wide, text), List.of(), List.of(function));
     ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 100);
     for (int i = 0; i < 100; i++) {
-      strings.addText("a");
+      strings.addString("a");
     }
     ImportEmbedder models = (_, rows, _) -> CompletableFuture.completedFuture(rows);
 
@@ -328,7 +329,7 @@ class FileImporterTest {
     Column strings = Objects.requireNonNull(rows.columns().get(new FieldId(103)));
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows.rows());
     for (int i = 0; i < rows.rows(); i++) {
-      vectors.addFloatVector(new float[] {strings.textAt(i).length(), 0}, 0);
+      vectors.addFloatVector(new float[] {strings.stringAt(i).length(), 0}, 0);
     }
     Map<FieldId, Column> columns = new TreeMap<>(rows.columns());
     columns.put(new FieldId(101), vectors.build());
@@ -538,7 +539,9 @@ class FileImporterTest {
   /// Returns a collection whose field `text` has a default of 60,000 bytes.
   private static CollectionMeta withLongDefault(List<FunctionSchema> functions) {
     List<FieldSchema> fields = new ArrayList<>(collection(false).schema().fields());
-    fields.set(1, fields.get(1).withFlags(FieldSchema.Flags.NONE.computed(!functions.isEmpty())));
+    fields.set(
+        1,
+        fields.get(1).withFlags(FieldSchema.Flags.NONE.withFunctionOutput(!functions.isEmpty())));
     fields.add(
         new FieldSchema(
             new FieldId(103),

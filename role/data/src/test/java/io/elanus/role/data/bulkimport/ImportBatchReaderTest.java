@@ -127,9 +127,9 @@ class ImportBatchReaderTest {
     assertThat(rows.rows()).isEqualTo(2);
     assertThat(column(rows, KEY).longAt(1)).isEqualTo(2);
     assertThat(floats(column(rows, VECTOR), 0)).containsExactly(1f, 2.5f);
-    assertThat(column(rows, TEXT).textAt(0)).isEqualTo("say \"ä\",\nplease");
+    assertThat(column(rows, TEXT).stringAt(0)).isEqualTo("say \"ä\",\nplease");
     assertThat(column(rows, TEXT).isNull(1)).isTrue();
-    assertThat(column(rows, DYNAMIC).textAt(0)).isEqualTo("{\"extra\":\"7\",\"x\":1}");
+    assertThat(column(rows, DYNAMIC).stringAt(0)).isEqualTo("{\"extra\":\"7\",\"x\":1}");
   }
 
   @Test
@@ -147,7 +147,7 @@ class ImportBatchReaderTest {
         read(csv("id|v|s\n1|[1,2]|NULL\n2|[1,2]|\n", Map.of("sep", "|", "nullkey", "NULL")));
 
     assertThat(column(rows, TEXT).isNull(0)).isTrue();
-    assertThat(column(rows, TEXT).textAt(1)).isEmpty();
+    assertThat(column(rows, TEXT).stringAt(1)).isEmpty();
     assertRejected(csv("id,v\n", Map.of("sep", "\n")), "unsupported csv separator");
   }
 
@@ -231,9 +231,9 @@ class ImportBatchReaderTest {
 
     assertThat(column(rows, KEY).longAt(1)).isEqualTo(6);
     assertThat(floats(column(rows, VECTOR), 1)).containsExactly(3f, 4f);
-    assertThat(column(rows, TEXT).textAt(0)).isEqualTo("ä😀");
-    assertThat(column(rows, TEXT).textAt(1)).isEqualTo("b");
-    assertThat(column(rows, DYNAMIC).textAt(0)).isEqualTo("{}");
+    assertThat(column(rows, TEXT).stringAt(0)).isEqualTo("ä😀");
+    assertThat(column(rows, TEXT).stringAt(1)).isEqualTo("b");
+    assertThat(column(rows, DYNAMIC).stringAt(0)).isEqualTo("{}");
   }
 
   @Test
@@ -282,11 +282,11 @@ class ImportBatchReaderTest {
                 "s,id,v,$meta\r\n\"a\r\nb\",9007199254740993,\"[1,2]\",\r\n\uFEFFc,2,\"[1,2]\",\"{\"\"x\"\":1e-400}\"",
                 Map.of()));
 
-    assertThat(column(rows, TEXT).textAt(0)).isEqualTo("a\r\nb");
-    assertThat(column(rows, TEXT).textAt(1)).isEqualTo("\uFEFFc");
+    assertThat(column(rows, TEXT).stringAt(0)).isEqualTo("a\r\nb");
+    assertThat(column(rows, TEXT).stringAt(1)).isEqualTo("\uFEFFc");
     assertThat(column(rows, KEY).longAt(0)).isEqualTo(9007199254740993L);
-    assertThat(column(rows, DYNAMIC).textAt(0)).isEqualTo("{}");
-    assertThat(column(rows, DYNAMIC).textAt(1)).isEqualTo("{\"x\":1e-400}");
+    assertThat(column(rows, DYNAMIC).stringAt(0)).isEqualTo("{}");
+    assertThat(column(rows, DYNAMIC).stringAt(1)).isEqualTo("{\"x\":1e-400}");
   }
 
   /// Each character of `members` is one byte of the file.
@@ -304,7 +304,7 @@ class ImportBatchReaderTest {
     ColumnBatch rows = read(json("'v':[7.038531e-26,-0.0],'x':" + numbers));
 
     assertThat(floats(column(rows, VECTOR), 0)).containsExactly(7.038531e-26f, -0f);
-    assertThat(column(rows, DYNAMIC).textAt(0)).isEqualTo("{\"x\":" + numbers + "}");
+    assertThat(column(rows, DYNAMIC).stringAt(0)).isEqualTo("{\"x\":" + numbers + "}");
     assertRejected(json("'v':[1e39,1]"), "not a number or infinity");
     assertRejected(json("'v':['5d',1]"), "expected=FloatVector");
     assertRejected(json("'v':[1,1],'x':1e400"), "beyond the range of a double");

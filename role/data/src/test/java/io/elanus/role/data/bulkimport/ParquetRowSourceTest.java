@@ -9,9 +9,9 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.JsonRows;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.storage.object.MemoryObjectStore;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.RowReader;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -112,7 +112,7 @@ class ParquetRowSourceTest {
     assertThat(rows.get(0).get("a")).hasToString("[\"x\",\"y\"]");
     assertThat(rows.get(0).get("sp"))
         .hasToString("{\"indices\":[3,4000000000],\"values\":[0.5,1.5]}");
-    assertThat(RowReader.read(schema, rows, RowReader.Mode.IMPORT).columns())
+    assertThat(JsonRows.read(schema, rows, JsonRows.Mode.IMPORT).columns())
         .extracting(NamedColumn::name)
         .contains("v", "sp", "a");
   }
@@ -148,11 +148,11 @@ class ParquetRowSourceTest {
             nullable("untyped", DataType.JSON));
 
     List<NamedColumn> columns =
-        RowReader.read(schema, read(types, schema), RowReader.Mode.IMPORT).columns();
+        JsonRows.read(schema, read(types, schema), JsonRows.Mode.IMPORT).columns();
 
     assertThat(columns.get(2).column().longAt(0)).isEqualTo(4294967295L);
     assertThat(columns.get(3).column().floatAt(1)).isEqualTo(0.125f);
-    assertThat(columns.get(4).column().textAt(5)).isEqualTo("1970-01-01T00:00:00.000001Z");
+    assertThat(columns.get(4).column().stringAt(5)).isEqualTo("1970-01-01T00:00:00.000001Z");
     assertThat(columns.get(5).column().isNull(0)).isTrue();
     assertRejected(types, schema(nullable("u32", DataType.INT32)), "actual=4294967295");
     assertRejected(types, schema(nullable("u64", DataType.INT64)), "expected=Int64");
@@ -165,7 +165,7 @@ class ParquetRowSourceTest {
   }
 
   private void assertRejected(byte[] content, CollectionSchema schema, String reason) {
-    assertThatThrownBy(() -> RowReader.read(schema, read(content, schema), RowReader.Mode.IMPORT))
+    assertThatThrownBy(() -> JsonRows.read(schema, read(content, schema), JsonRows.Mode.IMPORT))
         .hasMessageContaining(reason);
   }
 

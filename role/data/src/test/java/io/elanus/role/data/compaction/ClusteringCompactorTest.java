@@ -46,8 +46,8 @@ class ClusteringCompactorTest {
   private static final FieldId VECTOR = new FieldId(101);
   private static final FieldId SORT = new FieldId(102);
   private static final VChannel CHANNEL = new VChannel("by-dev-rootcoord-dml_0_1v0");
-  private static final SegmentMeta.Place LOCATION =
-      new SegmentMeta.Place(new CollectionId(1), new PartitionId(7), CHANNEL);
+  private static final SegmentMeta.Location LOCATION =
+      new SegmentMeta.Location(new CollectionId(1), new PartitionId(7), CHANNEL);
   private static final List<DataType> TYPES =
       List.of(
           DataType.INT8,
@@ -99,7 +99,7 @@ class ClusteringCompactorTest {
     if (value == null) {
       to.addNull();
     } else if (type == DataType.VARCHAR) {
-      to.addText(
+      to.addString(
           String.format(java.util.Locale.ROOT, "a long prefix %05d", value.intValue())
               + " ".repeat(value >= padFromValue ? padding : 0));
     } else if (type == DataType.DOUBLE) {
@@ -113,7 +113,7 @@ class ClusteringCompactorTest {
 
   private Double valueOf(Column column, int row) {
     return switch (type) {
-      case VARCHAR -> Double.valueOf(column.textAt(row).substring("a long prefix ".length()));
+      case VARCHAR -> Double.valueOf(column.stringAt(row).substring("a long prefix ".length()));
       case DOUBLE -> column.doubleAt(row);
       case FLOAT -> (double) column.floatAt(row);
       default -> (double) column.integerAt(row);
@@ -143,7 +143,7 @@ class ClusteringCompactorTest {
     String path = "segments/1/7/" + id;
     SegmentWriter writer = new SegmentWriter(store, path, collection().schema());
     writer.add(new ColumnBatch(rows.size(), columns), rows.stream().mapToLong(Row::ts).toArray());
-    return SegmentMeta.written(new SegmentId(id), LOCATION, path, writer.finish());
+    return SegmentMeta.flushed(new SegmentId(id), LOCATION, path, writer.finish());
   }
 
   private List<Row> read(SegmentMeta meta) {
@@ -186,7 +186,7 @@ class ClusteringCompactorTest {
     SegmentMeta input = write(10, List.of(new Row(1, 1.0, 5)), false);
     CollectionSchema before = collection().schema();
     CollectionSchema after =
-        before.altered(before.fields().subList(0, 2), before.structs(), before.functions());
+        before.nextVersion(before.fields().subList(0, 2), before.structs(), before.functions());
     Compact.Output into =
         new Compact.Output(new SegmentId(90), "segments/1/7/90", new HybridTs(1000));
 

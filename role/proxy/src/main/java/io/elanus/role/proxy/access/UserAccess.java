@@ -71,7 +71,7 @@ public final class UserAccess implements AccessApi, AutoCloseable {
     users.clear();
   }
 
-  /// Implements [io.elanus.role.proxy.api.ProxyApi#createUser].
+  /// Implements [ProxyApi#createUser].
   public CompletableFuture<DdlReply> createUser(
       CallContext context, Credentials user, String description) {
     String name = user.user().strip();
@@ -84,7 +84,7 @@ public final class UserAccess implements AccessApi, AutoCloseable {
         hash -> new DdlRequest.CreateCredential(name, hash, description));
   }
 
-  /// Implements [io.elanus.role.proxy.api.ProxyApi#updateUser].
+  /// Implements [ProxyApi#updateUser].
   public CompletableFuture<DdlReply> updateUser(CallContext context, UserUpdate update) {
     String name = update.present().user().strip();
     String description = update.description();

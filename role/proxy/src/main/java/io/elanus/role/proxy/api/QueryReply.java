@@ -1,7 +1,7 @@
 package io.elanus.role.proxy.api;
 
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.rows.NamedColumn;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.wire.service.ReadReply;
 import java.util.List;
 

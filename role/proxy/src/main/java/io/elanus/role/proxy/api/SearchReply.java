@@ -3,7 +3,7 @@ package io.elanus.role.proxy.api;
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.time.HybridTs;
-import io.elanus.wire.rows.NamedColumn;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.wire.service.ReadReply;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -1,6 +1,6 @@
 package io.elanus.role.proxy.api;
 
-import io.elanus.wire.rows.NamedColumn;
+import io.elanus.common.ingest.NamedColumn;
 import java.util.List;
 import java.util.Map;
 

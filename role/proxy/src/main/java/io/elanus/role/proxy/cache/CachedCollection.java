@@ -7,11 +7,11 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.text.function.TextFunctions;
 import io.elanus.role.proxy.plan.FilterPlans;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.rows.RowGroups;
 import io.elanus.wire.service.CatalogService;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +26,7 @@ public final class CachedCollection {
 
   private final List<FieldSchema> vectorFields;
   private final List<PartitionMeta> hashedPartitions;
-  private final RowGroups groups;
+  private final RowPartitioner groups;
   private final FilterPlans filters;
   private final TextFunctions functions;
   private final boolean readsFiles;
@@ -37,9 +37,9 @@ public final class CachedCollection {
     this.primaryKey = schema.primaryKey();
 
     this.vectorFields = schema.vectorFields();
-    this.partitionKey = RowGroups.partitionKey(schema);
+    this.partitionKey = RowPartitioner.partitionKey(schema);
     this.hashedPartitions = partitionKey == null ? List.of() : meta().hashedPartitions();
-    this.groups = new RowGroups(view.meta());
+    this.groups = new RowPartitioner(view.meta());
     this.filters = new FilterPlans(schema, view.meta().zone());
     this.functions = new TextFunctions(schema);
     this.readsFiles = schema.fields().stream().anyMatch(field -> !field.files().isEmpty());
@@ -79,7 +79,7 @@ public final class CachedCollection {
   }
 
   /// Where its rows go.
-  public RowGroups groups() {
+  public RowPartitioner groups() {
     return groups;
   }
 

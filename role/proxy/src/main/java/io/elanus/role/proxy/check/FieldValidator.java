@@ -6,8 +6,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.schema.TypeParamKeys;
-import io.elanus.wire.meta.Warmup;
-import io.elanus.wire.rows.StringEncodedTypes;
+import io.elanus.common.ingest.StringEncodedTypes;
+import io.elanus.wire.meta.WarmupPolicy;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -164,7 +164,7 @@ final class FieldValidator {
   static void checkWarmup(String name, Map<String, String> params) {
     String warmup = params.get(PropertyKeys.WARMUP);
     if (warmup != null) {
-      Warmup.check(warmup, "invalid warmup policy for field " + name);
+      WarmupPolicy.check(warmup, "invalid warmup policy for field " + name);
     }
   }
 
@@ -187,7 +187,7 @@ final class FieldValidator {
     boolean fits =
         switch (value) {
           case FieldSchema.DefaultValue.Bool v -> type == DataType.BOOL;
-          case FieldSchema.DefaultValue.Whole v -> type.isInteger();
+          case FieldSchema.DefaultValue.Integral v -> type.isInteger();
           case FieldSchema.DefaultValue.Real v -> type.isFloating();
           case FieldSchema.DefaultValue.Text v -> type.clientType() == DataType.VARCHAR;
         };
@@ -201,7 +201,7 @@ final class FieldValidator {
               + wireNameOf(value)
               + ") of default_value");
     }
-    if (value instanceof FieldSchema.DefaultValue.Whole(long number)) {
+    if (value instanceof FieldSchema.DefaultValue.Integral(long number)) {
       // Whatever kind of whole number the client sent: pymilvus makes 64 bits of a plain one.
       long limit =
           switch (type) {
@@ -219,7 +219,7 @@ final class FieldValidator {
     }
     if (value instanceof FieldSchema.DefaultValue.Text(String shape) && type == DataType.GEOMETRY) {
       checkLength(shape, MAX_DEFAULT_SHAPE_BYTES);
-      StringEncodedTypes.binary(shape);
+      StringEncodedTypes.wktToWkb(shape);
     }
   }
 
@@ -227,7 +227,7 @@ final class FieldValidator {
   private static String wireNameOf(FieldSchema.DefaultValue value) {
     return switch (value) {
       case FieldSchema.DefaultValue.Bool v -> "DataType_Bool";
-      case FieldSchema.DefaultValue.Whole v -> "DataType_Int64";
+      case FieldSchema.DefaultValue.Integral v -> "DataType_Int64";
       case FieldSchema.DefaultValue.Real v -> "DataType_Double";
       case FieldSchema.DefaultValue.Text v -> "DataType_VarChar";
     };

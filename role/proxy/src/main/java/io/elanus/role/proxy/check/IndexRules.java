@@ -8,12 +8,12 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.common.ingest.JsonText;
+import io.elanus.common.ingest.StructRows;
 import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
-import io.elanus.wire.rows.JsonText;
-import io.elanus.wire.rows.StructRows;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -84,7 +84,7 @@ public final class IndexRules {
     if (members == null) {
       throw DbException.invalid("index params should be a JSON object, got " + json);
     }
-    members.replaceAll((key, value) -> JsonText.unquoted(value));
+    members.replaceAll((key, value) -> JsonText.unquote(value));
     return members;
   }
 
@@ -120,7 +120,7 @@ public final class IndexRules {
     }
     if (field.type() == DataType.ARRAY_OF_VECTOR) {
       Map<String, String> ofElements = new TreeMap<>(build);
-      ofElements.put(IndexParamKeys.METRIC_TYPE, MetricType.ofName(metric).ofVectors().name());
+      ofElements.put(IndexParamKeys.METRIC_TYPE, MetricType.ofName(metric).elementMetric().name());
       IndexParams.validateBuild(known, field.arrayElement(), field.dim(), ofElements);
     } else {
       IndexParams.validateBuild(known, field.type(), field.dim(), build);
@@ -132,7 +132,7 @@ public final class IndexRules {
   /// Lists are compared as a whole or by their vectors.
   private static @Nullable String listMetricFault(DataType element, String name) {
     for (MetricType metric : MetricType.values()) {
-      if (metric.name().equals(name) && IndexParams.fits(element, metric.ofVectors())) {
+      if (metric.name().equals(name) && IndexParams.fits(element, metric.elementMetric())) {
         return null;
       }
     }

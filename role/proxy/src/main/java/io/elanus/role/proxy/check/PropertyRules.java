@@ -3,7 +3,7 @@ package io.elanus.role.proxy.check;
 import io.elanus.base.config.Booleans;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.PropertyKeys;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.WarmupPolicy;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -44,7 +44,7 @@ public final class PropertyRules {
               + " collection level");
     }
     if (WARMUP_KEYS.contains(key)) {
-      Warmup.check(value, "invalid warmup value for key " + key);
+      WarmupPolicy.check(value, "invalid warmup value for key " + key);
     }
   }
 }

@@ -7,7 +7,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.schema.TypeParamKeys;
-import io.elanus.wire.meta.ExpiryRules;
+import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.service.DdlRequest;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ public final class SchemaRules {
     schema.fields().forEach(FieldValidator::checkType);
     keyValidator.checkPartitionKey(schema, partitions, properties);
     PropertyRules.check(properties);
-    ExpiryRules.check(schema, Map.of(), properties);
+    TtlValidator.check(schema, Map.of(), properties);
     KeyFieldValidator.checkClusteringKey(schema);
     for (FieldSchema field : schema.fields()) {
       if (schema.structOf(field) == null) {
@@ -140,15 +140,15 @@ public final class SchemaRules {
               + struct.name());
     }
     refuseSystemName(struct.name());
-    members.forEach(member -> refuseSystemName(struct.memberOf(member)));
-    if (schema.isTaken(struct.name())) {
+    members.forEach(member -> refuseSystemName(struct.memberName(member)));
+    if (schema.hasFieldOrStruct(struct.name())) {
       throw DbException.invalid("duplicated field name " + struct.name());
     }
     List<StructSchema> structs = new ArrayList<>(schema.structs());
     structs.add(struct);
     List<FieldSchema> fields = new ArrayList<>(schema.fields());
     fields.addAll(members);
-    CollectionSchema after = schema.altered(fields, structs, schema.functions());
+    CollectionSchema after = schema.nextVersion(fields, structs, schema.functions());
     checkCounts(after);
     checkDuplicates(after);
     members.forEach(FieldValidator::checkType);
@@ -200,7 +200,7 @@ public final class SchemaRules {
     KeyFieldValidator.checkAddedClusteringKey(field, schema);
     FieldValidator.checkType(field);
     fieldValidator.checkField(field, schema.name());
-    if (schema.isTaken(name)) {
+    if (schema.hasFieldOrStruct(name)) {
       throw DbException.invalid("duplicate field name: " + name);
     }
     FieldValidator.checkWarmup(name, field.typeParams());

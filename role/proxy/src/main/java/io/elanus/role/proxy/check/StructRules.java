@@ -29,7 +29,7 @@ public final class StructRules {
           "nullable is not supported for fields in struct array now, fieldName = " + member.name());
     }
     return member
-        .withName(struct.fieldOf(member.name()))
+        .withName(struct.fieldName(member.name()))
         .withFlags(member.flags().nullable(nullable));
   }
 
@@ -47,8 +47,8 @@ public final class StructRules {
       throw DbException.invalid("duplicated field name " + struct.name() + " found");
     }
     for (FieldSchema member : members) {
-      checkFlags(struct.memberOf(member), member);
-      checkMember(struct.memberOf(member), member);
+      checkFlags(struct.memberName(member), member);
+      checkMember(struct.memberName(member), member);
     }
     checkCapacities(struct, members);
   }
@@ -107,7 +107,7 @@ public final class StructRules {
         throw DbException.of(
             ErrorCode.PARAMETER_MISSING,
             "type param(max_capacity) should be specified for field "
-                + struct.memberOf(member)
+                + struct.memberName(member)
                 + " in struct array field "
                 + struct.name());
       }
@@ -119,7 +119,8 @@ public final class StructRules {
         throw DbException.invalid(
             ("all sub-fields in struct array field must have the same max_capacity: structName=%s,"
                     + " subFieldName=%s, max_capacity=%d, expected=%d")
-                .formatted(struct.name(), struct.memberOf(member), member.maxCapacity(), expected));
+                .formatted(
+                    struct.name(), struct.memberName(member), member.maxCapacity(), expected));
       }
     }
   }

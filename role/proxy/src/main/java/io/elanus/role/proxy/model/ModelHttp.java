@@ -7,7 +7,7 @@ import io.elanus.base.loop.Threads;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
-import io.elanus.wire.rows.JsonWeight;
+import io.elanus.common.ingest.JsonHeapEstimator;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -134,7 +134,7 @@ final class ModelHttp implements AutoCloseable {
                 HttpResponse.BodyHandlers.limiting(
                     HttpResponse.BodyHandlers.ofByteArray(), MAX_ANSWER_BYTES));
     CompletableFuture<HttpResponse<byte[]>> answer = new CompletableFuture<>();
-    Duration left = deadline.left(threads.clock());
+    Duration left = deadline.remaining(threads.clock());
     Duration timeout = left.compareTo(TIMEOUT) < 0 ? left : TIMEOUT;
     Timers.Cancellable timer =
         threads
@@ -181,7 +181,7 @@ final class ModelHttp implements AutoCloseable {
           ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, message)
           : DbException.of(ErrorCode.FUNCTION_FAILED, message);
     }
-    if (JsonWeight.of(answer, 0, answer.length) > MAX_PARSED_BYTES) {
+    if (JsonHeapEstimator.estimateBytes(answer, 0, answer.length) > MAX_PARSED_BYTES) {
       throw DbException.of(
           ErrorCode.FUNCTION_FAILED, "call service failed, the answer is too large");
     }

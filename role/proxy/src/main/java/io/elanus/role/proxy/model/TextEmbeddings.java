@@ -124,7 +124,7 @@ public final class TextEmbeddings implements AutoCloseable {
       Column column = Objects.requireNonNull(rows.columns().get(input.id()));
       List<String> texts = new ArrayList<>(rows.rows());
       for (int row = 0; row < rows.rows(); row++) {
-        texts.add(column.textAt(row));
+        texts.add(column.stringAt(row));
       }
       columns.put(
           output.id(),

@@ -21,7 +21,7 @@ public final class KeyFilter {
           out.append(values[i]);
         }
       }
-      case PrimaryKeys.Texts(String[] values) -> {
+      case PrimaryKeys.Strings(String[] values) -> {
         for (int i = 0; i < values.length; i++) {
           if (i > 0) {
             out.append(',');

@@ -9,8 +9,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Bucket;
-import io.elanus.wire.rows.NamedColumn;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -203,7 +203,7 @@ public final class BucketTree {
       case BOOL -> column.boolAt(row);
       case FLOAT -> column.floatAt(row);
       case DOUBLE -> column.doubleAt(row);
-      case VARCHAR -> column.textAt(row);
+      case VARCHAR -> column.stringAt(row);
       case JSON -> column.bytesAt(row);
       default -> column.integerAt(row);
     };

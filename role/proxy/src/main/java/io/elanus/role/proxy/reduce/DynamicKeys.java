@@ -6,7 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.work.WorkScope;
-import io.elanus.wire.rows.JsonText;
+import io.elanus.common.ingest.JsonText;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Set;

@@ -74,12 +74,12 @@ final class Picks {
         }
         yield new PrimaryKeys.Longs(keys);
       }
-      case PrimaryKeys.Texts first -> {
+      case PrimaryKeys.Strings first -> {
         String[] keys = new String[size];
         for (int i = 0; i < size; i++) {
-          keys[i] = ((PrimaryKeys.Texts) from.get(sources[i])).values()[rows[i]];
+          keys[i] = ((PrimaryKeys.Strings) from.get(sources[i])).values()[rows[i]];
         }
-        yield new PrimaryKeys.Texts(keys);
+        yield new PrimaryKeys.Strings(keys);
       }
     };
   }

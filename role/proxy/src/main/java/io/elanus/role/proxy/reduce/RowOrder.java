@@ -121,7 +121,7 @@ public final class RowOrder {
   /// Compares two values that are there.
   static int compareValues(Column column, int a, int b) {
     if (column.offsets() != null) {
-      return PrimaryKeys.compareUtf8(column.textAt(a), column.textAt(b));
+      return PrimaryKeys.compareUtf8(column.stringAt(a), column.stringAt(b));
     }
     if (column.type() == DataType.BOOL) {
       return Boolean.compare(column.boolAt(a), column.boolAt(b));

@@ -75,7 +75,7 @@ final class AnalyzerFiles implements FileResourceCache.Source {
         .thenApply(known -> {
           Map<String, String> contents = new TreeMap<>();
           for (FileResourceRef use : uses) {
-            contents.put(use.resource(), find(use, known.resources()).content());
+            contents.put(use.resource(), find(use, known.resources()).contentPath());
           }
           return contents;
         });
@@ -84,12 +84,12 @@ final class AnalyzerFiles implements FileResourceCache.Source {
   private static FileResourceMeta find(FileResourceRef use, List<FileResourceMeta> known) {
     for (FileResourceMeta resource : known) {
       if (resource.name().equals(use.resource())) {
-        if (resource.file().equals(use.file())) {
+        if (resource.fileName().equals(use.file())) {
           return resource;
         }
         throw DbException.invalid(
             "file resource: %s has the file %s, not %s"
-                .formatted(use.resource(), resource.file(), use.file()));
+                .formatted(use.resource(), resource.fileName(), use.file()));
       }
     }
     throw FileResourceRef.notFound(use.resource());

@@ -4,11 +4,11 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.JsonText;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.TemplateArgument;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.RequestParams;
-import io.elanus.wire.rows.JsonText;
 import io.elanus.wire.service.ReadRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -100,7 +100,7 @@ final class Boosts {
     if (name == null) {
       return new ReadRequest.RandomScore(number, collection.primaryKey());
     }
-    FieldSchema field = collection.schema().field(JsonText.unquoted(name));
+    FieldSchema field = collection.schema().field(JsonText.unquote(name));
     if (field == null) {
       throw DbException.verbatim(
               ErrorCode.FIELD_NOT_FOUND,

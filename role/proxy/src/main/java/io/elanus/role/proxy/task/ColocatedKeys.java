@@ -3,9 +3,9 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.cache.CachedCollection;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.RowGroups;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService;
 import java.util.Arrays;
@@ -29,7 +29,7 @@ final class ColocatedKeys {
   ColocatedKeys(CachedCollection collection, PrimaryKeys replaced) {
     this.field = collection.primaryKey();
     this.shardCount = collection.meta().vchannels().size();
-    this.shardOfRow = Hashing.buckets(replaced, shardCount);
+    this.shardOfRow = KeyHashing.buckets(replaced, shardCount);
     this.nextRowOfShard = new int[shardCount];
     this.ids = new long[replaced.size()];
     this.missing = ids.length;
@@ -53,8 +53,8 @@ final class ColocatedKeys {
 
   private void assign(long first, int count) {
     int[] shards =
-        Hashing.buckets(
-            PrimaryKeys.ofColumn(RowGroups.automaticKeys(field, first, count)), shardCount);
+        KeyHashing.buckets(
+            PrimaryKeys.ofColumn(RowPartitioner.autoIdColumn(field, first, count)), shardCount);
     for (int i = 0; i < count; i++) {
       int row = nextRowOfShard[shards[i]];
       while (row < ids.length && shardOfRow[row] != shards[i]) {

@@ -8,13 +8,13 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.check.IndexRules;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.check.PropertyRules;
 import io.elanus.role.proxy.check.SafetyOptions;
 import io.elanus.role.proxy.check.SchemaRules;
 import io.elanus.role.proxy.check.SnapshotRules;
-import io.elanus.wire.rows.StringEncodedTypes;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -216,7 +216,7 @@ final class DdlTask {
     ZoneId zone = PropertyKeys.timezone(properties);
     List<FieldSchema> fields = new ArrayList<>();
     for (FieldSchema field : schema.fields()) {
-      FieldSchema.Flags flags = field.flags().computed(schema.functionOf(field) != null);
+      FieldSchema.Flags flags = field.flags().withFunctionOutput(schema.functionOf(field) != null);
       fields.add(completed(field.withFlags(flags), zone));
     }
     boolean hashed = fields.stream().anyMatch(f -> f.flags().partitionKey());
@@ -257,7 +257,7 @@ final class DdlTask {
     FieldSchema.DefaultValue value = field.defaultValue();
     if (field.type() == DataType.TIMESTAMPTZ
         && value instanceof FieldSchema.DefaultValue.Text(String text)) {
-      value = new FieldSchema.DefaultValue.Whole(StringEncodedTypes.micros(text, zone));
+      value = new FieldSchema.DefaultValue.Integral(StringEncodedTypes.parseTimestamp(text, zone));
     }
     return new FieldSchema(
         field.id(),

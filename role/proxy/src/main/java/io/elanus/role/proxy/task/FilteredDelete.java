@@ -4,10 +4,10 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.RowGroups;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -75,7 +75,7 @@ final class FilteredDelete {
   private Map<VChannel, List<Message>> messages(
       CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
     List<VChannel> channels = collection.meta().vchannels();
-    int[] buckets = Hashing.buckets(found, channels.size());
+    int[] buckets = KeyHashing.buckets(found, channels.size());
     Map<VChannel, List<Message>> messages = new TreeMap<>();
     for (VChannel shard : shards) {
       int bucket = channels.indexOf(shard);
@@ -93,7 +93,7 @@ final class FilteredDelete {
   }
 
   private static PrimaryKeys intersection(PrimaryKeys a, PrimaryKeys b) {
-    RowGroups.RowList common = new RowGroups.RowList();
+    RowPartitioner.RowList common = new RowPartitioner.RowList();
     int i = 0;
     int j = 0;
     while (i < a.size() && j < b.size()) {

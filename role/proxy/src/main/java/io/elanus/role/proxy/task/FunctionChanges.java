@@ -60,7 +60,7 @@ final class FunctionChanges {
           "For now, only BM25 and MinHash functions are supported in add_function_field interface");
     }
     FieldSchema field = add.field().withName(add.field().name().strip());
-    field = field.withFlags(field.flags().computed(true));
+    field = field.withFlags(field.flags().withFunctionOutput(true));
     if (!function.outputs().equals(List.of(field.name()))) {
       throw DbException.invalid(
           "function output field must be the newly-added field",
@@ -72,7 +72,7 @@ final class FunctionChanges {
     fields.add(field);
     List<FunctionSchema> functions = new ArrayList<>(schema.functions());
     functions.add(function);
-    CollectionSchema after = schema.altered(fields, schema.structs(), functions);
+    CollectionSchema after = schema.nextVersion(fields, schema.structs(), functions);
     FunctionRules.check(after);
     return new DdlRequest.AddFunctionField(field, function, DdlTask.resolved(add.index(), after));
   }
@@ -101,6 +101,6 @@ final class FunctionChanges {
   }
 
   private static CollectionSchema with(CollectionSchema schema, List<FunctionSchema> functions) {
-    return schema.altered(schema.fields(), schema.structs(), functions);
+    return schema.nextVersion(schema.fields(), schema.structs(), functions);
   }
 }

@@ -7,6 +7,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.work.WorkScope;
+import io.elanus.common.ingest.JsonText;
 import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.function.Bm25Function;
@@ -17,7 +18,6 @@ import io.elanus.role.proxy.api.SearchRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.reduce.Ranked;
-import io.elanus.wire.rows.JsonText;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -231,10 +231,12 @@ final class Highlights {
         for (int hit = 0; hit < hits.counts()[query]; hit++) {
           WorkScope.checkCancelled();
           int row = fragments.size();
-          String name = names == null || names.isNull(row) ? "" : names.textAt(row);
+          String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
           fragments.add(
               highlighter.fragments(
-                  texts.isNull(row) ? "" : texts.textAt(row), marked.analyzer.named(name), terms));
+                  texts.isNull(row) ? "" : texts.stringAt(row),
+                  marked.analyzer.named(name),
+                  terms));
         }
       }
       out.add(new SearchReply.Highlight(marked.field.name(), fragments));

@@ -6,11 +6,11 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
-import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.concurrent.CompletableFuture;
@@ -53,7 +53,7 @@ final class InsertTask {
 
   private CompletableFuture<WriteReply> insert(
       WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
-    RowAssembly rows = new RowAssembly(collection.meta(), request.columns(), request.rowCount());
+    RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
     boolean generate = key.isAutoId();
     if (generate && rows.has(key)) {
@@ -67,7 +67,7 @@ final class InsertTask {
     if (!generate) {
       return append(write, collection, partition, rows);
     }
-    rows.checkRows();
+    rows.checkRowCounts();
     return WriteSteps.keys(write, request.rowCount(), key)
         .thenCompose(keys -> {
           rows.put(key, keys);
@@ -76,7 +76,10 @@ final class InsertTask {
   }
 
   private CompletableFuture<WriteReply> append(
-      WalWriter.Write write, CachedCollection collection, PartitionId partition, RowAssembly rows) {
+      WalWriter.Write write,
+      CachedCollection collection,
+      PartitionId partition,
+      RowAssembler rows) {
     return steps
         .computed(write.context(), collection, rows)
         .thenCompose(batch -> {

@@ -19,9 +19,9 @@ final class KeyColumns {
           column.addInteger(value);
         }
       }
-      case PrimaryKeys.Texts(String[] values) -> {
+      case PrimaryKeys.Strings(String[] values) -> {
         for (String value : values) {
-          column.addText(value);
+          column.addString(value);
         }
       }
     }

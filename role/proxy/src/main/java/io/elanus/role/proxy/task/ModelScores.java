@@ -70,7 +70,8 @@ final class ModelScores {
       WorkScope.reserve(HIT_BYTES * values.rows() + 2 * values.sizeBytes());
       forEach(
           hits,
-          (query, row) -> texts.get(query).putIfAbsent(hits.keys().keyAt(row), values.textAt(row)));
+          (query, row) ->
+              texts.get(query).putIfAbsent(hits.keys().keyAt(row), values.stringAt(row)));
     }
     return texts;
   }

@@ -1,11 +1,11 @@
 package io.elanus.role.proxy.task;
 
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.OutputPlan;
 import io.elanus.role.proxy.reduce.DynamicKeys;
 import io.elanus.role.proxy.reduce.Ranked;
-import io.elanus.wire.rows.NamedColumn;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -12,13 +12,13 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
+import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.model.TextEmbeddings;
 import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.reduce.DynamicKeys;
 import io.elanus.role.proxy.reduce.Ranked;
-import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
@@ -57,7 +57,7 @@ final class PartialUpdateMerger {
       ReadRequest.Guarantee at,
       CachedCollection collection,
       PartitionId partition,
-      RowAssembly rows,
+      RowAssembler rows,
       PrimaryKeys keys,
       Map<String, ArrayOp> ops) {
 
@@ -102,7 +102,7 @@ final class PartialUpdateMerger {
 
   /// Estimates what [#fill] allocates: stored values, given ones, and defaults for new keys.
   private static long mergeBytes(
-      CollectionSchema schema, List<FieldId> outputs, RowAssembly rows, Ranked stored) {
+      CollectionSchema schema, List<FieldId> outputs, RowAssembler rows, Ranked stored) {
     List<FieldSchema> fields =
         schema.fields().stream().filter(field -> outputs.contains(field.id())).toList();
     Ranked.Size size = stored.measure(fields);
@@ -117,7 +117,7 @@ final class PartialUpdateMerger {
 
   /// What a model made of a text stays while the text does: the client may have given it instead.
   private static boolean isComputedAgain(
-      CollectionSchema schema, FieldSchema output, RowAssembly rows) {
+      CollectionSchema schema, FieldSchema output, RowAssembler rows) {
     FunctionSchema function = TextEmbeddings.of(schema, output);
     return function == null
         || rows.has(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
@@ -126,7 +126,7 @@ final class PartialUpdateMerger {
   private static void fill(
       CachedCollection collection,
       List<FieldId> fields,
-      RowAssembly rows,
+      RowAssembler rows,
       PrimaryKeys keys,
       Map<String, ArrayOp> ops,
       Ranked stored) {
@@ -160,7 +160,7 @@ final class PartialUpdateMerger {
       if (row != null) {
         builder.addFrom(stored, row);
       } else if (field.defaultValue() != null || field.isNullable() || field.isDynamic()) {
-        RowAssembly.addDefault(builder, field);
+        RowAssembler.addDefault(builder, field);
       } else {
         throw DbException.invalid(
             "fieldSchema(" + field.name() + ") has no corresponding fieldData pass in");

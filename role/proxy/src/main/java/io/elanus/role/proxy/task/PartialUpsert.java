@@ -6,12 +6,12 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadRequest;
 import io.elanus.wire.status.WireStatus;
@@ -36,7 +36,7 @@ final class PartialUpsert {
 
   /// The validated request under one version of the schema.
   record Input(
-      CachedCollection collection, PartitionId partition, RowAssembly rows, PrimaryKeys keys) {}
+      CachedCollection collection, PartitionId partition, RowAssembler rows, PrimaryKeys keys) {}
 
   PartialUpsert(
       ProxyDeps parts, ShardReads reads, WalWriter.Write write, WriteRequest.Upsert request) {
@@ -84,7 +84,7 @@ final class PartialUpsert {
 
     int[] indexes = RowRouter.indexesIn(collection, input.keys(), shards);
     PrimaryKeys oldKeys = input.keys().take(indexes);
-    RowAssembly rows = input.rows().take(indexes);
+    RowAssembler rows = input.rows().take(indexes);
     FieldSchema keyField = collection.primaryKey();
     if (keyField.isAutoId()) {
       rows.put(keyField, KeyColumns.of(keyField, keys.take(indexes)));

@@ -109,7 +109,7 @@ record ProxyDeps(
   /// cancellation.
   <T> T cancellable(CallContext context, CachedCollection collection, Supplier<T> step) {
     try (var _ =
-        context.reservingIn(Reservation.UNTRACKED).execution(heavyWork, collection.id()).enter()) {
+        context.withMemory(Reservation.UNTRACKED).execution(heavyWork, collection.id()).enter()) {
       return step.get();
     }
   }

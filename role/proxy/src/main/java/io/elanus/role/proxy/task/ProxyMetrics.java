@@ -1,7 +1,7 @@
 package io.elanus.role.proxy.task;
 
-import io.elanus.base.error.Blame;
 import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
@@ -152,7 +152,7 @@ final class ProxyMetrics {
       }
       DbException error = WireStatus.classify(failure);
       context.span().failed(error);
-      (error.blame() == Blame.INPUT ? meters.rejected() : meters.fail()).increment();
+      (error.type() == ErrorType.INPUT ? meters.rejected() : meters.fail()).increment();
       throw error;
     });
   }

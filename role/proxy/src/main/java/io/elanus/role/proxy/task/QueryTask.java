@@ -7,6 +7,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
@@ -14,7 +15,6 @@ import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.OutputPlan;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.service.ReadReply;
@@ -277,7 +277,7 @@ final class QueryTask {
                         plan.filter().text(),
                         fields,
                         page.depth())
-                    .within(reads.maxOutputBytes()))
+                    .withOutputLimit(reads.maxOutputBytes()))
         .thenCompose(replies ->
             reads
                 .merged(context, collection, replies, page.offset(), page.limit())

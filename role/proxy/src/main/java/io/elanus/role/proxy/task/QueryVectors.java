@@ -6,8 +6,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.common.ingest.VectorValues;
 import io.elanus.role.proxy.api.SearchRequest;
-import io.elanus.wire.rows.VectorValues;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
@@ -26,7 +26,7 @@ final class QueryVectors {
     boolean isOfElements =
         field.type() == DataType.ARRAY_OF_VECTOR && given != DataType.ARRAY_OF_VECTOR;
     DataType wanted = isOfElements ? field.arrayElement() : field.type();
-    boolean isRounded = given == DataType.FLOAT_VECTOR && VectorValues.isRounded(wanted);
+    boolean isRounded = given == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(wanted);
     if (given != wanted && !isRounded) {
       throw planFault(
           "vector type must be the same, field "
@@ -53,13 +53,13 @@ final class QueryVectors {
     }
     Column vectors = out.build();
     VectorValues.check(vectors);
-    return isRounded ? VectorValues.rounded(vectors, wanted) : vectors;
+    return isRounded ? VectorValues.toHalfPrecision(vectors, wanted) : vectors;
   }
 
   private static Column lists(SearchRequest.Queries queries, FieldSchema field) {
     DataType wanted = field.arrayElement();
     DataType given = Objects.requireNonNullElse(queries.listed(), wanted);
-    boolean isRounded = given == DataType.FLOAT_VECTOR && VectorValues.isRounded(wanted);
+    boolean isRounded = given == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(wanted);
     if (given != wanted && !isRounded) {
       throw planFault(
           "vector type must be the same, field "
@@ -84,7 +84,7 @@ final class QueryVectors {
     }
     Column lists = out.build();
     VectorValues.check(lists.elements(given));
-    return isRounded ? VectorValues.roundedLists(lists, wanted) : lists;
+    return isRounded ? VectorValues.listsToHalfPrecision(lists, wanted) : lists;
   }
 
   /// The queries of a search by what a function of this type makes of texts; error 1100 for

@@ -71,7 +71,7 @@ final class ReadModifyWrite {
     // A retry reuses what the first attempt reserved for the same keys. It must not wait for more,
     // because the requests that hold the rest may be waiting for its lock.
     CallContext context =
-        attempt == 1 ? write.context() : write.context().reservingIn(Reservation.UNTRACKED);
+        attempt == 1 ? write.context() : write.context().withMemory(Reservation.UNTRACKED);
     long startNanos = retry.clock().nanoTime();
     return retry
         .whileOutdated(() -> prepare(context, collection, shards, step))

@@ -4,6 +4,7 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.KeyHashing;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
@@ -11,7 +12,6 @@ import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.plan.FilterPlan;
 import io.elanus.role.proxy.plan.PinnedKeys;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.rows.Hashing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ final class ReadScopes {
     }
     List<PartitionMeta> hashed = collection.hashedPartitions();
     Set<PartitionId> ids = new TreeSet<>();
-    for (int bucket : Hashing.buckets(pinned, hashed.size())) {
+    for (int bucket : KeyHashing.buckets(pinned, hashed.size())) {
       ids.add(hashed.get(bucket).id());
     }
     return List.copyOf(ids);

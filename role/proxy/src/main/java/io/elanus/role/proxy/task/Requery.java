@@ -209,7 +209,7 @@ record Requery(
               fields == null
                   ? new ReadRequest.Count(scope, at, filter)
                   : new ReadRequest.Query(scope, at, filter, fields, -1)
-                      .within(reads.maxOutputBytes())));
+                      .withOutputLimit(reads.maxOutputBytes())));
     }
     return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
         .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());

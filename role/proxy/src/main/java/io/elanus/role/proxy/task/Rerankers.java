@@ -6,11 +6,11 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.JsonText;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.check.RequestParams;
 import io.elanus.role.proxy.reduce.Decay;
 import io.elanus.role.proxy.reduce.Fusion;
-import io.elanus.wire.rows.JsonText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -256,7 +256,7 @@ final class Rerankers {
       return DEFAULT_RRF_K;
     }
     try {
-      double k = Double.parseDouble(JsonText.unquoted(json));
+      double k = Double.parseDouble(JsonText.unquote(json));
       if (k > 0 && k < 16384) {
         return k;
       }

@@ -103,7 +103,7 @@ final class Retry {
         error ->
             error.code() == ErrorCode.RATE_LIMIT
                 && retries.incrementAndGet() <= MAX_MEMORY_RETRIES
-                && context.deadline().left(threads.clock()).compareTo(MEMORY_RETRY_MARGIN) > 0,
+                && context.deadline().remaining(threads.clock()).compareTo(MEMORY_RETRY_MARGIN) > 0,
         () -> whileOutdated(attempt));
   }
 
@@ -123,7 +123,7 @@ final class Retry {
           }
           return attempts > 1
               ? whileOutdated(read, attempts - 1)
-              : CompletableFuture.failedFuture(error.asFinal());
+              : CompletableFuture.failedFuture(error.asNonRetriable());
         });
   }
 
@@ -147,7 +147,7 @@ final class Retry {
       }
       Duration pause = BACKOFF.delay(retries);
       boolean inTime =
-          context.deadline().left(threads.clock()).compareTo(pause) > 0
+          context.deadline().remaining(threads.clock()).compareTo(pause) > 0
               && threads.clock().nanoTime() - giveUpNanos < 0;
       DbException error = WireStatus.classify(failure);
       if (!passing.test(error) || !inTime) {
@@ -179,7 +179,7 @@ final class Retry {
             return CompletableFuture.completedFuture(null);
           }
           Duration pause = BACKOFF.delay(retries);
-          if (context.deadline().left(threads.clock()).compareTo(pause) <= 0) {
+          if (context.deadline().remaining(threads.clock()).compareTo(pause) <= 0) {
             throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
           }
           CompletableFuture<Void> paused = new CompletableFuture<>();

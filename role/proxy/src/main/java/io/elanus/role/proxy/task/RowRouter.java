@@ -4,10 +4,10 @@ import io.elanus.base.column.ColumnBatch;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.RowGroups;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -34,7 +34,7 @@ final class RowRouter {
   static Map<VChannel, List<Message>> inserts(
       CachedCollection collection, PartitionId partition, ColumnBatch rows) {
     Map<VChannel, List<Message>> messages = new TreeMap<>();
-    for (RowGroups.Group group : collection.groups().split(rows, partition)) {
+    for (RowPartitioner.Group group : collection.groups().split(rows, partition)) {
       addInserts(messages, group.vchannel(), collection, group.partition(), group.rows());
     }
     return messages;
@@ -68,7 +68,7 @@ final class RowRouter {
     for (long bytes = 0; to < indexes.length && bytes < MAX_MESSAGE_BYTES; to++) {
       bytes +=
           DELETE_ENTRY_BYTES
-              + (keys instanceof PrimaryKeys.Texts(String[] values)
+              + (keys instanceof PrimaryKeys.Strings(String[] values)
                   ? 3L * values[indexes[to]].length()
                   : 0);
     }
@@ -92,7 +92,7 @@ final class RowRouter {
   /// Returns the shards that hold any of `keys`.
   static Set<VChannel> shardsOf(CachedCollection collection, PrimaryKeys keys) {
     List<VChannel> channels = collection.meta().vchannels();
-    return Arrays.stream(Hashing.buckets(keys, channels.size()))
+    return Arrays.stream(KeyHashing.buckets(keys, channels.size()))
         .distinct()
         .mapToObj(channels::get)
         .collect(Collectors.toCollection(TreeSet::new));
@@ -101,7 +101,7 @@ final class RowRouter {
   /// Returns the indexes of the keys that belong to one of `shards`, in ascending order.
   static int[] indexesIn(CachedCollection collection, PrimaryKeys keys, Set<VChannel> shards) {
     List<VChannel> channels = collection.meta().vchannels();
-    int[] buckets = Hashing.buckets(keys, channels.size());
+    int[] buckets = KeyHashing.buckets(keys, channels.size());
     return IntStream.range(0, buckets.length)
         .filter(i -> shards.contains(channels.get(buckets[i])))
         .toArray();
@@ -111,10 +111,10 @@ final class RowRouter {
   static Map<VChannel, List<Message>> deletes(
       CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
     List<VChannel> channels = collection.meta().vchannels();
-    int[] shards = Hashing.buckets(keys, channels.size());
-    List<RowGroups.RowList> perShard = new ArrayList<>();
+    int[] shards = KeyHashing.buckets(keys, channels.size());
+    List<RowPartitioner.RowList> perShard = new ArrayList<>();
     for (int i = 0; i < channels.size(); i++) {
-      perShard.add(new RowGroups.RowList());
+      perShard.add(new RowPartitioner.RowList());
     }
     for (int i = 0; i < shards.length; i++) {
       perShard.get(shards[i]).add(i);

@@ -82,7 +82,7 @@ final class SearchByPrimaryKey {
       CallContext context, CachedCollection collection, SearchRequest request, PrimaryKeys keys) {
     FieldSchema primary = collection.primaryKey();
     boolean textKeys = primary.type() != DataType.INT64;
-    if (textKeys != keys instanceof PrimaryKeys.Texts) {
+    if (textKeys != keys instanceof PrimaryKeys.Strings) {
       throw DbException.invalid(
           "primary key is " + (textKeys ? "varchar" : "int64") + ", but IDs type mismatch",
           textKeys ? "string IDs" : "int64 IDs",

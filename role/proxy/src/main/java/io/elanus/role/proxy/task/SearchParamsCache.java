@@ -3,7 +3,7 @@ package io.elanus.role.proxy.task;
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import io.elanus.base.error.DbException;
-import io.elanus.wire.rows.JsonText;
+import io.elanus.common.ingest.JsonText;
 import java.util.Collections;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

@@ -143,7 +143,7 @@ final class ShardSearcher {
     String claimed = plan.options().metric();
     boolean isOfLists = plan.field().type() == DataType.ARRAY_OF_VECTOR && !plan.isOfElements();
     boolean isOther = !claimed.isEmpty() && !claimed.equalsIgnoreCase(metric.name());
-    if (isOther || isOfLists != metric.isOfLists()) {
+    if (isOther || isOfLists != metric.isMaxSim()) {
       throw DbException.invalid("fail to search: metric type not match", metric.name(), claimed);
     }
     return metric;

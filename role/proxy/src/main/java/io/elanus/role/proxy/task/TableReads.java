@@ -7,12 +7,12 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.plan.KeyFilter;
 import io.elanus.role.proxy.reduce.Aggregation;
 import io.elanus.role.proxy.reduce.Ranked;
 import io.elanus.role.proxy.reduce.RowOrder;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.OutputLimit;
 import io.elanus.wire.service.ReadReply;
@@ -83,7 +83,7 @@ final class TableReads {
                         filter,
                         fields,
                         -1)
-                    .within(maxBytes))
+                    .withOutputLimit(maxBytes))
         .thenCompose(replies ->
             reads
                 .merged(context, source.collection, replies, 0, -1)

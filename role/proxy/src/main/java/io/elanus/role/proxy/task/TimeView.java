@@ -8,10 +8,10 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.TimestampText;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.StringEncodedTypes;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.RequestParams;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.StringEncodedTypes;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.time.ZoneId;
@@ -70,7 +70,8 @@ record TimeView(ZoneId zone, List<ChronoField> parts) {
       return new NamedColumn(field.name(), false, DataType.ARRAY, partsOf(stored), DataType.INT64);
     }
     return NamedColumn.of(
-        field, field.type().isStringEncoded() ? StringEncodedTypes.shown(stored, zone) : stored);
+        field,
+        field.type().isStringEncoded() ? StringEncodedTypes.formatColumn(stored, zone) : stored);
   }
 
   private Column partsOf(Column stored) {
@@ -80,7 +81,7 @@ record TimeView(ZoneId zone, List<ChronoField> parts) {
         out.addNull();
         continue;
       }
-      OffsetDateTime time = TimestampText.in(stored.integerAt(i), zone);
+      OffsetDateTime time = TimestampText.toDateTime(stored.integerAt(i), zone);
       ArrayRows.Writer values = new ArrayRows.Writer(DataType.INT64);
       for (ChronoField part : parts) {
         values.addInteger(time.getLong(part));

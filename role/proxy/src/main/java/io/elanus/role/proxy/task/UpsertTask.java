@@ -7,12 +7,12 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
-import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
 import java.util.HashSet;
 import java.util.Map;
@@ -72,14 +72,14 @@ final class UpsertTask {
       WriteRequest.Upsert request,
       @Nullable PartialUpsert partial) {
     WriteSteps.checkNamed(collection, request.partition());
-    RowAssembly rows = new RowAssembly(collection.meta(), request.columns(), request.rowCount());
+    RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
     FieldSchema key = collection.primaryKey();
     Column keyColumn = rows.column(key);
     if (keyColumn == null) {
       throw DbException.invalid(
           "must assign pk when checking duplicates, primary field: " + key.name());
     }
-    rows.checkRows();
+    rows.checkRowCounts();
     PrimaryKeys keys = PrimaryKeys.ofColumn(keyColumn);
     checkUnique(keys);
     PartitionId partition = WriteSteps.partition(collection, request.partition());
@@ -98,7 +98,7 @@ final class UpsertTask {
   }
 
   private static void checkOp(
-      @Nullable FieldSchema field, String name, ArrayOp op, RowAssembly rows) {
+      @Nullable FieldSchema field, String name, ArrayOp op, RowAssembler rows) {
     if (field == null) {
       throw DbException.invalid("field \"" + name + "\" not found in collection schema");
     }
@@ -130,7 +130,7 @@ final class UpsertTask {
       WalWriter.Write write,
       CachedCollection collection,
       PartitionId partition,
-      RowAssembly rows,
+      RowAssembler rows,
       PrimaryKeys oldKeys) {
     return steps
         .computed(write.context(), collection, rows)

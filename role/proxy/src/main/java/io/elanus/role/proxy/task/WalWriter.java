@@ -150,12 +150,13 @@ final class WalWriter {
               .span()
               .child(bodies.size() > 1 ? "wal.txn" : "wal.autocommit")
               .with("message.vchannel", channel.name());
-      CallContext traced = context.within(span);
-      return span.until(
+      CallContext traced = context.withSpan(span);
+      return span.endAfter(
               names
                   .computeIfAbsent(channel, _ -> numbers.begin(traced, channel.pchannel()))
                   .thenCompose(name -> {
-                    MessageHeader header = MessageHeader.of(channel).madeBy(span).ofWrite(name);
+                    MessageHeader header =
+                        MessageHeader.of(channel).withTraceContext(span).withWrite(name);
                     StreamingService.AppendRequest request = request(header, bodies, precondition);
                     return retry.whilePassing(traced, new Unsettled(), () -> send(traced, request));
                   }))

@@ -9,9 +9,9 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.WellKnownText;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.RowAssembler;
 import io.elanus.role.proxy.cache.CachedCollection;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.RowAssembly;
 import io.elanus.wire.service.CallContext;
 import java.util.List;
 import java.util.Objects;
@@ -36,7 +36,7 @@ record WriteFootprint(long bytes, long functionBytes) {
   /// A model's vectors exist as floats, as bytes and as a column.
   private static final int EMBEDDING_COPIES = 3;
 
-  static WriteFootprint of(CachedCollection collection, RowAssembly rows) {
+  static WriteFootprint of(CachedCollection collection, RowAssembler rows) {
     CollectionSchema schema = collection.schema();
     long count = rows.rows();
     long groups =
@@ -99,7 +99,7 @@ record WriteFootprint(long bytes, long functionBytes) {
     long largest = 0;
     for (int row = 0; row < texts.rows(); row++) {
       if (!texts.isNull(row)) {
-        largest = Math.max(largest, WellKnownText.parsedBytes(texts.textAt(row)));
+        largest = Math.max(largest, WellKnownText.parsedBytes(texts.stringAt(row)));
       }
     }
     return largest;

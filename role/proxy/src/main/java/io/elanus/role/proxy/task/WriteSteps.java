@@ -7,14 +7,14 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.RowAssembly;
-import io.elanus.wire.rows.RowGroups;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
 import java.util.List;
@@ -104,9 +104,9 @@ final class WriteSteps {
   /// Reserves the memory for completing and routing the rows, then fills in defaults and the
   /// outputs of functions.
   CompletableFuture<ColumnBatch> computed(
-      CallContext context, CachedCollection collection, RowAssembly rows) {
-    rows.checkComplete();
-    rows.checkRows();
+      CallContext context, CachedCollection collection, RowAssembler rows) {
+    rows.checkRequiredFields();
+    rows.checkRowCounts();
     WriteFootprint footprint = WriteFootprint.of(collection, rows);
     return parts
         .withMemory(
@@ -135,13 +135,15 @@ final class WriteSteps {
   }
 
   static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {
-    return PrimaryKeys.ofColumn(RowGroups.column(rows, collection.primaryKey()));
+    return PrimaryKeys.ofColumn(RowPartitioner.column(rows, collection.primaryKey()));
   }
 
   /// A column of generated keys.
   static CompletableFuture<Column> keys(WalWriter.Write write, int count, FieldSchema key) {
     write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
-    return write.ids(count).thenApply(range -> RowGroups.automaticKeys(key, range.first(), count));
+    return write
+        .ids(count)
+        .thenApply(range -> RowPartitioner.autoIdColumn(key, range.first(), count));
   }
 
   /// Refuses the name of a partition where rows find theirs by a key.

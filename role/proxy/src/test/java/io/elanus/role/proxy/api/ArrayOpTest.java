@@ -12,7 +12,7 @@ class ArrayOpTest {
   private static byte[] texts(String... values) {
     ArrayRows.Writer out = new ArrayRows.Writer(DataType.VARCHAR);
     for (String value : values) {
-      out.addText(value);
+      out.addString(value);
     }
     return out.finish();
   }
@@ -29,7 +29,7 @@ class ArrayOpTest {
     byte[] after = op.apply(DataType.VARCHAR, stored, given);
     List<String> values = new ArrayList<>();
     for (int i = 0; i < ArrayRows.length(DataType.VARCHAR, after, 0, after.length); i++) {
-      values.add(ArrayRows.textAt(after, 0, i));
+      values.add(ArrayRows.stringAt(after, 0, i));
     }
     return values;
   }

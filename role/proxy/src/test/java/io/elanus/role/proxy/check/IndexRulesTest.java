@@ -92,7 +92,7 @@ class IndexRulesTest {
   void countedTermsAreScoredByBm25() {
     FieldSchema terms =
         FieldSchema.of(106, "t", DataType.SPARSE_FLOAT_VECTOR)
-            .withFlags(FieldSchema.Flags.NONE.computed(true));
+            .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
 
     IndexRules.Resolved bare = IndexRules.resolve(terms, Map.of());
     IndexRules.Resolved given =
@@ -122,7 +122,7 @@ class IndexRulesTest {
     FieldSchema signature =
         FieldSchema.of(107, "m", DataType.BINARY_VECTOR)
             .withTypeParams(Map.of("dim", "512"))
-            .withFlags(FieldSchema.Flags.NONE.computed(true));
+            .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
 
     IndexRules.Resolved bare = IndexRules.resolve(signature, Map.of());
     IndexRules.Resolved given =

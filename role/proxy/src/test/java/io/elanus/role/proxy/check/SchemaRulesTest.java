@@ -202,7 +202,7 @@ class SchemaRulesTest {
         "type not support default_value, type:Array, name:a",
         ID,
         VECTOR,
-        withDefault(array(DataType.INT64, ten), new FieldSchema.DefaultValue.Whole(1)));
+        withDefault(array(DataType.INT64, ten), new FieldSchema.DefaultValue.Integral(1)));
   }
 
   @Test
@@ -245,19 +245,20 @@ class SchemaRulesTest {
   void checksDefaults() {
     FieldSchema small = FieldSchema.of(0, "n", DataType.INT8);
     assertThatCode(
-            () -> check(ID, VECTOR, withDefault(small, new FieldSchema.DefaultValue.Whole(127))))
+            () -> check(ID, VECTOR, withDefault(small, new FieldSchema.DefaultValue.Integral(127))))
         .doesNotThrowAnyException();
     invalid(
         "default_value is overflow: invalid parameter[128 out of range -128 <= value <= 127]",
         ID,
         VECTOR,
-        withDefault(small, new FieldSchema.DefaultValue.Whole(128)));
+        withDefault(small, new FieldSchema.DefaultValue.Integral(128)));
     invalid(
         "default_value is overflow",
         ID,
         VECTOR,
         withDefault(
-            FieldSchema.of(0, "n", DataType.INT32), new FieldSchema.DefaultValue.Whole(1L << 31)));
+            FieldSchema.of(0, "n", DataType.INT32),
+            new FieldSchema.DefaultValue.Integral(1L << 31)));
     invalid(
         "is not equal to the type(DataType_VarChar) of default_value",
         ID,
@@ -268,10 +269,11 @@ class SchemaRulesTest {
         ID,
         VECTOR,
         withDefault(
-            FieldSchema.of(0, "t", DataType.TIMESTAMPTZ), new FieldSchema.DefaultValue.Whole(10)));
+            FieldSchema.of(0, "t", DataType.TIMESTAMPTZ),
+            new FieldSchema.DefaultValue.Integral(10)));
     invalid(
         "primary field not support default_value",
-        withDefault(ID, new FieldSchema.DefaultValue.Whole(1)),
+        withDefault(ID, new FieldSchema.DefaultValue.Integral(1)),
         VECTOR);
     invalid(
         "type not support default_value",

@@ -113,8 +113,8 @@ class TextEmbeddingsTest {
             List.of(
                 function("openai", Map.of("model_name", "m", "credential", "mine", "dim", "2"))));
     ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 2);
-    texts.addText("a");
-    texts.addText("b");
+    texts.addString("a");
+    texts.addString("b");
 
     ColumnBatch rows;
     try (TextEmbeddings embeddings = embeddings()) {
@@ -187,7 +187,7 @@ class TextEmbeddingsTest {
             "c", "", false, 1, List.of(TEXT, VECTOR), List.of(), List.of(function));
     ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 12);
     for (int i = 0; i < 12; i++) {
-      texts.addText("a");
+      texts.addString("a");
     }
     ColumnBatch rows = new ColumnBatch(12, Map.of(TEXT.id(), texts.build()));
 

@@ -11,8 +11,8 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Bucket;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.ReadReply;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +38,7 @@ class BucketTreeTest {
       if (row[0] == null) {
         brands.addNull();
       } else {
-        brands.addText((String) row[0]);
+        brands.addString((String) row[0]);
       }
       sizes.addInteger((int) row[1]);
       prices.addDouble((double) row[2]);

@@ -166,7 +166,7 @@ class FusionTest {
     long[] keys = keys(1, 2, 6, 3, 5);
     ColumnBuilder documents = new ColumnBuilder(DataType.JSON, 0, keys.length);
     for (long key : keys) {
-      documents.addText("{\"g\":" + key % 4 + "}");
+      documents.addString("{\"g\":" + key % 4 + "}");
     }
     FieldSchema field = FieldSchema.of(103, "doc", DataType.JSON);
     ReadReply.Hits hits =
@@ -211,13 +211,13 @@ class FusionTest {
   @Test
   void cutsDynamicRowsToTheKeysAskedFor() {
     ColumnBuilder rows = new ColumnBuilder(DataType.JSON, 0, 2);
-    rows.addText("{\"a\":1,\"b\":[2],\"c\":null}");
-    rows.addText("{}");
+    rows.addString("{\"a\":1,\"b\":[2],\"c\":null}");
+    rows.addString("{}");
 
     var trimmed = DynamicKeys.trim(rows.build(), new TreeSet<>(Set.of("a", "c", "x")));
 
-    assertThat(trimmed.textAt(0)).isEqualTo("{\"a\":1,\"c\":null}");
-    assertThat(trimmed.textAt(1)).isEqualTo("{}");
+    assertThat(trimmed.stringAt(0)).isEqualTo("{\"a\":1,\"c\":null}");
+    assertThat(trimmed.stringAt(1)).isEqualTo("{}");
     assertThat(
             new String(
                 DynamicKeys.merge(

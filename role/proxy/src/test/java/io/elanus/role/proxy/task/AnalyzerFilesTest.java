@@ -12,12 +12,12 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
@@ -37,7 +37,7 @@ class AnalyzerFilesTest {
   @BeforeEach
   void add() {
     byte[] words = "of\nthe\n".getBytes(UTF_8);
-    content = FileResourceMeta.content(8, Sha256.hex(words));
+    content = FileResourceMeta.contentPath(8, Sha256.hex(words));
     cluster.files.put(new FileResourceMeta(8, "words", "my/stop.txt", content), words);
   }
 
@@ -100,10 +100,10 @@ class AnalyzerFilesTest {
   @Test
   void textsOfAnInsertAreNotCutWhereItsKeysArrive() {
     byte[] words = "only here\n".getBytes(UTF_8);
-    String path = FileResourceMeta.content(9, Sha256.hex(words));
+    String path = FileResourceMeta.contentPath(9, Sha256.hex(words));
     FieldSchema terms =
         FieldSchema.of(103, "terms", DataType.SPARSE_FLOAT_VECTOR)
-            .withFlags(FieldSchema.Flags.NONE.computed(true));
+            .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
     List<FieldSchema> fields =
         List.of(
             FakeCluster.key(DataType.INT64, true),
@@ -116,11 +116,11 @@ class AnalyzerFilesTest {
     FakeCluster own =
         new FakeCluster(
             meta.withSchema(
-                meta.schema().altered(fields, meta.schema().structs(), List.of(function))));
+                meta.schema().nextVersion(fields, meta.schema().structs(), List.of(function))));
     own.files.put(new FileResourceMeta(9, "others", "o.txt", path), words);
     own.idsCome = new CompletableFuture<>();
     ColumnBuilder texts = new ColumnBuilder(DataType.VARCHAR, 0, 1);
-    texts.addText("a");
+    texts.addString("a");
     CompletableFuture<?> inserted =
         own.proxy()
             .insert(

@@ -25,7 +25,7 @@ class AnalyzerTaskTest {
             .proxy()
             .runAnalyzer(
                 CallContext.background("test")
-                    .reservingIn(
+                    .withMemory(
                         new MemoryBudget(96 << 20, 0).pool(MemoryUse.REQUESTS).open("the request")),
                 new AnalyzerRequest(params, "default", "", "", List.of(), texts)));
   }

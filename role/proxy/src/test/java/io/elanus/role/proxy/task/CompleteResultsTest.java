@@ -15,6 +15,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.QueryReply;
@@ -22,7 +23,6 @@ import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
@@ -95,7 +95,7 @@ class CompleteResultsTest {
     }
     fetchedRows += keys.length;
     ColumnBuilder values = new ColumnBuilder(DataType.JSON, 0, keys.length);
-    Arrays.stream(keys).forEach(key -> values.addText(json(key)));
+    Arrays.stream(keys).forEach(key -> values.addString(json(key)));
     return new ColumnBatch(keys.length, Map.of(WIDE, values.build()));
   }
 
@@ -113,7 +113,7 @@ class CompleteResultsTest {
 
   private static void assertRows(List<NamedColumn> columns, long first, int count) {
     Column values = columns.getLast().column();
-    assertThat(IntStream.range(0, values.rows()).mapToObj(values::textAt).toList())
+    assertThat(IntStream.range(0, values.rows()).mapToObj(values::stringAt).toList())
         .isEqualTo(
             LongStream.range(first, first + count).mapToObj(CompleteResultsTest::json).toList());
   }
@@ -198,7 +198,7 @@ class CompleteResultsTest {
     Reservation memory =
         new MemoryBudget(512 << 10, 1 << 20).pool(MemoryUse.REQUESTS).open("the request");
 
-    var reply = proxy.search(CONTEXT.reservingIn(memory), search(Map.of("topk", "16000")));
+    var reply = proxy.search(CONTEXT.withMemory(memory), search(Map.of("topk", "16000")));
 
     assertThatThrownBy(() -> cluster.threads.await(reply))
         .hasMessageContaining(MemoryBudget.SETTING);

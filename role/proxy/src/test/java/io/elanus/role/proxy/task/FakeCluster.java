@@ -399,7 +399,7 @@ public final class FakeCluster {
     public CompletableFuture<FilePart> readFile(CallContext context, ReadFile request) {
       fileReads++;
       for (Map.Entry<FileResourceMeta, byte[]> file : files.entrySet()) {
-        if (file.getKey().content().equals(request.content())) {
+        if (file.getKey().contentPath().equals(request.contentPath())) {
           byte[] all = file.getValue();
           int from = (int) request.offset();
           int to = Math.min(all.length, from + 1);
@@ -408,7 +408,7 @@ public final class FakeCluster {
         }
       }
       return CompletableFuture.failedFuture(
-          DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", request.content()));
+          DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", request.contentPath()));
     }
 
     @Override

@@ -72,7 +72,7 @@ class GroupingProperties {
 
   private static ReadReply answer(List<Row> shard, ReadRequest.Search search) {
     ReadRequest.Grouping grouping = Objects.requireNonNull(search.grouping());
-    ReadRequest.Groups wanted = grouping.wanted();
+    ReadRequest.Groups wanted = grouping.selectedGroups();
     int nq = search.target().queries().rows();
     int[] counts = new int[nq];
     List<Row> hits = new ArrayList<>();

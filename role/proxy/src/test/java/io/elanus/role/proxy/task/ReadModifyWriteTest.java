@@ -17,13 +17,13 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.NamedColumn;
-import io.elanus.wire.rows.RowGroups;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import java.time.Duration;
@@ -43,7 +43,7 @@ final class ReadModifyWriteTest {
 
   private final CallContext context =
       CallContext.background("test")
-          .reservingIn(
+          .withMemory(
               new MemoryBudget(8 << 20, 8 << 20).pool(MemoryUse.REQUESTS).open("the request"));
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
   private final VChannel first = cluster.meta.vchannels().getFirst();
@@ -142,12 +142,13 @@ final class ReadModifyWriteTest {
     assertThat(((PrimaryKeys.Longs) generated).values())
         .doesNotHaveDuplicates()
         .doesNotContain(KEYS);
-    assertThat(Hashing.buckets(generated, 4)).isEqualTo(Hashing.buckets(PrimaryKeys.of(KEYS), 4));
+    assertThat(KeyHashing.buckets(generated, 4))
+        .isEqualTo(KeyHashing.buckets(PrimaryKeys.of(KEYS), 4));
   }
 
   private static Column json(String value) {
     ColumnBuilder column = new ColumnBuilder(DataType.JSON, 0, 1);
-    column.addText(value);
+    column.addString(value);
     return column.build();
   }
 
@@ -167,8 +168,8 @@ final class ReadModifyWriteTest {
     upsert(new long[] {1}, Map.of(), NamedColumn.of(dynamic, json("{\"a\":2}")));
 
     assertThat(
-            RowGroups.column(cluster.bodies(Message.Insert.class).getFirst().rows(), dynamic)
-                .textAt(0))
+            RowPartitioner.column(cluster.bodies(Message.Insert.class).getFirst().rows(), dynamic)
+                .stringAt(0))
         .isEqualTo("{\"a\":2,\"n\":1}");
     assertThatThrownBy(
             () -> upsert(new long[] {1}, Map.of(), NamedColumn.of(dynamic, json("{\"n\":2}"))))

@@ -74,7 +74,7 @@ class ReadTasksTest {
     ColumnBuilder dynamic = new ColumnBuilder(DataType.JSON, 0, keys.length);
     for (long key : keys) {
       numbers.addInteger(key * 10);
-      dynamic.addText("{\"color\":\"c" + key + "\",\"size\":" + key + "}");
+      dynamic.addString("{\"color\":\"c" + key + "\",\"size\":" + key + "}");
     }
     return new ReadReply.Hits(
         new int[] {keys.length},
@@ -154,7 +154,8 @@ class ReadTasksTest {
         .extracting(column -> column.name())
         .containsExactly("id", "n", "$meta");
     assertThat(reply.fields().columns().get(1).column().longAt(1)).isEqualTo(40);
-    assertThat(reply.fields().columns().get(2).column().textAt(0)).isEqualTo("{\"color\":\"c3\"}");
+    assertThat(reply.fields().columns().get(2).column().stringAt(0))
+        .isEqualTo("{\"color\":\"c3\"}");
     assertThat(reply.effort().searchedRows()).isEqualTo(4);
   }
 

@@ -52,7 +52,7 @@ class ReduceMemoryTest {
     cluster.reader = this::shardReply;
     try (ProxyNode proxy = cluster.proxy();
         Reservation memory = budget.pool(MemoryUse.REQUESTS).open("the request")) {
-      CallContext context = CallContext.background("test").reservingIn(memory);
+      CallContext context = CallContext.background("test").withMemory(memory);
       String limit = Integer.toString(ROWS);
       if (kind.equals("search")) {
         SearchRequest.Queries vector =
@@ -80,7 +80,7 @@ class ReduceMemoryTest {
               "id in {ids} or ".repeat(100) + "id == 1")) {
         CallContext context =
             CallContext.background("test")
-                .reservingIn(
+                .withMemory(
                     new MemoryBudget(4 << 20, 0).pool(MemoryUse.REQUESTS).open("the request"));
         ReadTarget target = new ReadTarget("default", "c", List.of(), filter, templates, List.of());
 

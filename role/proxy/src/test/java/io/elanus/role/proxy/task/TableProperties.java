@@ -12,12 +12,12 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.testkit.Seeds;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
@@ -88,7 +88,7 @@ class TableProperties {
         ColumnBuilder column = new ColumnBuilder(type, 0, found.size());
         for (Row row : found) {
           if (type == DataType.VARCHAR) {
-            column.addText(row.s);
+            column.addString(row.s);
           } else if (type == DataType.DOUBLE) {
             column.addDouble(row.d);
           } else if (field.value() == 102 && row.n == null) {
@@ -128,7 +128,7 @@ class TableProperties {
                   column.isNull(i)
                       ? "null"
                       : switch (column.type()) {
-                        case VARCHAR -> column.textAt(i);
+                        case VARCHAR -> column.stringAt(i);
                         case DOUBLE -> Double.toString(column.doubleAt(i));
                         default -> Long.toString(column.integerAt(i));
                       })

@@ -21,6 +21,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.testkit.RecordedTraces;
@@ -28,8 +30,6 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageHeader;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.meta.PartitionMeta;
-import io.elanus.wire.rows.Hashing;
-import io.elanus.wire.rows.NamedColumn;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
@@ -66,7 +66,7 @@ class WriteTasksTest {
   private static NamedColumn json(String... rows) {
     ColumnBuilder column = new ColumnBuilder(DataType.JSON, 0, rows.length);
     for (String row : rows) {
-      column.addText(row);
+      column.addString(row);
     }
     return new NamedColumn("", true, column.build());
   }
@@ -123,7 +123,7 @@ class WriteTasksTest {
       int shard = cluster.meta.vchannels().indexOf(append.vchannel());
       for (int i = 0; i < insert.rows().rows(); i++) {
         long key = column(insert, 100).longAt(i);
-        assertThat(Hashing.ofLong(key) % 4).isEqualTo(shard);
+        assertThat(KeyHashing.hashLong(key) % 4).isEqualTo(shard);
         assertThat(column(insert, 101).floatVectorAt(i)).containsExactly((float) key, (float) -key);
       }
       assertThat(insert.partitionId()).isEqualTo(FakeCluster.DEFAULT_PARTITION);
@@ -140,7 +140,7 @@ class WriteTasksTest {
   void aWriteCarriesTheTraceOfItsRequest() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
     RecordedTraces traces = new RecordedTraces();
-    CallContext context = CONTEXT.within(traces.begin("client", null));
+    CallContext context = CONTEXT.withSpan(traces.begin("client", null));
 
     cluster.proxy().insert(context, insert(1, ids(1), vectors(1))).join();
 
@@ -247,7 +247,7 @@ class WriteTasksTest {
     assertThat(inserts.stream().mapToInt(i -> i.rows().rows()).sum()).isEqualTo(30);
     for (Message.Insert insert : inserts) {
       for (int i = 0; i < insert.rows().rows(); i++) {
-        int bucket = Hashing.ofLong(column(insert, 102).longAt(i)) % 16;
+        int bucket = KeyHashing.hashLong(column(insert, 102).longAt(i)) % 16;
         assertThat(insert.partitionId()).isEqualTo(new PartitionId(100 + bucket));
       }
     }
@@ -586,7 +586,7 @@ class WriteTasksTest {
     Message.Insert inserted = cluster.bodies(Message.Insert.class).get(0);
     assertThat(column(inserted, 101).floatVectorAt(0)).containsExactly(7, 8);
     assertThat(column(inserted, 102).longAt(0)).isEqualTo(9);
-    assertThat(column(inserted, 103).textAt(0)).isEqualTo("{\"a\":1,\"b\":3}");
+    assertThat(column(inserted, 103).stringAt(0)).isEqualTo("{\"a\":1,\"b\":3}");
   }
 
   @Test
@@ -612,7 +612,7 @@ class WriteTasksTest {
 
     Message.Insert inserted = cluster.bodies(Message.Insert.class).get(0);
     assertThat(column(inserted, 102).isNull(0)).isTrue();
-    assertThat(column(inserted, 103).textAt(0)).isEqualTo("{}");
+    assertThat(column(inserted, 103).stringAt(0)).isEqualTo("{}");
   }
 
   @Test

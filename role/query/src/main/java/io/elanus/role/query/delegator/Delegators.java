@@ -30,7 +30,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     this.deps = deps;
     this.indexer = new GrowingIndexer(deps.threads());
     deps.metrics().gauge("read_task_ready_len", deps.pool(), pool -> pool.queued());
-    deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.taken());
+    deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
   }
 
   /// To be called after a shard came or went.
@@ -142,7 +142,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
             .with("message.vchannel", request.scope().vchannel().name())
             .with("guarantee.timetick", request.guarantee().guaranteeTs().value())
             .with("filter", request.filter());
-    return span.until(shard.read(context.within(span), request));
+    return span.endAfter(shard.read(context.withSpan(span), request));
   }
 
   @Override

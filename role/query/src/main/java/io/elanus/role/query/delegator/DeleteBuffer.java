@@ -32,7 +32,7 @@ final class DeleteBuffer {
 
   record Entry(PartitionId partition, PrimaryKeys keys, HybridTs tick) {
     boolean appliesTo(PartitionId target) {
-      return Message.Delete.concerns(partition, target);
+      return Message.Delete.appliesTo(partition, target);
     }
 
     ApplyDeletes toRequest(List<SegmentId> segments) {

@@ -98,7 +98,7 @@ final class DeleteForwarder {
     if (closed || needed.isEmpty()) {
       ack.complete(Done.INSTANCE);
     } else {
-      attempt(node, deletes.to(needed), ack);
+      attempt(node, deletes.withSegments(needed), ack);
     }
   }
 

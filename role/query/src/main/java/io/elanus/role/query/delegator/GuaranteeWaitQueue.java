@@ -137,7 +137,7 @@ final class GuaranteeWaitQueue {
       timer.cancel();
     }
     timerDeadline = deadline;
-    timer = timers.after(deadline.left(clock), timerExecutor, this::expire);
+    timer = timers.after(deadline.remaining(clock), timerExecutor, this::expire);
   }
 
   /// Wakes everybody whose guarantee is reached.

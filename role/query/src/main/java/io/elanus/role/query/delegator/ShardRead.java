@@ -19,8 +19,8 @@ import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService;
-import io.elanus.wire.service.QueryNodeService.Moment;
 import io.elanus.wire.service.QueryNodeService.QuerySegments;
+import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadReply.Cost;
 import io.elanus.wire.service.ReadRequest;
@@ -72,7 +72,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   ShardRead(ShardDelegator shard, CallContext context, ReadRequest request, HybridTs caughtUpAt) {
     this.shard = shard;
     this.caller = context.cancellation();
-    this.context = context.cancelledBy(new Cancellation());
+    this.context = context.withCancellation(new Cancellation());
     this.execution = this.context.execution(shard.deps().pool(), request.scope().collectionId());
     this.request = request;
     this.clock = shard.deps().threads().clock();
@@ -243,9 +243,9 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   }
 
   /// For other nodes.
-  Moment moment() {
+  ReadSnapshot moment() {
     ShardSchema schema = view().schema();
-    return new Moment(readTs, schema.truncatedTo(readTs), schema.schema(), schema.ttlMs());
+    return new ReadSnapshot(readTs, schema.truncatedTo(readTs), schema.schema(), schema.ttlMs());
   }
 
   /// The rows of segments of another node that this read is after.

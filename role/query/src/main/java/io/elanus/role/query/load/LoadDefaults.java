@@ -4,7 +4,7 @@ import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
 import io.elanus.wire.meta.LoadMode;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.WarmupPolicy;
 import java.util.List;
 import java.util.Objects;
 
@@ -63,7 +63,7 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
               doc = "The same for vector indexes.")
           String vectorIndex) {
     public Warmups {
-      List.of(scalarField, scalarIndex, vectorField, vectorIndex).forEach(Warmup::of);
+      List.of(scalarField, scalarIndex, vectorField, vectorIndex).forEach(WarmupPolicy::of);
     }
   }
 
@@ -76,7 +76,7 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   }
 
   /// How a file is loaded. What is held in memory has been read with that.
-  record FileMode(boolean isMapped, Warmup warmup) {}
+  record FileMode(boolean isMapped, WarmupPolicy warmup) {}
 
   public static LoadDefaults bind(Settings settings) {
     return new LoadDefaults(
@@ -86,7 +86,8 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   FileMode resolve(DataKind kind, LoadMode requested) {
     LoadMode mode = requested.or(of(kind));
     boolean isMapped = Objects.requireNonNull(mode.isMapped());
-    return new FileMode(isMapped, isMapped ? Objects.requireNonNull(mode.warmup()) : Warmup.SYNC);
+    return new FileMode(
+        isMapped, isMapped ? Objects.requireNonNull(mode.warmup()) : WarmupPolicy.SYNC);
   }
 
   private LoadMode of(DataKind kind) {
@@ -99,6 +100,6 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
   }
 
   private static LoadMode mode(boolean isMapped, String warmup) {
-    return new LoadMode(isMapped, Warmup.of(warmup));
+    return new LoadMode(isMapped, WarmupPolicy.of(warmup));
   }
 }

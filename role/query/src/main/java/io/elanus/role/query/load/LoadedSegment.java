@@ -47,19 +47,19 @@ public final class LoadedSegment {
   }
 
   public PartitionId partition() {
-    return meta.place().partitionId();
+    return meta.location().partitionId();
   }
 
   public SealedSegment segment() {
     return segment;
   }
 
-  SegmentMeta.Place location() {
-    return meta.place();
+  SegmentMeta.Location location() {
+    return meta.location();
   }
 
   CollectionId collection() {
-    return meta.place().collectionId();
+    return meta.location().collectionId();
   }
 
   /// Drops one reference to each segment.

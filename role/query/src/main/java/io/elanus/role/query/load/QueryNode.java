@@ -114,7 +114,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
           throw DbException.withFields(ErrorCode.SEGMENT_NOT_LOADED, "segment", id);
         }
         try {
-          if (Message.Delete.concerns(request.partition(), segment.partition())) {
+          if (Message.Delete.appliesTo(request.partition(), segment.partition())) {
             segment.segment().applyDeletes(request.keys(), request.ticks());
           }
         } finally {
@@ -127,7 +127,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     }
   }
 
-  private static List<SegmentTarget> targets(List<LoadedSegment> acquired, Moment moment) {
+  private static List<SegmentTarget> targets(List<LoadedSegment> acquired, ReadSnapshot moment) {
     ReadPoint readPoint = ReadPoint.of(moment.readTs(), moment.ttlMs()).after(moment.truncatedTo());
     List<SegmentTarget> targets = new ArrayList<>(acquired.size());
     for (LoadedSegment segment : acquired) {
@@ -137,13 +137,14 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return targets;
   }
 
-  private @Nullable SegmentFilter filter(List<LoadedSegment> acquired, Moment moment, String text) {
+  private @Nullable SegmentFilter filter(
+      List<LoadedSegment> acquired, ReadSnapshot moment, String text) {
     return acquired.isEmpty()
         ? null
         : filters.get(acquired.get(0).collection(), moment.schema(), text);
   }
 
-  private static boolean hasStringKeys(Moment moment) {
+  private static boolean hasStringKeys(ReadSnapshot moment) {
     return moment.schema().primaryKey().type() != DataType.INT64;
   }
 
@@ -193,19 +194,19 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       SearchSpec spec = SearchStrategy.spec(search);
       List<LoadedSegment> all = acquired;
       SearchStrategy strategy =
-          SearchStrategy.of(search, text -> filter(all, request.moment(), text));
-      SegmentFilter filter = filter(acquired, request.moment(), search.filter());
+          SearchStrategy.of(search, text -> filter(all, request.snapshot(), text));
+      SegmentFilter filter = filter(acquired, request.snapshot(), search.filter());
       acquired = keepMatching(acquired, filter);
-      List<SegmentTarget> targets = targets(acquired, request.moment());
+      List<SegmentTarget> targets = targets(acquired, request.snapshot());
       SegmentSearch work =
           new SegmentSearch(
-              spec.withSchema(request.moment().schema()),
+              spec.withSchema(request.snapshot().schema()),
               strategy,
               filter,
               targets,
               pool.threads(),
               context.span());
-      boolean hasStringKeys = hasStringKeys(request.moment());
+      boolean hasStringKeys = hasStringKeys(request.snapshot());
       return read(
           context, acquired, new SearchJob(work, acquired, targets, strategy, hasStringKeys));
     } catch (RuntimeException e) {
@@ -263,12 +264,12 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     try {
       List<PartitionId> partitions = request.partitionIds().stream().map(PartitionId::new).toList();
       acquired = segments.acquireAll(request.segments(), partitions);
-      SegmentFilter filter = filter(acquired, request.moment(), request.filter());
+      SegmentFilter filter = filter(acquired, request.snapshot(), request.filter());
       acquired = keepMatching(acquired, filter);
       SegmentScan work =
           new SegmentScan(
               filter,
-              targets(acquired, request.moment()),
+              targets(acquired, request.snapshot()),
               request.limit(),
               request.countOnly(),
               context.span());
@@ -293,7 +294,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
 
     @Override
     public SegmentRows result() {
-      boolean stringKeys = hasStringKeys(request.moment());
+      boolean stringKeys = hasStringKeys(request.snapshot());
       if (request.countOnly()) {
         PrimaryKeys none = stringKeys ? PrimaryKeys.of(new String[0]) : PrimaryKeys.of(new long[0]);
         return new SegmentRows(none, new long[0], new RowRef[0], work.count());
@@ -317,7 +318,8 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
       return read(
           context,
           acquired,
-          new TermsJob(new TermStatsScan(request.request(), targets(acquired, request.moment()))));
+          new TermsJob(
+              new TermStatsScan(request.request(), targets(acquired, request.snapshot()))));
     } catch (RuntimeException e) {
       LoadedSegment.releaseAll(acquired);
       return CompletableFuture.failedFuture(e);

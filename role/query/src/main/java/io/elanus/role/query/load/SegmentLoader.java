@@ -21,7 +21,7 @@ import io.elanus.wire.meta.DeltaLogMeta;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentIndexMeta;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -86,10 +86,12 @@ public final class SegmentLoader {
         file.kind() == StoredFile.Kind.VECTOR ? DataKind.VECTOR_FIELD : DataKind.SCALAR_FIELD;
     FileMode mode = defaults.resolve(kind, requested.of(file.field()));
     // Deletes look up keys on threads that may not wait for a whole file.
-    return file.kind() == StoredFile.Kind.KEY ? new FileMode(mode.isMapped(), Warmup.SYNC) : mode;
+    return file.kind() == StoredFile.Kind.KEY
+        ? new FileMode(mode.isMapped(), WarmupPolicy.SYNC)
+        : mode;
   }
 
-  private static void warmUp(LoadedSegment loaded, StoredFile file, Warmup warmup) {
+  private static void warmUp(LoadedSegment loaded, StoredFile file, WarmupPolicy warmup) {
     switch (warmup) {
       case SYNC -> loaded.segment().verify(file);
       case ASYNC -> loaded.warmUpLater(() -> loaded.segment().verify(file));
@@ -166,8 +168,8 @@ public final class SegmentLoader {
 
   /// Opening an index reads it.
   private static <T> LazyIndex<T> openIndex(
-      LoadedSegment loaded, Warmup warmup, Supplier<T> opener) {
-    if (warmup == Warmup.SYNC) {
+      LoadedSegment loaded, WarmupPolicy warmup, Supplier<T> opener) {
+    if (warmup == WarmupPolicy.SYNC) {
       return LazyIndex.of(opener.get());
     }
     LazyIndex<T> index =
@@ -178,7 +180,7 @@ public final class SegmentLoader {
                     .addKeyValue("segment", loaded.id())
                     .addKeyValue("reason", error.getMessage())
                     .log("index file can't be read, reads do without it"));
-    if (warmup == Warmup.ASYNC) {
+    if (warmup == WarmupPolicy.ASYNC) {
       loaded.warmUpLater(index::get);
     }
     return index;

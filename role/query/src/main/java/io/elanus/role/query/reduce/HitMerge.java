@@ -200,7 +200,7 @@ public final class HitMerge {
     }
     switch (keys[source]) {
       case PrimaryKeys.Longs(long[] values) -> longKeys[size] = values[rank];
-      case PrimaryKeys.Texts(String[] values) -> strings[size] = values[rank];
+      case PrimaryKeys.Strings(String[] values) -> strings[size] = values[rank];
     }
     elements[size] = sources[source].elementAt(query, rank);
     if (!seen.addLast()) {
@@ -273,7 +273,8 @@ public final class HitMerge {
     }
     PrimaryKeys merged =
         stringKeys
-            ? new PrimaryKeys.Texts(strings.length == size ? strings : Arrays.copyOf(strings, size))
+            ? new PrimaryKeys.Strings(
+                strings.length == size ? strings : Arrays.copyOf(strings, size))
             : new PrimaryKeys.Longs(
                 longKeys.length == size ? longKeys : Arrays.copyOf(longKeys, size));
     return new MergedHits(

@@ -128,7 +128,7 @@ public final class RowMerge {
       }
       switch (from.keys) {
         case PrimaryKeys.Longs(long[] values) -> longs[size] = values[index];
-        case PrimaryKeys.Texts(String[] values) -> strings[size] = values[index];
+        case PrimaryKeys.Strings(String[] values) -> strings[size] = values[index];
       }
       sources[size] = source;
       rows[size] = from.rows[index];
@@ -140,7 +140,7 @@ public final class RowMerge {
     private boolean isLast(PrimaryKeys keys, int index) {
       return switch (keys) {
         case PrimaryKeys.Longs(long[] values) -> values[index] == longs[size - 1];
-        case PrimaryKeys.Texts(String[] values) -> values[index].equals(strings[size - 1]);
+        case PrimaryKeys.Strings(String[] values) -> values[index].equals(strings[size - 1]);
       };
     }
 
@@ -152,7 +152,7 @@ public final class RowMerge {
       WorkScope.reserve(ROW_BYTES * size);
       PrimaryKeys keys =
           stringKeys
-              ? new PrimaryKeys.Texts(Arrays.copyOf(strings, size))
+              ? new PrimaryKeys.Strings(Arrays.copyOf(strings, size))
               : new PrimaryKeys.Longs(Arrays.copyOf(longs, size));
       return new Merged(
           keys,

@@ -89,8 +89,8 @@ public final class SearchStrategy {
             grouping.path(),
             grouping.jsonType(),
             grouping.strict(),
-            grouping.others());
-    ReadRequest.Groups requested = grouping.wanted();
+            grouping.additionalFields());
+    ReadRequest.Groups requested = grouping.selectedGroups();
     return requested == null
         ? GroupSearch.topGroups(key)
         : GroupSearch.topHitsPerGroup(key, grouping.size(), groupsPerQuery(key, requested));

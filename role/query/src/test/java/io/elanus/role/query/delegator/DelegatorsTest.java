@@ -494,7 +494,7 @@ class DelegatorsTest {
   private long indexedRows() {
     RecordedSpan read = RecordedSpan.begin("read", threads.clock(), Span.NONE);
     threads.await(shard.search(read, shard.tail.lastTick(), 1, Map.of(), 1));
-    RecordedSpan.Step delegator = read.step().steps().getFirst();
+    RecordedSpan.Step delegator = read.snapshot().steps().getFirst();
     return delegator.steps().stream()
         .filter(step -> step.name().equals("Segment-Search"))
         .mapToLong(step -> (long) requireNonNull(step.facts().get("rows.indexed")))

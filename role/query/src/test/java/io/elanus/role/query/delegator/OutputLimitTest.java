@@ -73,12 +73,12 @@ class OutputLimitTest {
   void rejectsOversizedFixedWidthOutputBeforeFetch() {
     ReadRequest.Query query = query(TestShard.KEY, TestShard.TAG);
 
-    assertThatThrownBy(() -> read(query.within(63)))
+    assertThatThrownBy(() -> read(query.withOutputLimit(63)))
         .isInstanceOf(DbException.class)
         .hasMessage("query results exceed the maxOutputSize Limit 63: invalid parameter");
 
     assertThat(other.calls()).containsExactly("query");
-    assertThat(TestShard.rowsOf(read(query.within(64))))
+    assertThat(TestShard.rowsOf(read(query.withOutputLimit(64))))
         .containsExactly("1:1", "2:1", "3:1", "4:1");
   }
 
@@ -87,35 +87,37 @@ class OutputLimitTest {
     // Two rows are 2 × 8 bytes and 3 offsets, four are 4 × 8 and 5.
     ReadRequest.Query query = query(TestShard.TERMS);
 
-    assertThatThrownBy(() -> read(query.within(51)))
+    assertThatThrownBy(() -> read(query.withOutputLimit(51)))
         .hasMessage("query results exceed the maxOutputSize Limit 51: invalid parameter");
 
-    assertThat(((ReadReply.Rows) read(query.within(52))).fields().sizeBytes()).isEqualTo(52);
+    assertThat(((ReadReply.Rows) read(query.withOutputLimit(52))).fields().sizeBytes())
+        .isEqualTo(52);
   }
 
   @Test
   void countsKeysWhenNoOutputFields() {
-    assertThatThrownBy(() -> read(query().within(31)))
+    assertThatThrownBy(() -> read(query().withOutputLimit(31)))
         .hasMessage("query results exceed the maxOutputSize Limit 31: invalid parameter");
 
-    assertThat(((ReadReply.Rows) read(query().within(32))).keys().size()).isEqualTo(4);
+    assertThat(((ReadReply.Rows) read(query().withOutputLimit(32))).keys().size()).isEqualTo(4);
   }
 
   @Test
   void rejectsOversizedSearchBeforeExecution() {
-    assertThatThrownBy(() -> read(search(100, 2).within(6399)))
+    assertThatThrownBy(() -> read(search(100, 2).withOutputLimit(6399)))
         .isInstanceOf(DbException.class)
         .hasMessage(
             "number of result entries is too large: 100 vectors with up to 2 hits each, at most 199"
                 + " hits fit the maxOutputSize Limit 6399: invalid parameter");
 
     assertThat(other.calls()).isEmpty();
-    assertThat(((ReadReply.Hits) read(search(100, 2).within(6400))).counts()).containsOnly(2);
+    assertThat(((ReadReply.Hits) read(search(100, 2).withOutputLimit(6400))).counts())
+        .containsOnly(2);
   }
 
   @Test
   void capsHitEstimateAtRowCount() {
-    ReadReply.Hits hits = (ReadReply.Hits) read(search(100, 16_384).within(12_800));
+    ReadReply.Hits hits = (ReadReply.Hits) read(search(100, 16_384).withOutputLimit(12_800));
 
     assertThat(hits.counts()).containsOnly(4);
   }

@@ -39,8 +39,8 @@ class ReadControlTest {
   private final MemoryPool pool = new MemoryBudget(16 << 20, 1 << 20).pool(MemoryUse.REQUESTS);
   private final CallContext context =
       CallContext.background("read")
-          .cancelledBy(new Cancellation())
-          .reservingIn(pool.open("the request"));
+          .withCancellation(new Cancellation())
+          .withMemory(pool.open("the request"));
 
   @BeforeEach
   void fill() {

@@ -197,7 +197,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   }
 
   private HybridTs alter(List<FieldSchema> fields) {
-    CollectionSchema after = schema().altered(fields, List.of(), List.of());
+    CollectionSchema after = schema().nextVersion(fields, List.of(), List.of());
     return tail.append(new Message.AlterCollection(collection(after), "c", true));
   }
 
@@ -295,9 +295,9 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     String path = "segments/7/70/" + segment;
     SegmentWriter writer = new SegmentWriter(store, path, schema());
     writer.add(batch(rows), ts.stream().mapToLong(Long::longValue).toArray());
-    return SegmentMeta.written(
+    return SegmentMeta.flushed(
         new SegmentId(segment),
-        new SegmentMeta.Place(COLLECTION, PARTITION, VCHANNEL),
+        new SegmentMeta.Location(COLLECTION, PARTITION, VCHANNEL),
         path,
         writer.finish());
   }
@@ -378,7 +378,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   CompletableFuture<ReadReply> query(
       Span span, String filter, HybridTs guarantee, Deadline deadline) {
     return delegators.read(
-        new CallContext(deadline, "query").within(span),
+        new CallContext(deadline, "query").withSpan(span),
         new ReadRequest.Query(
             scope(), new ReadRequest.Guarantee(guarantee, null), filter, List.of(KEY, TAG), -1));
   }
@@ -412,7 +412,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
       vectors.addFloatVector(new float[] {query, 0}, 0);
     }
     return delegators.read(
-        CallContext.background("search").within(span),
+        CallContext.background("search").withSpan(span),
         new ReadRequest.Search(
             scope(),
             new ReadRequest.Guarantee(guarantee, null),

@@ -7,7 +7,7 @@ import io.elanus.base.config.Settings;
 import io.elanus.role.query.load.LoadDefaults.DataKind;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
 import io.elanus.wire.meta.LoadMode;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.WarmupPolicy;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -16,9 +16,9 @@ class LoadDefaultsTest {
   void defaultsToMmapWithSyncWarmup() {
     LoadDefaults defaults = LoadDefaults.bind(Settings.EMPTY);
     for (DataKind kind : DataKind.values()) {
-      assertThat(defaults.resolve(kind, LoadMode.UNSAID))
+      assertThat(defaults.resolve(kind, LoadMode.UNSPECIFIED))
           .as(kind.name())
-          .isEqualTo(new FileMode(true, Warmup.SYNC));
+          .isEqualTo(new FileMode(true, WarmupPolicy.SYNC));
     }
   }
 
@@ -37,9 +37,10 @@ class LoadDefaultsTest {
           LoadDefaults.bind(
               Settings.of(Map.of("queryNode.segcore.tieredStorage.warmup." + name, "disable")));
       for (DataKind other : DataKind.values()) {
-        assertThat(resident.resolve(other, LoadMode.UNSAID).isMapped()).isEqualTo(other != kind);
-        assertThat(lazy.resolve(other, LoadMode.UNSAID).warmup())
-            .isEqualTo(other == kind ? Warmup.DISABLE : Warmup.SYNC);
+        assertThat(resident.resolve(other, LoadMode.UNSPECIFIED).isMapped())
+            .isEqualTo(other != kind);
+        assertThat(lazy.resolve(other, LoadMode.UNSPECIFIED).warmup())
+            .isEqualTo(other == kind ? WarmupPolicy.DISABLE : WarmupPolicy.SYNC);
       }
     });
   }
@@ -54,17 +55,17 @@ class LoadDefaultsTest {
                     "queryNode.segcore.tieredStorage.warmup.vectorField", "disable")));
 
     assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, null)))
-        .isEqualTo(new FileMode(true, Warmup.DISABLE));
-    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, Warmup.ASYNC)))
-        .isEqualTo(new FileMode(true, Warmup.ASYNC));
+        .isEqualTo(new FileMode(true, WarmupPolicy.DISABLE));
+    assertThat(defaults.resolve(DataKind.VECTOR_FIELD, new LoadMode(true, WarmupPolicy.ASYNC)))
+        .isEqualTo(new FileMode(true, WarmupPolicy.ASYNC));
   }
 
   @Test
   void residentDataImpliesSyncWarmup() {
     assertThat(
             LoadDefaults.bind(Settings.EMPTY)
-                .resolve(DataKind.VECTOR_INDEX, new LoadMode(false, Warmup.DISABLE)))
-        .isEqualTo(new FileMode(false, Warmup.SYNC));
+                .resolve(DataKind.VECTOR_INDEX, new LoadMode(false, WarmupPolicy.DISABLE)))
+        .isEqualTo(new FileMode(false, WarmupPolicy.SYNC));
   }
 
   @Test

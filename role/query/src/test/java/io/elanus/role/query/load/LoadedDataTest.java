@@ -18,7 +18,7 @@ import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.LoadModes;
 import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
-import io.elanus.wire.meta.Warmup;
+import io.elanus.wire.meta.WarmupPolicy;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
 import io.elanus.wire.service.QueryNodeService.ReleaseSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentLoaded;
@@ -34,7 +34,7 @@ class LoadedDataTest {
   private static final long PLENTY = 1L << 30;
 
   /// Both vector fields and their indexes alike.
-  private static LoadModes uniformModes(boolean isMapped, Warmup warmup) {
+  private static LoadModes uniformModes(boolean isMapped, WarmupPolicy warmup) {
     LoadMode mode = new LoadMode(isMapped, warmup);
     Map<Long, LoadMode> fields = new TreeMap<>();
     for (long field = 0; field <= DOWN.value(); field++) {
@@ -76,7 +76,7 @@ class LoadedDataTest {
   void searchesAndReleasesMemoryInEveryLoadMode() {
     QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
     SegmentMeta segment = fixture.write();
-    for (Warmup warmup : Warmup.values()) {
+    for (WarmupPolicy warmup : WarmupPolicy.values()) {
       for (boolean isMapped : new boolean[] {true, false}) {
         fixture.threads.await(
             load(fixture, segment, uniformModes(isMapped, warmup), UP_INDEX, DOWN_INDEX));
@@ -99,13 +99,13 @@ class LoadedDataTest {
 
     assertThatThrownBy(() ->
             fixture.threads.await(
-                load(fixture, segment, uniformModes(false, Warmup.SYNC), UP_INDEX)))
+                load(fixture, segment, uniformModes(false, WarmupPolicy.SYNC), UP_INDEX)))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.MEMORY_LIMIT_EXCEEDED))
         .hasMessageContaining("limit(MB)");
 
     assertThat(residentBytes(fixture)).isZero();
-    fixture.threads.await(load(fixture, segment, uniformModes(true, Warmup.SYNC), UP_INDEX));
+    fixture.threads.await(load(fixture, segment, uniformModes(true, WarmupPolicy.SYNC), UP_INDEX));
     assertThat(fixture.nearest(UP, 7)).isEqualTo(7);
   }
 
@@ -115,7 +115,7 @@ class LoadedDataTest {
     SegmentMeta segment = fixture.write();
     LoadModes modes =
         new LoadModes(
-            Map.of(), Map.of(UP_INDEX.indexId().value(), new LoadMode(false, Warmup.SYNC)));
+            Map.of(), Map.of(UP_INDEX.indexId().value(), new LoadMode(false, WarmupPolicy.SYNC)));
     fixture.threads.await(load(fixture, segment, modes));
 
     assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes, UP_INDEX)))
@@ -131,7 +131,7 @@ class LoadedDataTest {
   void releasesMemoryOfUnreadableIndex() {
     QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
     SegmentMeta segment = fixture.write();
-    LoadModes modes = uniformModes(false, Warmup.SYNC);
+    LoadModes modes = uniformModes(false, WarmupPolicy.SYNC);
     fixture.threads.await(load(fixture, segment, modes, UP_INDEX));
     long before = residentBytes(fixture);
     fixture.store.put(DOWN_INDEX.path(), new byte[1000]);
@@ -158,7 +158,7 @@ class LoadedDataTest {
     corruptVectors(fixture);
 
     for (boolean isMapped : new boolean[] {true, false}) {
-      LoadModes modes = uniformModes(isMapped, isMapped ? Warmup.SYNC : Warmup.DISABLE);
+      LoadModes modes = uniformModes(isMapped, isMapped ? WarmupPolicy.SYNC : WarmupPolicy.DISABLE);
       assertThatThrownBy(() -> fixture.threads.await(load(fixture, segment, modes)))
           .hasMessageContaining("checksum")
           .hasMessageContaining(PATH);
@@ -168,7 +168,7 @@ class LoadedDataTest {
 
   @Test
   void lazyLoadDetectsCorruptionOnFirstUse() {
-    for (Warmup warmup : List.of(Warmup.ASYNC, Warmup.DISABLE)) {
+    for (WarmupPolicy warmup : List.of(WarmupPolicy.ASYNC, WarmupPolicy.DISABLE)) {
       QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
       SegmentMeta segment = fixture.write();
       corruptVectors(fixture);
@@ -185,12 +185,12 @@ class LoadedDataTest {
 
   @Test
   void opensIndexAccordingToWarmupPolicy() {
-    assertThat(indexOpenedAt(Warmup.SYNC)).isEqualTo("load");
-    assertThat(indexOpenedAt(Warmup.ASYNC)).isEqualTo("background");
-    assertThat(indexOpenedAt(Warmup.DISABLE)).isEqualTo("first use");
+    assertThat(indexOpenedAt(WarmupPolicy.SYNC)).isEqualTo("load");
+    assertThat(indexOpenedAt(WarmupPolicy.ASYNC)).isEqualTo("background");
+    assertThat(indexOpenedAt(WarmupPolicy.DISABLE)).isEqualTo("first use");
   }
 
-  private static String indexOpenedAt(Warmup warmup) {
+  private static String indexOpenedAt(WarmupPolicy warmup) {
     QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
     SegmentMeta segment = fixture.write();
     CompletableFuture<SegmentLoaded> load =
@@ -223,7 +223,7 @@ class LoadedDataTest {
     QueryNodeFixture fixture = new QueryNodeFixture(PLENTY);
     SegmentMeta segment = fixture.write();
 
-    var load = load(fixture, segment, uniformModes(true, Warmup.ASYNC), UP_INDEX);
+    var load = load(fixture, segment, uniformModes(true, WarmupPolicy.ASYNC), UP_INDEX);
     release(fixture); // Runs right after the load, before what that leaves for the background.
 
     assertThat(load).isCompleted();
@@ -239,7 +239,7 @@ class LoadedDataTest {
     fixture.store.put(UP_INDEX.path(), bytes);
 
     fixture.threads.await(
-        load(fixture, segment, uniformModes(true, Warmup.DISABLE), UP_INDEX, DOWN_INDEX));
+        load(fixture, segment, uniformModes(true, WarmupPolicy.DISABLE), UP_INDEX, DOWN_INDEX));
 
     fixture.assertBothFieldsSearchable();
     assertThat(fixture.indexOf(UP)).isNull();

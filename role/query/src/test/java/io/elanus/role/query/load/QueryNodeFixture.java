@@ -38,7 +38,7 @@ import io.elanus.wire.meta.SegmentIndexMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.QueryNodeService.LoadSegment;
-import io.elanus.wire.service.QueryNodeService.Moment;
+import io.elanus.wire.service.QueryNodeService.ReadSnapshot;
 import io.elanus.wire.service.QueryNodeService.SearchSegments;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
 import io.elanus.wire.service.ReadRequest;
@@ -122,8 +122,8 @@ final class QueryNodeFixture {
     build(columns, UP_INDEX);
     build(columns, DOWN_INDEX);
     build(columns, REBUILT);
-    return SegmentMeta.written(
-        SEGMENT, new SegmentMeta.Place(COLLECTION, PARTITION, VCHANNEL), PATH, written);
+    return SegmentMeta.flushed(
+        SEGMENT, new SegmentMeta.Location(COLLECTION, PARTITION, VCHANNEL), PATH, written);
   }
 
   private void build(Map<FieldId, Column> columns, SegmentIndexMeta meta) {
@@ -158,7 +158,7 @@ final class QueryNodeFixture {
                 CALL,
                 new SearchSegments(
                     List.of(SEGMENT),
-                    new Moment(new HybridTs(9), HybridTs.ZERO, schema(), 0),
+                    new ReadSnapshot(new HybridTs(9), HybridTs.ZERO, schema(), 0),
                     new ReadRequest.Search(
                         new ReadRequest.Scope(VCHANNEL, COLLECTION, List.of(), false),
                         new ReadRequest.Guarantee(HybridTs.ZERO, null),

@@ -103,7 +103,7 @@ class ParallelRunnerTest {
 
     new CountingWork(5).runOn(pool, 4);
 
-    assertThat(pool.taken()).isEqualTo(2);
+    assertThat(pool.pendingTasks()).isEqualTo(2);
   }
 
   @Test

@@ -118,15 +118,15 @@ final class DeltaBuffer {
         }
         yield new PrimaryKeys.Longs(all);
       }
-      case PrimaryKeys.Texts _ -> {
+      case PrimaryKeys.Strings _ -> {
         String[] all = new String[entries];
         int offset = 0;
         for (Part part : parts) {
-          String[] values = ((PrimaryKeys.Texts) part.keys).values();
+          String[] values = ((PrimaryKeys.Strings) part.keys).values();
           System.arraycopy(values, 0, all, offset, values.length);
           offset += values.length;
         }
-        yield new PrimaryKeys.Texts(all);
+        yield new PrimaryKeys.Strings(all);
       }
     };
   }

@@ -26,9 +26,9 @@ final class FlushFileWriter {
   /// Stores the segment. `rewrites` says how often files of it were removed before they were
   /// reported.
   SegmentMeta write(ShardFlushState shard, SegmentBuffer buffer, int rewrites) {
-    SegmentMeta.Place location =
-        new SegmentMeta.Place(shard.collectionId(), buffer.partition(), shard.vchannel());
-    String path = location.folder(buffer.id()) + (rewrites == 0 ? "" : "." + rewrites);
+    SegmentMeta.Location location =
+        new SegmentMeta.Location(shard.collectionId(), buffer.partition(), shard.vchannel());
+    String path = location.directory(buffer.id()) + (rewrites == 0 ? "" : "." + rewrites);
     SegmentWriter writer = new SegmentWriter(objects, path, shard.collection().schema());
     buffer.addTo(writer);
     Invariant.check(
@@ -38,7 +38,7 @@ final class FlushFileWriter {
         buffer.rows(),
         writer.rows());
     try (Workspace scratch = Workspace.open(budget, "a flush", Cancellation.NONE)) {
-      return SegmentMeta.written(buffer.id(), location, path, writer.finish(scratch));
+      return SegmentMeta.flushed(buffer.id(), location, path, writer.finish(scratch));
     }
   }
 

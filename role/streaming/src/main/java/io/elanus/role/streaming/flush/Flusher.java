@@ -445,7 +445,7 @@ public final class Flusher {
   }
 
   private @Nullable CompletableFuture<?> process(PendingMessage item) {
-    if (!item.message().header().wantsAck()) {
+    if (!item.message().header().requiresConsumerAck()) {
       return store(item);
     }
     acknowledging = item.id();
@@ -608,7 +608,7 @@ public final class Flusher {
   private void flushed(SegmentMeta meta, long startedNanos) {
     metrics.recordSegmentFlush(meta.stats().rows(), meta.stats().sizeBytes());
     LOG.atInfo()
-        .addKeyValue("vchannel", meta.place().vchannel())
+        .addKeyValue("vchannel", meta.location().vchannel())
         .addKeyValue("segment", meta.id())
         .addKeyValue("rows", meta.stats().rows())
         .addKeyValue("bytes", meta.stats().sizeBytes())

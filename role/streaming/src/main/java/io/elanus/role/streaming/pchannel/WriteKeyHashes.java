@@ -3,10 +3,10 @@ package io.elanus.role.streaming.pchannel;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
-import io.elanus.wire.rows.RowGroups;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
@@ -48,7 +48,10 @@ final class WriteKeyHashes {
     for (WalMessage message : append.request().messages()) {
       if (message.body() instanceof Message.Insert insert) {
         offset =
-            hash(PrimaryKeys.ofColumn(RowGroups.column(insert.rows(), keyField)), hashes, offset);
+            hash(
+                PrimaryKeys.ofColumn(RowPartitioner.column(insert.rows(), keyField)),
+                hashes,
+                offset);
       } else if (message.body() instanceof Message.Delete delete) {
         offset = hash(delete.keys(), hashes, offset);
       }
@@ -60,7 +63,7 @@ final class WriteKeyHashes {
     switch (keys) {
       case PrimaryKeys.Longs(long[] values) ->
           System.arraycopy(values, 0, out, offset, values.length);
-      case PrimaryKeys.Texts(String[] values) -> {
+      case PrimaryKeys.Strings(String[] values) -> {
         for (int i = 0; i < values.length; i++) {
           out[offset + i] = hash(values[i]);
         }

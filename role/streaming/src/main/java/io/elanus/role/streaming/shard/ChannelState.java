@@ -317,7 +317,7 @@ public final class ChannelState {
   private void recordBroadcast(BroadcastHeader header, WalMessage message, MessageId position) {
     BroadcastId id = header.id();
     MessageType.Acks acks =
-        message.header().wantsAck() ? MessageType.Acks.SYNC_UP : MessageType.Acks.FAST;
+        message.header().requiresConsumerAck() ? MessageType.Acks.SYNC_UP : MessageType.Acks.FAST;
     List<SegmentId> sealed =
         message.body() instanceof Message.ManualFlush flush ? flush.segmentIds() : List.of();
     broadcasts.put(

@@ -23,7 +23,8 @@ final class WriterStateTest {
   private long position;
 
   private static WalMessage message(long writer, long sequence, HybridTs tick) {
-    MessageHeader header = MessageHeader.of(VCHANNEL).ofWrite(new WriteHeader(writer, sequence, 1));
+    MessageHeader header =
+        MessageHeader.of(VCHANNEL).withWrite(new WriteHeader(writer, sequence, 1));
     return new WalMessage(header.stamped(tick, MessageId.NONE), new Message.RollbackTxn());
   }
 

@@ -166,7 +166,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     }
     long format = EntryCodec.number(found);
     if (format > EntryCodec.FORMAT) {
-      throw FormatErrors.newer("metadata in " + directory, format, EntryCodec.FORMAT);
+      throw FormatErrors.versionTooNew("metadata in " + directory, format, EntryCodec.FORMAT);
     }
     if (format != EntryCodec.FORMAT) {
       throw DbException.described(

@@ -1,0 +1,57 @@
+package io.elanus.common.ingest;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import java.util.List;
+import java.util.Locale;
+
+/// Formats of files to import, told by the ends of their names. A unit of an import is one file, or
+/// several of NumPy, each of which is a column.
+///
+/// Immutable.
+public enum ImportFileFormat {
+  JSON("JSON", ".json"),
+  JSON_LINES("JSON", ".jsonl", ".ndjson"),
+  CSV("CSV", ".csv"),
+  PARQUET("Parquet", ".parquet"),
+  NUMPY("NumPy", ".npy");
+
+  private final String displayName;
+
+  @SuppressWarnings("ImmutableEnumChecker") // The list is.
+  private final List<String> extensions;
+
+  ImportFileFormat(String displayName, String... extensions) {
+    this.displayName = displayName;
+    this.extensions = List.of(extensions);
+  }
+
+  /// The format of a unit's files; error 2100 when they are none.
+  public static ImportFileFormat of(List<String> paths) {
+    ImportFileFormat format = of(paths, paths.getFirst());
+    for (String path : paths) {
+      if (of(paths, path) != format) {
+        throw importError(
+            "inconsistency in file types, (" + paths.getFirst() + ") vs (" + path + ")");
+      }
+    }
+    if (paths.size() > 1 && format != NUMPY) {
+      throw importError("for " + format.displayName + " import, accepts only one file");
+    }
+    return format;
+  }
+
+  private static ImportFileFormat of(List<String> paths, String path) {
+    String name = path.toLowerCase(Locale.ROOT);
+    for (ImportFileFormat format : values()) {
+      if (format.extensions.stream().anyMatch(name::endsWith)) {
+        return format;
+      }
+    }
+    throw importError("unexpected file type, files=" + paths);
+  }
+
+  private static DbException importError(String reason) {
+    return DbException.of(ErrorCode.IMPORT_FAILED, reason);
+  }
+}

@@ -1,0 +1,423 @@
+package io.elanus.common.ingest;
+
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.StructSchema;
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.JsonNodeFactory;
+import tools.jackson.databind.node.ObjectNode;
+
+/// JSON rows as columns of a schema. A field that no row names gives no column: the write decides
+/// whether it may be missing. Members that are no field go to the dynamic column.
+///
+/// Immutable.
+public record JsonRows(List<NamedColumn> columns, int rows) {
+
+  /// The JDK's parsers would read `5d` and `5f` as 5.
+  private static final Pattern JAVA_SUFFIX = Pattern.compile("[dDfF]");
+
+  private static final int MAX_QUOTED_CHARS = 256;
+
+  /// What the rows are for: an insert may not bring an automatic key; a partial update may leave
+  /// out any field; an import may bring the dynamic field under its own name, and members that
+  /// nothing takes are left out.
+  public enum Mode {
+    INSERT,
+    UPSERT,
+    PARTIAL,
+    IMPORT
+  }
+
+  public static JsonRows read(CollectionSchema schema, JsonNode data, Mode mode) {
+    List<JsonNode> rows = new ArrayList<>();
+    if (data.isArray()) {
+      data.forEach(rows::add);
+    } else {
+      rows.add(data);
+    }
+    return read(schema, rows, mode);
+  }
+
+  /// Error 1804 for what does not fit.
+  public static JsonRows read(CollectionSchema schema, List<JsonNode> input, Mode mode) {
+    for (JsonNode row : input) {
+      if (!row.isObject()) {
+        throw invalidData("data should hold JSON objects, got " + row);
+      }
+    }
+    List<JsonNode> rows =
+        schema.structs().isEmpty()
+            ? input
+            : input.stream().map(row -> flattenStructs(schema, row)).toList();
+    FieldSchema key = schema.primaryKey();
+    List<NamedColumn> columns = new ArrayList<>();
+    TreeSet<String> fieldNames = new TreeSet<>();
+    for (FieldSchema field : schema.fields()) {
+      if (field.isDynamic()) {
+        continue;
+      }
+      fieldNames.add(field.name());
+      long rowsWithField = rows.stream().filter(row -> hasValue(field, row)).count();
+      boolean isSupplied = rowsWithField > 0;
+      if (field.equals(key) && key.isAutoId() && mode == Mode.INSERT && isSupplied) {
+        throw invalidData(
+            "no need to pass pk field(" + key.name() + ") when autoid==true in insert");
+      }
+      if (isSupplied && rowsWithField < rows.size() && mode == Mode.PARTIAL) {
+        // The others would lose what is stored of it.
+        throw DbException.invalid(
+            "a partial update names the same fields in all rows: column %s has length %d, expected %d"
+                .formatted(field.name(), rowsWithField, rows.size()));
+      }
+      if (isSupplied) {
+        columns.add(NamedColumn.of(field, column(field, rows, mode).build()));
+      }
+    }
+    if (schema.dynamicFieldEnabled() || mode != Mode.IMPORT) {
+      addDynamic(schema, rows, fieldNames, columns, mode);
+    }
+    return new JsonRows(columns, rows.size());
+  }
+
+  /// The row with an array a member, under the name of its field, in place of each array of
+  /// structs.
+  private static JsonNode flattenStructs(CollectionSchema schema, JsonNode row) {
+    ObjectNode out = JsonNodeFactory.instance.objectNode();
+    row.properties().forEach(member -> out.set(member.getKey(), member.getValue()));
+    for (StructSchema struct : schema.structs()) {
+      JsonNode elements = out.remove(struct.name());
+      if (elements == null) {
+        continue;
+      }
+      if (!elements.isArray() && !elements.isNull()) {
+        throw invalidData(
+            "field " + struct.name() + " should hold an array of objects, got " + elements);
+      }
+      for (FieldSchema field : schema.membersOf(struct)) {
+        out.set(field.name(), elements.isNull() ? elements : memberValues(struct, field, elements));
+      }
+    }
+    return out;
+  }
+
+  private static ArrayNode memberValues(StructSchema struct, FieldSchema field, JsonNode elements) {
+    ArrayNode values = JsonNodeFactory.instance.arrayNode();
+    for (JsonNode element : elements) {
+      @Nullable JsonNode value = element.get(struct.memberName(field));
+      if (value == null) {
+        throw invalidData("an element of " + struct.name() + " has no " + struct.memberName(field));
+      }
+      values.add(value);
+    }
+    return values;
+  }
+
+  /// Clients that serialize objects send null or an empty string for what the server generates.
+  private static boolean hasValue(FieldSchema field, JsonNode row) {
+    JsonNode value = row.get(field.name());
+    if (value == null) {
+      return false;
+    }
+    boolean blank = value.isNull() || (value.isString() && value.stringValue().isEmpty());
+    return !blank || !(field.isAutoId() || field.flags().functionOutput());
+  }
+
+  private static ColumnBuilder column(FieldSchema field, List<JsonNode> rows, Mode mode) {
+    DataType clientType = field.type().clientType();
+    ColumnBuilder out = new ColumnBuilder(clientType, field.dim(), rows.size());
+    boolean mayBeNull = field.isNullable() || field.defaultValue() != null;
+    for (JsonNode row : rows) {
+      @Nullable JsonNode value = row.get(field.name());
+      if (value == null || (value.isNull() && (mayBeNull || field.type() != DataType.JSON))) {
+        if (!mayBeNull) {
+          throw mismatch(field, value);
+        }
+        out.addNull();
+      } else {
+        add(field, mode == Mode.IMPORT ? value : RestValues.canonical(field.type(), value), out);
+      }
+    }
+    return out;
+  }
+
+  private static void add(FieldSchema field, JsonNode value, ColumnBuilder out) {
+    switch (field.type()) {
+      case BOOL -> {
+        if (!value.isBoolean()) {
+          throw mismatch(field, value);
+        }
+        out.addBool(value.booleanValue());
+      }
+      case INT8 -> out.addInteger(parseInteger(field, value, Byte.MIN_VALUE, Byte.MAX_VALUE));
+      case INT16 -> out.addInteger(parseInteger(field, value, Short.MIN_VALUE, Short.MAX_VALUE));
+      case INT32 ->
+          out.addInteger(parseInteger(field, value, Integer.MIN_VALUE, Integer.MAX_VALUE));
+      case INT64 -> out.addInteger(parseInteger(field, value, Long.MIN_VALUE, Long.MAX_VALUE));
+      case FLOAT -> out.addFloat((float) parseFloating(field, value));
+      case DOUBLE -> out.addDouble(parseFloating(field, value));
+      case VARCHAR, GEOMETRY, TIMESTAMPTZ -> {
+        if (!value.isString()) {
+          throw mismatch(field, value);
+        }
+        out.addString(requireWellFormed(field.name(), value.stringValue()));
+      }
+      case JSON -> out.addString(jsonText(field.name(), value));
+      case ARRAY -> addArray(field, value, out);
+      case FLOAT_VECTOR,
+          BINARY_VECTOR,
+          FLOAT16_VECTOR,
+          BFLOAT16_VECTOR,
+          SPARSE_FLOAT_VECTOR,
+          INT8_VECTOR ->
+          out.addBytes(parseVector(field, value));
+      case ARRAY_OF_VECTOR -> {
+        ByteArrayOutputStream vectors = new ByteArrayOutputStream();
+        for (JsonNode item : value) {
+          vectors.writeBytes(parseVector(field.element(), item));
+        }
+        out.addBytes(vectors.toByteArray());
+      }
+      case STRING, TEXT, ARRAY_OF_STRUCT ->
+          throw DbException.described(
+              ErrorCode.UNIMPLEMENTED, "REST input of " + field.type().wireName());
+    }
+  }
+
+  private static long parseInteger(FieldSchema field, JsonNode value, long min, long max) {
+    long number;
+    try {
+      number =
+          value.isIntegralNumber() && value.canConvertToLong()
+              ? value.longValue()
+              : Long.parseLong(value.isString() ? value.stringValue() : value.toString());
+    } catch (NumberFormatException e) {
+      throw mismatch(field, value).causedBy(e);
+    }
+    if (number < min || number > max) {
+      throw mismatch(field, value);
+    }
+    return number;
+  }
+
+  private static double parseFloating(FieldSchema field, JsonNode value) {
+    if (value.isNumber()) {
+      return JsonText.toDouble(value);
+    }
+    String text = value.isString() ? value.stringValue() : value.toString();
+    if (JAVA_SUFFIX.matcher(text).find()) {
+      throw mismatch(field, value);
+    }
+    try {
+      // Rounding to double first would change the last bit of some floats.
+      return field.type() == DataType.DOUBLE ? Double.parseDouble(text) : Float.parseFloat(text);
+    } catch (NumberFormatException e) {
+      throw mismatch(field, value).causedBy(e);
+    }
+  }
+
+  /// Files with types of their own give the bytes of a column's row as they are.
+  private static byte[] parseVector(FieldSchema field, JsonNode value) {
+    if (value.isBinary() && value.binaryValue().length == field.type().widthBytes(field.dim())) {
+      return value.binaryValue();
+    }
+    if (field.type() == DataType.FLOAT_VECTOR) {
+      return parseFloatVector(field, value);
+    }
+    byte[] vector = VectorJson.parse(field, value);
+    if (vector == null) {
+      throw mismatch(field, value);
+    }
+    return vector;
+  }
+
+  private static byte[] parseFloatVector(FieldSchema field, JsonNode value) {
+    if (!value.isArray()) {
+      throw mismatch(field, value);
+    }
+    if (value.size() != field.dim()) {
+      throw invalidData(
+          "the length("
+              + value.size()
+              + ") of float vector "
+              + field.name()
+              + " should be the dimension "
+              + field.dim());
+    }
+    ByteBuffer vector = ByteBuffer.allocate(4 * value.size()).order(ByteOrder.LITTLE_ENDIAN);
+    for (JsonNode number : value) {
+      vector.putFloat((float) parseFloating(field, number));
+    }
+    return vector.array();
+  }
+
+  /// Elements have to be of their type: unlike a scalar field's value, none is read from a text.
+  private static void addArray(FieldSchema field, JsonNode value, ColumnBuilder out) {
+    if (!value.isArray()) {
+      throw mismatch(field, value);
+    }
+    DataType element = field.arrayElement();
+    ArrayRows.Writer array = new ArrayRows.Writer(element);
+    for (JsonNode item : value) {
+      if (element == DataType.VARCHAR && item.isString()) {
+        array.addString(requireWellFormed(field.name(), item.stringValue()));
+      } else if (element == DataType.BOOL && item.isBoolean()) {
+        array.addBool(item.booleanValue());
+      } else if (element.isFloating() && item.isNumber() && isFinite(element, item)) {
+        array.addReal(JsonText.toDouble(item));
+      } else if (element.isInteger() && fits(element, item)) {
+        array.addInteger(item.longValue());
+      } else {
+        throw mismatch(field, value);
+      }
+    }
+    out.addBytes(array.finish());
+  }
+
+  private static boolean isFinite(DataType element, JsonNode number) {
+    double value = JsonText.toDouble(number);
+    return Double.isFinite(element == DataType.FLOAT ? (float) value : value);
+  }
+
+  private static boolean fits(DataType integer, JsonNode value) {
+    int unusedBits = 64 - 8 * integer.widthBytes(0);
+    return value.isIntegralNumber()
+        && value.canConvertToLong()
+        && value.longValue() << unusedBits >> unusedBits == value.longValue();
+  }
+
+  private static void addDynamic(
+      CollectionSchema schema,
+      List<JsonNode> rows,
+      Set<String> fieldNames,
+      List<NamedColumn> columns,
+      Mode mode) {
+    boolean hasDynamicKeys = false;
+    ColumnBuilder out = new ColumnBuilder(DataType.JSON, 0, rows.size());
+    for (JsonNode row : rows) {
+      ObjectNode dynamic = JsonNodeFactory.instance.objectNode();
+      for (Map.Entry<String, JsonNode> member : row.properties()) {
+        if (mode == Mode.IMPORT && member.getKey().equals(CollectionSchema.DYNAMIC_FIELD)) {
+          for (Map.Entry<String, JsonNode> inner :
+              parseDynamicField(member.getValue()).properties()) {
+            addOnce(dynamic, inner.getKey(), inner.getValue());
+          }
+        } else if (!fieldNames.contains(member.getKey())) {
+          addOnce(dynamic, member.getKey(), requireFinite(member.getKey(), member.getValue()));
+        }
+      }
+      hasDynamicKeys |= !dynamic.isEmpty();
+      out.addString(requireWellFormed(CollectionSchema.DYNAMIC_FIELD, dynamic.toString()));
+    }
+    if (!hasDynamicKeys) {
+      return;
+    }
+    if (!schema.dynamicFieldEnabled()) {
+      throw invalidData("has pass more fields without dynamic schema, please check it");
+    }
+    columns.add(new NamedColumn(CollectionSchema.DYNAMIC_FIELD, true, out.build()));
+  }
+
+  private static void addOnce(ObjectNode dynamic, String key, JsonNode value) {
+    if (dynamic.has(key)) {
+      throw invalidData("duplicated key is not allowed, key=" + key);
+    }
+    dynamic.set(key, value);
+  }
+
+  /// The dynamic field as an import file may give it: an object, or the JSON text of one.
+  private static ObjectNode parseDynamicField(JsonNode value) {
+    JsonNode parsed = value;
+    if (value.isString()) {
+      try {
+        parsed = ExactJson.VERBATIM.read(value.stringValue());
+      } catch (JacksonException e) {
+        throw invalidData(CollectionSchema.DYNAMIC_FIELD + " is no JSON: " + e.getOriginalMessage())
+            .causedBy(e);
+      }
+    }
+    if (parsed.isNull()) {
+      return JsonNodeFactory.instance.objectNode();
+    }
+    if (parsed instanceof ObjectNode members) {
+      requireFinite(CollectionSchema.DYNAMIC_FIELD, members);
+      return members;
+    }
+    throw invalidData(CollectionSchema.DYNAMIC_FIELD + " should be a JSON object, got " + value);
+  }
+
+  /// A string that contains a JSON document stands for that document, which is also how REST
+  /// returns JSON fields.
+  private static String jsonText(String name, JsonNode value) {
+    boolean isDocument =
+        value.isString()
+            && JsonText.findValueError(value.stringValue().getBytes(StandardCharsets.UTF_8))
+                == null;
+    return requireWellFormed(
+        name, isDocument ? value.stringValue() : requireFinite(name, value).toString());
+  }
+
+  /// Rejects unpaired surrogates, which encoding to UTF-8 would replace with question marks.
+  private static String requireWellFormed(String name, String text) {
+    int offset = 0;
+    while (offset < text.length()) {
+      int codePoint = text.codePointAt(offset);
+      if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
+        throw invalidData(
+            "field " + name + " contains an unpaired surrogate; expected valid Unicode");
+      }
+      offset += Character.charCount(codePoint);
+    }
+    return text;
+  }
+
+  /// `value` itself, unless it holds a number beyond the range of a double: that one would be
+  /// stored as something else.
+  private static JsonNode requireFinite(String name, JsonNode value) {
+    if (value.isDouble() && Double.isInfinite(value.doubleValue())) {
+      throw invalidData("field " + name + " holds a number beyond the range of a double");
+    }
+    for (JsonNode member : value) {
+      requireFinite(name, member);
+    }
+    return value;
+  }
+
+  private static DbException mismatch(FieldSchema field, @Nullable JsonNode actual) {
+    return invalidData(
+        "field "
+            + field.name()
+            + ": invalid parameter[expected="
+            + field.type().wireName()
+            + (field.type() == DataType.ARRAY ? " of " + field.arrayElement().wireName() : "")
+            + "][actual="
+            + abbreviate(String.valueOf(actual))
+            + "]");
+  }
+
+  private static String abbreviate(String text) {
+    return text.length() <= MAX_QUOTED_CHARS ? text : text.substring(0, MAX_QUOTED_CHARS) + "...";
+  }
+
+  private static DbException invalidData(String reason) {
+    return DbException.verbatim(
+        ErrorCode.INVALID_INSERT_DATA, ErrorCode.INVALID_INSERT_DATA.text() + ", error: " + reason);
+  }
+}

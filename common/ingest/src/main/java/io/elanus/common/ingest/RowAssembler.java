@@ -1,0 +1,384 @@
+package io.elanus.common.ingest;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.wire.meta.CollectionMeta;
+import java.nio.charset.StandardCharsets;
+import java.time.ZoneId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/// Makes complete rows of the columns that a client sent: one column a field of the schema, of the
+/// field's type, checked, with nulls and defaults filled in. Columns that are right already are
+/// taken as they are, without a copy.
+///
+/// Confined to the caller.
+public final class RowAssembler {
+  /// The property of collections whose clients may give what functions would make, but for BM25's.
+  public static final String ALLOW_FUNCTION_OUTPUTS =
+      "collection.function.allowInsertNonBM25FunctionOutputs";
+
+  private static final byte[] EMPTY_OBJECT = "{}".getBytes(StandardCharsets.UTF_8);
+
+  private final CollectionSchema schema;
+  private final int rows;
+  private final Map<String, Column> supplied = new HashMap<>();
+  private boolean storedDynamicKeys;
+
+  /// Looks columns up; error 1100 for unknown, doubled or misplaced ones. `rows` is what the client
+  /// claims.
+  public RowAssembler(CollectionMeta collection, List<NamedColumn> columns, int rows) {
+    this(
+        collection.schema(),
+        new Rules(
+            collection.zone(),
+            Booleans.isTrue(collection.options().properties().get(ALLOW_FUNCTION_OUTPUTS))),
+        columns,
+        rows);
+  }
+
+  RowAssembler(CollectionSchema schema, ZoneId zone, List<NamedColumn> columns, int rows) {
+    this(schema, new Rules(zone, false), columns, rows);
+  }
+
+  /// The zone of timestamps without an offset, and whether [#ALLOW_FUNCTION_OUTPUTS] is set.
+  private record Rules(ZoneId zone, boolean allowOutputs) {}
+
+  private RowAssembler(CollectionSchema schema, Rules rules, List<NamedColumn> columns, int rows) {
+    if (rows <= 0) {
+      throw DbException.invalid(
+          "num_rows should be greater than 0", "greater than 0", Integer.toString(rows));
+    }
+    this.schema = schema;
+    this.rows = rows;
+    for (NamedColumn column : columns) {
+      String name = column.dynamic() ? CollectionSchema.DYNAMIC_FIELD : column.name();
+      FieldSchema field = schema.field(name);
+      if (field == null) {
+        throw column.dynamic()
+            ? DbException.invalid("more fieldData has pass in")
+            : DbException.invalid("fieldName " + name + " not exist in collection schema");
+      }
+      if (field.flags().functionOutput()) {
+        checkFunctionOutputAllowed(schema.functionOf(field), rules);
+      }
+      Column values = column.column();
+      if (field.type() == DataType.ARRAY && values.type() == DataType.ARRAY) {
+        values = ArrayValues.coerceElements(field, column);
+      } else if (field.type() == DataType.ARRAY_OF_VECTOR
+          && values.type() == DataType.ARRAY_OF_VECTOR) {
+        values = ArrayValues.coerceEmbeddingLists(field, column);
+      } else if (field.type().isStringEncoded() && values.type() == DataType.VARCHAR) {
+        values = StringEncodedTypes.parseColumn(field, values, rules.zone);
+      }
+      if (supplied.put(name, NullNormalizer.normalize(field, values)) != null) {
+        throw DbException.invalid("duplicated field " + name + " found");
+      }
+    }
+  }
+
+  private RowAssembler(CollectionSchema schema, int rows) {
+    this.schema = schema;
+    this.rows = rows;
+  }
+
+  /// Returns an independent assembly of the rows at the ascending `indexes`. Call [#checkRowCounts]
+  /// first.
+  public RowAssembler take(int[] indexes) {
+    RowAssembler taken = new RowAssembler(schema, indexes.length);
+    taken.supplied.putAll(supplied);
+    if (indexes.length < rows) {
+      taken.supplied.replaceAll((_, column) -> {
+        ColumnBuilder builder = new ColumnBuilder(column.type(), column.dim(), indexes.length);
+        for (int row : indexes) {
+          builder.addFrom(column, row);
+        }
+        return builder.build();
+      });
+    }
+    return taken;
+  }
+
+  /// Validates the client's dynamic keys now, so that stored ones can be merged in afterwards: a
+  /// stored key may have the name of a field that was added later.
+  public void allowStoredDynamicKeys() {
+    FieldSchema field = schema.field(CollectionSchema.DYNAMIC_FIELD);
+    Column column = field == null ? null : column(field);
+    if (field != null && column != null) {
+      ColumnValidator.check(field, column, schema);
+    }
+    storedDynamicKeys = true;
+  }
+
+  private static void checkFunctionOutputAllowed(@Nullable FunctionSchema function, Rules rules) {
+    if (function == null || function.type() == FunctionType.BM25) {
+      throw DbException.invalid("attempt to insert bm25 function output field");
+    }
+    if (!rules.allowOutputs) {
+      throw DbException.invalid(
+          "Insert data has function output field, but collection's property `"
+              + ALLOW_FUNCTION_OUTPUTS
+              + "` is not enable");
+    }
+  }
+
+  public boolean has(FieldSchema field) {
+    return supplied.containsKey(field.name());
+  }
+
+  /// The column of a field as given, of the field's type; null when there is none.
+  public @Nullable Column column(FieldSchema field) {
+    Column column = supplied.get(field.name());
+    return column == null ? null : coerce(field, column);
+  }
+
+  /// Sets or replaces the column of a field.
+  public void put(FieldSchema field, Column column) {
+    supplied.put(field.name(), column);
+  }
+
+  /// Refuses a claimed row count that the given columns don't have. Before this, nothing may be
+  /// made for every row: a few bytes can claim billions.
+  public void checkRowCounts() {
+    for (FieldSchema field : schema.fields()) {
+      Column column = supplied.get(field.name());
+      if (column != null) {
+        supplied.put(field.name(), checkRowCount(field, coerce(field, column)));
+      }
+    }
+  }
+
+  private Column checkRowCount(FieldSchema field, Column column) {
+    boolean isOptional = field.isNullable() || field.defaultValue() != null;
+    if (column.rows() == 0 && !isOptional && field.type() != DataType.ARRAY) {
+      throw ColumnValidator.typeMismatch(field, null);
+    }
+    if (column.rows() != rows) {
+      throw DbException.invalid(
+          "the num_rows ("
+              + column.rows()
+              + ") of field ("
+              + field.name()
+              + ") is not equal to passed num_rows ("
+              + rows
+              + ")",
+          rows,
+          column.rows());
+    }
+    return column;
+  }
+
+  /// Refuses a field that must be given but is not.
+  public void checkRequiredFields() {
+    for (FieldSchema field : schema.fields()) {
+      if (!has(field) && !canBeAbsent(field)) {
+        throw DbException.invalid(
+            "fieldSchema(" + field.name() + ") has no corresponding fieldData pass in");
+      }
+    }
+  }
+
+  private static boolean canBeAbsent(FieldSchema field) {
+    return field.isNullable()
+        || field.isDynamic()
+        || field.defaultValue() != null
+        || field.flags().functionOutput();
+  }
+
+  /// The rows, without the fields that functions have yet to compute of them.
+  public ColumnBatch build() {
+    checkRequiredFields();
+    checkRowCounts();
+    Map<FieldId, Column> columns = new TreeMap<>();
+    for (FieldSchema field : schema.fields()) {
+      Column column = supplied.get(field.name());
+      if (column == null && field.flags().functionOutput()) {
+        continue;
+      }
+      Column complete = column == null ? defaultColumn(field) : completeColumn(field, column);
+      columns.put(field.id(), complete);
+    }
+    ColumnBatch batch = new ColumnBatch(rows, columns);
+    StructRows.check(schema, batch);
+    return batch;
+  }
+
+  private Column completeColumn(FieldSchema field, Column supplied) {
+    Column column = supplied;
+    if (column.hasNulls() && field.defaultValue() != null) {
+      column = withDefaults(field, column);
+    } else if (column.hasNulls() && field.isDynamic()) {
+      column = withEmptyObjects(field, column);
+    } else if (column.hasNulls() && !field.isNullable()) {
+      throw DbException.invalid(
+          "the length of valid_data of field(" + field.name() + ") is wrong", 0, rows);
+    }
+    if (field.isDynamic() && storedDynamicKeys) {
+      ColumnValidator.checkJsonLengths(field, column);
+    } else {
+      ColumnValidator.check(field, column, schema);
+    }
+    return column;
+  }
+
+  private Column withEmptyObjects(FieldSchema field, Column column) {
+    ColumnBuilder builder = new ColumnBuilder(DataType.JSON, 0, rows, dataBytes(field, column));
+    for (int i = 0; i < column.rows(); i++) {
+      if (column.isNull(i)) {
+        builder.addBytes(EMPTY_OBJECT);
+      } else {
+        builder.addFrom(column, i);
+      }
+    }
+    return builder.build();
+  }
+
+  private static Column coerce(FieldSchema field, Column column) {
+    DataType expected = field.type();
+    DataType actual = column.type();
+    boolean needsRounding =
+        actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
+    if (expected == actual || needsRounding) {
+      if (actual.isVector() && column.dim() != field.dim()) {
+        throw dimensionMismatch(field, column);
+      }
+      return needsRounding ? VectorValues.toHalfPrecision(column, expected) : column;
+    }
+    boolean smallInteger = expected.isInteger() && expected != DataType.INT64;
+    if (smallInteger && actual.isInteger() && actual != DataType.INT64) {
+      return narrow(expected, column);
+    }
+    throw ColumnValidator.typeMismatch(field, column);
+  }
+
+  private static DbException dimensionMismatch(FieldSchema field, Column column) {
+    DataType type = column.type();
+    if (type != DataType.ARRAY_OF_VECTOR && type != DataType.SPARSE_FLOAT_VECTOR) {
+      long sizeBytes = column.data().byteSize();
+      if (sizeBytes % type.widthBytes(field.dim()) != 0) {
+        return VectorValues.lengthMismatch(type, sizeBytes, field.dim());
+      }
+    }
+    return DbException.invalid(
+        "the dim (%d) of field data(%s) is not equal to schema dim (%d)"
+            .formatted(column.dim(), field.name(), field.dim()),
+        field.dim(),
+        column.dim());
+  }
+
+  private static Column narrow(DataType expected, Column column) {
+    ColumnBuilder builder = new ColumnBuilder(expected, 0, column.rows());
+    for (int i = 0; i < column.rows(); i++) {
+      if (column.isNull(i)) {
+        builder.addNull();
+      } else {
+        long value = column.integerAt(i);
+        ColumnValidator.checkIntegerRange(expected, value, i);
+        builder.addInteger(value);
+      }
+    }
+    return builder.build();
+  }
+
+  /// Returns the size of a field's column once defaults and nulls are filled in, without allocating
+  /// it. Call [#checkRowCounts] first.
+  public long completeBytes(FieldSchema field) {
+    return dataBytes(field, supplied.get(field.name()))
+        + (field.type().isVariableWidth() ? 4L * rows : 0)
+        + rows / 8;
+  }
+
+  /// Returns whether [#build] allocates the field's column instead of using the given one.
+  public boolean isFilledIn(FieldSchema field) {
+    Column column = supplied.get(field.name());
+    return column == null
+        || (column.hasNulls() && (field.defaultValue() != null || field.isDynamic()));
+  }
+
+  public int rows() {
+    return rows;
+  }
+
+  private long dataBytes(FieldSchema field, @Nullable Column column) {
+    if (column == null) {
+      return rows * defaultBytes(field);
+    }
+    long bytes = column.data().byteSize();
+    if (column.hasNulls() && field.type().isVariableWidth()) {
+      bytes +=
+          defaultBytes(field) * IntStream.range(0, column.rows()).filter(column::isNull).count();
+    }
+    return bytes;
+  }
+
+  private static long defaultBytes(FieldSchema field) {
+    if (field.isDynamic()) {
+      return EMPTY_OBJECT.length;
+    }
+    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), 1, 0);
+    addDefault(builder, field);
+    return builder.build().data().byteSize();
+  }
+
+  private Column defaultColumn(FieldSchema field) {
+    ColumnBuilder builder =
+        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, null));
+    for (int i = 0; i < rows; i++) {
+      if (field.isDynamic()) {
+        builder.addBytes(EMPTY_OBJECT);
+      } else {
+        addDefault(builder, field);
+      }
+    }
+    return builder.build();
+  }
+
+  private Column withDefaults(FieldSchema field, Column column) {
+    ColumnBuilder builder =
+        new ColumnBuilder(field.type(), field.dim(), rows, dataBytes(field, column));
+    for (int i = 0; i < column.rows(); i++) {
+      if (column.isNull(i)) {
+        addDefault(builder, field);
+      } else {
+        builder.addFrom(column, i);
+      }
+    }
+    return builder.build();
+  }
+
+  /// Adds the field's default value, or null when it has none.
+  public static void addDefault(ColumnBuilder builder, FieldSchema field) {
+    switch (field.defaultValue()) {
+      case null -> builder.addNull();
+      case FieldSchema.DefaultValue.Bool(boolean value) -> builder.addBool(value);
+      case FieldSchema.DefaultValue.Integral(long value) -> builder.addInteger(value);
+      case FieldSchema.DefaultValue.Real(double value) -> {
+        if (field.type() == DataType.FLOAT) {
+          builder.addFloat((float) value);
+        } else {
+          builder.addDouble(value);
+        }
+      }
+      case FieldSchema.DefaultValue.Text(String value) -> {
+        if (field.type() == DataType.GEOMETRY) {
+          builder.addBytes(StringEncodedTypes.wktToWkb(value));
+        } else {
+          builder.addString(value);
+        }
+      }
+    }
+  }
+}

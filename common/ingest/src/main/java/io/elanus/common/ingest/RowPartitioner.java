@@ -1,0 +1,154 @@
+package io.elanus.common.ingest;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.InvariantViolation;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Which shard and partition each row belongs to: the shard by its primary key, the partition by
+/// its partition key, or the one that was named.
+///
+/// Immutable.
+public final class RowPartitioner {
+  private final List<VChannel> channels;
+  private final FieldSchema primaryKey;
+  private final @Nullable FieldSchema partitionKey;
+  private final List<PartitionId> hashedPartitions;
+
+  /// The rows of one group.
+  public record Group(VChannel vchannel, PartitionId partition, ColumnBatch rows) {}
+
+  public RowPartitioner(CollectionMeta collection) {
+    CollectionSchema schema = collection.schema();
+    this.channels = collection.vchannels();
+    this.primaryKey = schema.primaryKey();
+    this.partitionKey = partitionKey(schema);
+    this.hashedPartitions =
+        partitionKey == null
+            ? List.of()
+            : collection.hashedPartitions().stream().map(PartitionMeta::id).toList();
+  }
+
+  /// Null when partitions are named by the client.
+  public static @Nullable FieldSchema partitionKey(CollectionSchema schema) {
+    for (FieldSchema field : schema.fields()) {
+      if (field.flags().partitionKey()) {
+        return field;
+      }
+    }
+    return null;
+  }
+
+  /// The groups that have rows, in order of shard and partition. `partition` counts unless the
+  /// collection has a partition key.
+  public List<Group> split(ColumnBatch rows, PartitionId partition) {
+    List<PartitionId> partitions = partitionKey == null ? List.of(partition) : hashedPartitions;
+    int count = channels.size() * partitions.size();
+    if (count == 1) {
+      return List.of(new Group(channels.get(0), partitions.get(0), rows));
+    }
+    int[] groupOf = groupsOf(rows);
+    @Nullable RowList[] members = new @Nullable RowList[count];
+    for (int i = 0; i < groupOf.length; i++) {
+      int group = groupOf[i];
+      RowList list = members[group];
+      if (list == null) {
+        list = new RowList();
+        members[group] = list;
+      }
+      list.add(i);
+    }
+    List<Group> groups = new ArrayList<>();
+    for (int group = 0; group < members.length; group++) {
+      RowList list = members[group];
+      if (list != null) {
+        int[] indexes = list.toArray();
+        groups.add(
+            new Group(
+                channels.get(group / partitions.size()),
+                partitions.get(group % partitions.size()),
+                indexes.length == rows.rows() ? rows : rows.take(indexes)));
+      }
+    }
+    return groups;
+  }
+
+  /// Returns the group number of each row, without copying rows.
+  public int[] groupsOf(ColumnBatch rows) {
+    int[] groups = buckets(rows, primaryKey, channels.size());
+    if (partitionKey != null) {
+      int[] partitions = buckets(rows, partitionKey, hashedPartitions.size());
+      Arrays.setAll(groups, row -> groups[row] * hashedPartitions.size() + partitions[row]);
+    }
+    return groups;
+  }
+
+  /// Returns the number of groups: shards times hashed partitions.
+  public int groupCount() {
+    return channels.size() * Math.max(1, hashedPartitions.size());
+  }
+
+  public VChannel vchannel(int group) {
+    return channels.get(group / Math.max(1, hashedPartitions.size()));
+  }
+
+  /// Returns the partition of a group, which is `requested` unless there is a partition key.
+  public PartitionId partition(int group, PartitionId requested) {
+    return partitionKey == null ? requested : hashedPartitions.get(group % hashedPartitions.size());
+  }
+
+  private static int[] buckets(ColumnBatch rows, FieldSchema field, int buckets) {
+    return KeyHashing.buckets(PrimaryKeys.ofColumn(column(rows, field)), buckets);
+  }
+
+  /// The column of a field that complete rows always have.
+  public static Column column(ColumnBatch rows, FieldSchema field) {
+    Column column = rows.column(field.id());
+    if (column == null) {
+      throw new InvariantViolation("rows without field " + field.name());
+    }
+    return column;
+  }
+
+  /// `count` automatic keys from `first` on, as the column of their field.
+  public static Column autoIdColumn(FieldSchema key, long first, int count) {
+    ColumnBuilder column = new ColumnBuilder(key.type(), 0, count);
+    for (int i = 0; i < count; i++) {
+      if (key.type() == DataType.VARCHAR) {
+        column.addString(Long.toString(first + i));
+      } else {
+        column.addInteger(first + i);
+      }
+    }
+    return column.build();
+  }
+
+  /// A growing list of row indexes.
+  public static final class RowList {
+    private int[] indexes = new int[16];
+    private int size;
+
+    public void add(int index) {
+      if (size == indexes.length) {
+        indexes = Arrays.copyOf(indexes, size * 2);
+      }
+      indexes[size++] = index;
+    }
+
+    public int[] toArray() {
+      return Arrays.copyOf(indexes, size);
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package io.elanus.common.ingest;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+
+/// Vectors as clients and files bring them, to be stored or searched with.
+///
+/// Thread-safe: stateless.
+public final class VectorValues {
+  private static final ValueLayout.OfShort SHORT =
+      ValueLayout.JAVA_SHORT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfFloat FLOAT =
+      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private static final int FLOAT16_EXPONENT = 0x7C00;
+  private static final int BFLOAT16_EXPONENT = 0x7F80;
+
+  /// Index and value of a sparse vector's entry.
+  private static final int ENTRY_BYTES = 8;
+
+  private VectorValues() {}
+
+  /// Refuses numbers that are not finite, and sparse vectors that are not as [Column] says.
+  public static void check(Column column) {
+    switch (column.type()) {
+      case FLOAT_VECTOR -> ColumnValidator.checkFinite(column.data());
+      case FLOAT16_VECTOR -> checkFinite(column.data(), FLOAT16_EXPONENT, "float16");
+      case BFLOAT16_VECTOR -> checkFinite(column.data(), BFLOAT16_EXPONENT, "bfloat16");
+      case SPARSE_FLOAT_VECTOR -> {
+        for (int row = 0; row < column.rows(); row++) {
+          checkSparse(column.data(), column.offsetAt(row), column.offsetAt(row + 1));
+        }
+      }
+      default -> {}
+    }
+  }
+
+  private static void checkFinite(MemorySegment halves, int exponent, String name) {
+    for (long offset = 0; offset < halves.byteSize(); offset += 2) {
+      if ((halves.get(SHORT, offset) & exponent) == exponent) {
+        throw DbException.invalid(name + " vector contain nan or infinity value.");
+      }
+    }
+  }
+
+  private static void checkSparse(MemorySegment data, int from, int to) {
+    if ((to - from) % ENTRY_BYTES != 0) {
+      throw DbException.invalid("invalid data length in sparse float vector: " + (to - from));
+    }
+    long previous = -1;
+    for (int offset = from; offset < to; offset += ENTRY_BYTES) {
+      long index = Integer.toUnsignedLong(data.get(INT, offset));
+      if (index == 0xFFFFFFFFL) {
+        throw DbException.invalid("invalid index in sparse float vector: must be less than 2^32-1");
+      }
+      if (index <= previous) {
+        throw DbException.invalid("unsorted or same indices in sparse float vector");
+      }
+      previous = index;
+      float value = data.get(FLOAT, offset + 4);
+      ColumnValidator.checkFinite(data.asSlice(offset + 4, 4));
+      if (value < 0) {
+        throw DbException.invalid("negative value in sparse float vector");
+      }
+    }
+  }
+
+  /// What a client is told whose data is no whole number of vectors of `dim` dimensions.
+  public static DbException lengthMismatch(DataType type, long sizeBytes, long dim) {
+    return DbException.invalid(
+        switch (type) {
+          case BINARY_VECTOR ->
+              "the num(%d) of all bits should divide the dim(%d)".formatted(8 * sizeBytes, dim);
+          case FLOAT16_VECTOR ->
+              "the length(%d) of float16 data should divide the row width(%d)"
+                  .formatted(sizeBytes, 2 * dim);
+          case BFLOAT16_VECTOR ->
+              "the length(%d) of bfloat data should divide the row width(%d)"
+                  .formatted(sizeBytes, 2 * dim);
+          case INT8_VECTOR ->
+              "the length(%d) of int8 data should divide the dim(%d)".formatted(sizeBytes, dim);
+          default ->
+              "the length(%d) of float data should divide the dim(%d)"
+                  .formatted(sizeBytes / Float.BYTES, dim);
+        });
+  }
+
+  /// Whether float32 vectors may be given for a field of this type.
+  public static boolean isHalfPrecision(DataType type) {
+    return type == DataType.FLOAT16_VECTOR || type == DataType.BFLOAT16_VECTOR;
+  }
+
+  /// Float32 vectors as a column of the narrower `type`, each number rounded to the nearest one;
+  /// refuses those that are too large.
+  public static Column toHalfPrecision(Column floats, DataType type) {
+    ColumnBuilder out =
+        new ColumnBuilder(type, floats.dim(), floats.rows(), floats.data().byteSize() / 2);
+    for (int row = 0; row < floats.rows(); row++) {
+      if (floats.isNull(row)) {
+        out.addNull();
+      } else {
+        out.addFloatVector(floats.floatVectorAt(row), 0);
+      }
+    }
+    Column rounded = out.build();
+    check(rounded);
+    return rounded;
+  }
+
+  /// [#toHalfPrecision] of lists of float32 vectors.
+  public static Column listsToHalfPrecision(Column lists, DataType type) {
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, lists.dim(), lists.rows());
+    for (int row = 0; row < lists.rows(); row++) {
+      if (lists.isNull(row)) {
+        out.addNull();
+      } else {
+        Column vectors = lists.elements(DataType.FLOAT_VECTOR, row, row + 1);
+        out.addBytes(toHalfPrecision(vectors, type).data().toArray(ValueLayout.JAVA_BYTE));
+      }
+    }
+    return out.build();
+  }
+}

@@ -1,0 +1,93 @@
+package io.elanus.common.ingest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import java.time.ZoneOffset;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class StringEncodedTypesTest {
+  private static final FieldSchema GEOMETRY_FIELD = FieldSchema.of(101, "place", DataType.GEOMETRY);
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "POINT (1.5 -2)",
+        "POINT (-0.25631041551406497 0.00001234567890123457)",
+        "POINT Z(1 2 3)",
+        "POINT EMPTY",
+        "LINESTRING (0 0, 1 1)",
+        "POLYGON ((0 0, 4 0, 4 4, 0 0), (1 0.5, 2 0.5, 2 1, 1 0.5))",
+        "MULTIPOINT ((1 1), (2 2))",
+        "MULTIPOLYGON (((0 0, 4 0, 4 4, 0 0)))",
+        "GEOMETRYCOLLECTION (POINT (1 1), LINESTRING (0 0, 1 1))"
+      })
+  void roundTripsWkt(String text) {
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 2);
+    strings.addString(text);
+    strings.addNull();
+
+    Column stored = StringEncodedTypes.parseColumn(GEOMETRY_FIELD, strings.build(), ZoneOffset.UTC);
+    Column formatted = StringEncodedTypes.formatColumn(stored, ZoneOffset.UTC);
+
+    assertThat(stored.type()).isEqualTo(DataType.GEOMETRY);
+    assertThat(formatted.stringAt(0)).isEqualTo(text);
+    assertThat(formatted.isNull(1)).isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "SHAPE OF A STRING",
+        "POINT ()",
+        "POINT (abc def)",
+        "POINT (1 2 3 4 5)",
+        "LINESTRING (0 0)",
+        "POLYGON ((0 0, 1 1))",
+        "POLYGON ((0 0, 1 0, 1 1, 0 1))"
+      })
+  void rejectsMalformedWkt(String text) {
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    strings.addString(text);
+
+    assertThatExceptionOfType(DbException.class)
+        .isThrownBy(
+            () -> StringEncodedTypes.parseColumn(GEOMETRY_FIELD, strings.build(), ZoneOffset.UTC))
+        .withMessageContaining("invalid Geometry data, transform to wkb failed: syntax error");
+  }
+
+  @Test
+  void rejectsNonexistentDate() {
+    FieldSchema time = FieldSchema.of(102, "at", DataType.TIMESTAMPTZ);
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    strings.addString("2025-04-31T00:00:00Z");
+
+    assertThatExceptionOfType(DbException.class)
+        .isThrownBy(() -> StringEncodedTypes.parseColumn(time, strings.build(), ZoneOffset.UTC))
+        .withMessageContainingAll(
+            "invalid timestamp string: '2025-04-31T00:00:00Z'. Does not match any known format",
+            "got invalid timestamptz string '2025-04-31T00:00:00Z': invalid timezone name; must be");
+  }
+
+  /// What reads a shape calls itself for each level, here and wherever the row is looked at later.
+  @Test
+  void rejectsDeeplyNestedGeometry() {
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, 1);
+    strings.addString("GEOMETRYCOLLECTION (".repeat(1000) + "POINT (1 1)" + ")".repeat(1000));
+
+    assertThatExceptionOfType(DbException.class)
+        .isThrownBy(
+            () -> StringEncodedTypes.parseColumn(GEOMETRY_FIELD, strings.build(), ZoneOffset.UTC))
+        .satisfies(rejected -> assertThat(rejected.code()).isEqualTo(ErrorCode.PARAMETER_INVALID))
+        .withMessageContaining("nested deeper than");
+  }
+}

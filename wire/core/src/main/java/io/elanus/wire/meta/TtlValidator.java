@@ -1,0 +1,59 @@
+package io.elanus.wire.meta;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
+import java.util.Map;
+
+/// Checks of the properties that let rows expire: `collection.ttl.seconds` for all alike, or
+/// `ttl_field`, which names a field with each row's end.
+///
+/// Thread-safe: stateless.
+public final class TtlValidator {
+  private static final long MAX_SECONDS = 3_155_760_000L;
+
+  private TtlValidator() {}
+
+  /// Of a collection with the properties `before`, which gets those of `set`.
+  public static void check(
+      CollectionSchema schema, Map<String, String> before, Map<String, String> set) {
+    String seconds = set.get(PropertyKeys.TTL_SECONDS);
+    String name = set.get(PropertyKeys.TTL_FIELD);
+    if (seconds != null) {
+      checkSeconds(seconds);
+    }
+    if (name != null) {
+      FieldSchema field = schema.field(name);
+      if (field == null) {
+        throw DbException.invalid("ttl field name " + name + " not found in schema");
+      }
+      if (field.type() != DataType.TIMESTAMPTZ) {
+        throw DbException.invalid("ttl field must be timestamptz, field name = " + name);
+      }
+    }
+    if (seconds != null && name != null) {
+      throw DbException.invalid("collection TTL and ttl field cannot be set at the same time");
+    }
+    if (seconds != null && before.containsKey(PropertyKeys.TTL_FIELD)) {
+      throw DbException.invalid("ttl field is already exists, cannot be set collection TTL");
+    }
+    if (name != null && before.containsKey(PropertyKeys.TTL_SECONDS)) {
+      throw DbException.invalid("collection TTL is already set, cannot be set ttl field");
+    }
+  }
+
+  private static void checkSeconds(String text) {
+    long seconds;
+    try {
+      seconds = Long.parseLong(text);
+    } catch (NumberFormatException e) {
+      throw DbException.invalid("collection TTL is not a valid positive integer").causedBy(e);
+    }
+    if (seconds < -1 || seconds > MAX_SECONDS) {
+      throw DbException.invalid(
+          "collection TTL is out of range, expect [-1, " + MAX_SECONDS + "], got " + seconds);
+    }
+  }
+}
