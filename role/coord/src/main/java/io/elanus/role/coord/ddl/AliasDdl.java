@@ -3,9 +3,8 @@ package io.elanus.role.coord.ddl;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -14,7 +13,6 @@ import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest.AlterAlias;
 import io.elanus.wire.service.DdlRequest.CreateAlias;
 import io.elanus.wire.service.DdlRequest.DropAlias;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Create, alter and drop aliases. All hold their database exclusively, so a name can't become a
@@ -30,12 +28,13 @@ final class AliasDdl {
     this.runner = runner;
   }
 
-  private static List<ResourceKey> keys(String database) {
-    return LockPattern.DATABASE.of(database, "");
-  }
-
   CompletableFuture<DdlReply> create(CallContext context, CreateAlias request) {
-    return runner.run(context, request, () -> keys(request.database()), () -> checkCreate(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.database(request.database()),
+        DdlIdempotency.inDatabase(MessageType.ALTER_ALIAS, request.database()),
+        () -> checkCreate(request));
   }
 
   private DdlPlan checkCreate(CreateAlias request) {
@@ -66,7 +65,12 @@ final class AliasDdl {
   }
 
   CompletableFuture<DdlReply> alter(CallContext context, AlterAlias request) {
-    return runner.run(context, request, () -> keys(request.database()), () -> checkAlter(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.database(request.database()),
+        DdlIdempotency.inDatabase(MessageType.ALTER_ALIAS, request.database()),
+        () -> checkAlter(request));
   }
 
   private DdlPlan checkAlter(AlterAlias request) {
@@ -83,7 +87,12 @@ final class AliasDdl {
   }
 
   CompletableFuture<DdlReply> drop(CallContext context, DropAlias request) {
-    return runner.run(context, request, () -> keys(request.database()), () -> checkDrop(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.database(request.database()),
+        DdlIdempotency.inDatabase(MessageType.DROP_ALIAS, request.database()),
+        () -> checkDrop(request));
   }
 
   private DdlPlan checkDrop(DropAlias request) {

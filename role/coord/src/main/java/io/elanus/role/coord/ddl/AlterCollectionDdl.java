@@ -12,6 +12,7 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.TtlValidator;
 import io.elanus.wire.meta.WarmupPolicy;
@@ -44,8 +45,6 @@ final class AlterCollectionDdl {
           PropertyKeys.WARMUP);
   private static final Set<String> DELETABLE_FIELD_KEYS =
       Set.of(PropertyKeys.MMAP, PropertyKeys.MMAP_ALIAS, PropertyKeys.WARMUP);
-  private static final Set<String> SYSTEM_FIELDS =
-      Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
 
   private final Catalog catalog;
   private final FileResourceDdl files;
@@ -72,10 +71,12 @@ final class AlterCollectionDdl {
   }
 
   CompletableFuture<DdlReply> alterProperties(CallContext context, AlterCollection request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.name()),
+        MessageType.ALTER_COLLECTION,
+        request.database(),
+        request.name(),
         () -> checkCollection(request));
   }
 
@@ -144,10 +145,12 @@ final class AlterCollectionDdl {
   }
 
   CompletableFuture<DdlReply> alterField(CallContext context, AlterField request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_COLLECTION,
+        request.database(),
+        request.collection(),
         () -> checkField(request));
   }
 
@@ -232,10 +235,12 @@ final class AlterCollectionDdl {
   }
 
   CompletableFuture<DdlReply> addField(CallContext context, AddField request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_COLLECTION,
+        request.database(),
+        request.collection(),
         () -> checkAddField(request));
   }
 
@@ -247,10 +252,12 @@ final class AlterCollectionDdl {
   }
 
   CompletableFuture<DdlReply> addStruct(CallContext context, AddStruct request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_COLLECTION,
+        request.database(),
+        request.collection(),
         () -> checkAddStruct(request));
   }
 
@@ -277,7 +284,7 @@ final class AlterCollectionDdl {
   static void checkNewField(FieldSchema field, CollectionSchema schema) {
     String name = field.name();
     checkFieldCount(schema, 1);
-    if (SYSTEM_FIELDS.contains(name)) {
+    if (SchemaAssembler.SYSTEM_NAMES.contains(name)) {
       throw DbException.invalid("not support to add system field, field name = " + name);
     }
     if (field.isPrimaryKey()) {

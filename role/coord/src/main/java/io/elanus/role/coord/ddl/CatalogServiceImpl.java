@@ -9,8 +9,8 @@ import io.elanus.role.coord.context.CoordConfig;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.resourcegroup.ResourceGroupViews;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.meta.AliasMeta;
 import io.elanus.wire.meta.CollectionMeta;
@@ -74,7 +74,10 @@ final class CatalogServiceImpl implements CatalogService {
     this.groups = surroundings.groups();
     this.jobs = surroundings.jobs();
     this.databases = new DatabaseDdl(catalog, runner, config);
-    this.files = new FileResourceDdl(catalog, runner, surroundings.outside());
+    SnapshotDdl.Outside services = surroundings.outside();
+    this.files =
+        new FileResourceDdl(
+            catalog, runner, services.objects(), services.blocking(), services.tso());
     this.collections = new CollectionDdl(catalog, files, runner, surroundings.placer(), config);
     this.alterations = new AlterCollectionDdl(catalog, files, runner);
     this.fieldDrops = new DropFieldDdl(catalog, runner);
@@ -89,8 +92,7 @@ final class CatalogServiceImpl implements CatalogService {
     this.replication = surroundings.replication();
     this.imports = new ImportDdl(catalog, runner, jobs);
     this.snapshots =
-        new SnapshotDdl(
-            catalog, runner, surroundings.segments(), collections, jobs, surroundings.outside());
+        new SnapshotDdl(catalog, runner, surroundings.segments(), collections, jobs, services);
   }
 
   @Override
@@ -105,12 +107,7 @@ final class CatalogServiceImpl implements CatalogService {
       return CompletableFuture.failedFuture(e);
     }
     return switch (request) {
-      case DdlRequest.FlushAll r ->
-          runner.run(
-              context,
-              r,
-              () -> LockPattern.CLUSTER.of("", ""),
-              () -> DdlPlan.change(runner.route(new Message.FlushAll())));
+      case DdlRequest.FlushAll r -> flushAll(context, r);
       case DdlRequest.CreateDatabase r -> databases.create(context, r);
       case DdlRequest.AlterDatabase r -> databases.alter(context, r);
       case DdlRequest.DropDatabase r -> databases.drop(context, r);
@@ -143,6 +140,15 @@ final class CatalogServiceImpl implements CatalogService {
       case DdlRequest.EndImport r -> imports.end(context, r);
       case DdlRequest.Snapshots r -> snapshots.alter(context, r);
     };
+  }
+
+  private CompletableFuture<DdlReply> flushAll(CallContext context, DdlRequest.FlushAll request) {
+    return runner.run(
+        context,
+        request,
+        DdlLocks.CLUSTER,
+        DdlIdempotency.inCluster(MessageType.FLUSH_ALL),
+        () -> DdlPlan.change(runner.route(new Message.FlushAll())));
   }
 
   private static DbException notServing() {

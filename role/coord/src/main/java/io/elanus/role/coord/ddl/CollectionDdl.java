@@ -15,10 +15,9 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.catalog.ChannelPlacer;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
-import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -74,7 +73,8 @@ final class CollectionDdl {
     return runner.run(
         context,
         request,
-        () -> LockPattern.COLLECTION.of(database, name),
+        DdlLocks.collectionName(database, name),
+        DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, database),
         () -> checkCreate(request));
   }
 
@@ -312,7 +312,8 @@ final class CollectionDdl {
     return runner.run(
         context,
         request,
-        () -> LockPattern.COLLECTION.of(database, name),
+        DdlLocks.collectionName(database, name),
+        DdlIdempotency.inDatabase(MessageType.DROP_COLLECTION, database),
         () -> checkDrop(database, name));
   }
 
@@ -342,10 +343,12 @@ final class CollectionDdl {
   }
 
   CompletableFuture<DdlReply> truncate(CallContext context, TruncateCollection request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.name()),
+        MessageType.TRUNCATE_COLLECTION,
+        request.database(),
+        request.name(),
         () -> {
           CollectionMeta meta = catalog.requireCollection(request.database(), request.name());
           return DdlPlan.change(runner.route(new Message.TruncateCollection(meta.id()), meta));
@@ -358,11 +361,8 @@ final class CollectionDdl {
     return runner.run(
         context,
         request,
-        () -> {
-          List<ResourceKey> keys = new ArrayList<>(LockPattern.RENAME.of(source, ""));
-          keys.addAll(LockPattern.RENAME.of(target, ""));
-          return keys;
-        },
+        DdlLocks.rename(source, target),
+        DdlIdempotency.inDatabase(MessageType.ALTER_COLLECTION, source),
         () -> checkRename(request, target));
   }
 

@@ -7,16 +7,14 @@ import io.elanus.base.schema.PropertyKeys;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest.AlterDatabase;
 import io.elanus.wire.service.DdlRequest.CreateDatabase;
 import io.elanus.wire.service.DdlRequest.DropDatabase;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -36,12 +34,13 @@ final class DatabaseDdl {
     this.config = config;
   }
 
-  private static List<ResourceKey> keys(String database) {
-    return LockPattern.DATABASE.of(database, "");
-  }
-
   CompletableFuture<DdlReply> create(CallContext context, CreateDatabase request) {
-    return runner.run(context, request, () -> keys(request.name()), () -> checkCreate(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.database(request.name()),
+        DdlIdempotency.inCluster(MessageType.CREATE_DATABASE),
+        () -> checkCreate(request));
   }
 
   private DdlPlan checkCreate(CreateDatabase request) {
@@ -65,7 +64,12 @@ final class DatabaseDdl {
   }
 
   CompletableFuture<DdlReply> alter(CallContext context, AlterDatabase request) {
-    return runner.run(context, request, () -> keys(request.name()), () -> checkAlter(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.database(request.name()),
+        DdlIdempotency.inCluster(MessageType.ALTER_DATABASE),
+        () -> checkAlter(request));
   }
 
   private DdlPlan checkAlter(AlterDatabase request) {
@@ -93,7 +97,11 @@ final class DatabaseDdl {
 
   CompletableFuture<DdlReply> drop(CallContext context, DropDatabase request) {
     return runner.run(
-        context, request, () -> keys(request.name()), () -> checkDrop(request.name()));
+        context,
+        request,
+        DdlLocks.database(request.name()),
+        DdlIdempotency.inCluster(MessageType.DROP_DATABASE),
+        () -> checkDrop(request.name()));
   }
 
   private DdlPlan checkDrop(String name) {

@@ -13,6 +13,7 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.Waits;
 import io.elanus.wire.access.Caller;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.message.ResourceKey;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
@@ -23,6 +24,7 @@ import io.elanus.wire.service.TsoService;
 import io.elanus.wire.service.TsoService.AllocId;
 import io.elanus.wire.service.TsoService.AllocTimestamp;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
@@ -70,13 +72,31 @@ final class DdlRunner {
   CompletableFuture<DdlReply> run(
       CallContext context,
       DdlRequest request,
-      Supplier<List<ResourceKey>> keys,
+      DdlLocks locks,
+      DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {
-    Ddl ddl = new Ddl(context, request, keys, check);
+    Ddl ddl = new Ddl(context, request, locks, idempotency, check);
     CompletableFuture<DdlReply> reply =
         run(ddl, 0).exceptionallyCompose(DdlRunner::translateFailure);
     return Waits.until(
         context.deadline(), threads, Waits.unlessClosed(broadcaster.executor()), reply);
+  }
+
+  /// Runs the most common kind of operation: one that locks a single collection and scopes its
+  /// idempotency keys to the database.
+  CompletableFuture<DdlReply> runOnCollection(
+      CallContext context,
+      DdlRequest request,
+      MessageType type,
+      String database,
+      String nameOrAlias,
+      Supplier<DdlPlan> check) {
+    return run(
+        context,
+        request,
+        DdlLocks.collection(database, nameOrAlias),
+        DdlIdempotency.inDatabase(type, database),
+        check);
   }
 
   /// The failure without wrappers; a loop that refuses steps is a coordinator that has ended.
@@ -92,16 +112,17 @@ final class DdlRunner {
   private record Ddl(
       CallContext context,
       DdlRequest request,
-      Supplier<List<ResourceKey>> keys,
+      DdlLocks locks,
+      DdlIdempotency idempotency,
       Supplier<DdlPlan> check) {}
 
   private CompletableFuture<DdlReply> run(Ddl ddl, int relocks) {
-    List<ResourceKey> keys = ddl.keys().get();
+    List<ResourceKey> keys = ddl.locks().resolve(catalog);
     return lock(ddl, keys)
         .thenComposeAsync(
             handle -> {
               try {
-                if (relocks < MAX_RELOCKS && !ddl.keys().get().equals(keys)) {
+                if (relocks < MAX_RELOCKS && !ddl.locks().resolve(catalog).equals(keys)) {
                   handle.close();
                   return run(ddl, relocks + 1);
                 }
@@ -123,10 +144,10 @@ final class DdlRunner {
 
   private CompletableFuture<DdlReply> execute(Ddl ddl, BroadcastHandle handle) {
     CallContext context = ddl.context();
-    DdlIdempotency once = DdlIdempotency.of(catalog, context, ddl.request());
-    if (once.isKeyed()) {
+    Map<String, String> properties = ddl.idempotency().properties(catalog, context, ddl.request());
+    if (!properties.isEmpty()) {
       CompletableFuture<BroadcastResult> original =
-          handle.findOriginal(once.type(), once.properties());
+          handle.findOriginal(ddl.idempotency().type(), properties);
       if (original != null) {
         return original.thenApply(DdlRunner::replyOf);
       }
@@ -139,7 +160,7 @@ final class DdlRunner {
         yield noOpReply(context);
       }
       case DdlPlan.Change change -> {
-        CompletableFuture<DdlReply> reply = broadcast(context, handle, change, once);
+        CompletableFuture<DdlReply> reply = broadcast(context, handle, change, properties);
         catalog.size().add(ddl.request()); // Concurrent creations count before they are applied.
         yield reply.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
       }
@@ -180,7 +201,10 @@ final class DdlRunner {
   }
 
   private CompletableFuture<DdlReply> broadcast(
-      CallContext context, BroadcastHandle handle, DdlPlan.Change change, DdlIdempotency once) {
+      CallContext context,
+      BroadcastHandle handle,
+      DdlPlan.Change change,
+      Map<String, String> properties) {
     CompletableFuture<Long> first =
         change.idCount() == 0
             ? CompletableFuture.completedFuture(0L)
@@ -189,8 +213,7 @@ final class DdlRunner {
     return first
         .thenComposeAsync(
             id -> {
-              BroadcastMessage message =
-                  change.message().apply(id).withProperties(once.properties());
+              BroadcastMessage message = change.message().apply(id).withProperties(properties);
               return handle.broadcast(message).thenApply(result -> replyOf(result, message.body()));
             },
             broadcaster.executor())

@@ -7,6 +7,7 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
@@ -29,10 +30,12 @@ final class DropFieldDdl {
   }
 
   CompletableFuture<DdlReply> drop(CallContext context, DdlRequest.FieldDrops request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_COLLECTION,
+        request.database(),
+        request.collection(),
         () -> check(request));
   }
 
@@ -94,7 +97,7 @@ final class DropFieldDdl {
               + name
               + " because it is referenced by collection property ttl_field, drop the property first");
     }
-    String role = field.isDynamic() ? "system" : LoadDdl.keyRoleOf(field);
+    String role = field.isDynamic() ? "system" : SchemaAssembler.keyRoleOf(field);
     if (role != null) {
       throw DbException.invalid("cannot drop " + role + " field: " + name);
     }

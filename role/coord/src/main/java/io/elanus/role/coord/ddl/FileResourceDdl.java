@@ -10,8 +10,8 @@ import io.elanus.engine.storage.object.ObjectKeys;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.CallContext;
@@ -53,19 +53,25 @@ final class FileResourceDdl {
   private final Executor blocking;
   private final Tso tso;
 
-  FileResourceDdl(Catalog catalog, DdlRunner runner, SnapshotDdl.Outside outside) {
+  FileResourceDdl(
+      Catalog catalog, DdlRunner runner, ObjectStore objects, Executor blocking, Tso tso) {
     this.catalog = catalog;
     this.runner = runner;
-    this.objects = outside.objects();
-    this.blocking = outside.blocking();
-    this.tso = outside.tso();
+    this.objects = objects;
+    this.blocking = blocking;
+    this.tso = tso;
   }
 
   CompletableFuture<DdlReply> alter(CallContext context, FileResources request) {
     return switch (request) {
       case AddFileResource r -> add(context, r);
       case RemoveFileResource r ->
-          runner.run(context, r, () -> LockPattern.CLUSTER.of("", ""), () -> checkRemove(r.name()));
+          runner.run(
+              context,
+              r,
+              DdlLocks.CLUSTER,
+              DdlIdempotency.inCluster(MessageType.REMOVE_FILE_RESOURCE),
+              () -> checkRemove(r.name()));
     };
   }
 
@@ -80,7 +86,11 @@ final class FileResourceDdl {
                 .thenApplyAsync(ids -> storeCopy(ids.first(), request, bytes), blocking))
         .thenCompose(added ->
             runner.run(
-                context, request, () -> LockPattern.CLUSTER.of("", ""), () -> checkAdd(added)));
+                context,
+                request,
+                DdlLocks.CLUSTER,
+                DdlIdempotency.inCluster(MessageType.ADD_FILE_RESOURCE),
+                () -> checkAdd(added)));
   }
 
   private byte[] read(AddFileResource request) {

@@ -9,6 +9,7 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
@@ -33,10 +34,12 @@ final class FunctionDdl {
   }
 
   CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.Functions request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_COLLECTION,
+        request.database(),
+        request.collection(),
         () -> check(request));
   }
 

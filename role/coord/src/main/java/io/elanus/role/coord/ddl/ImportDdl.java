@@ -8,7 +8,9 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.imports.ImportCoord;
 import io.elanus.role.coord.imports.ImportRequestValidator;
+import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CallContext;
@@ -74,10 +76,11 @@ final class ImportDdl {
       return runner.run(
           context,
           request,
-          () -> {
+          _ -> {
             CollectionMeta meta = require(collection);
-            return PartitionDdl.keys(catalog, meta.owner().databaseName(), meta.name());
+            return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
           },
+          DdlIdempotency.inCluster(MessageType.END_IMPORT),
           () ->
               DdlPlan.change(
                   runner.route(
@@ -101,7 +104,12 @@ final class ImportDdl {
       return runner.run(
           context,
           request,
-          () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+          DdlLocks.collection(request.database(), request.collection()),
+          DdlIdempotency.inCollection(
+              MessageType.IMPORT,
+              request.database(),
+              request.collection(),
+              new Import("", "", request.partition(), request.files(), request.options())),
           () -> check(request, createdJobId));
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e); // Dropped this moment.

@@ -12,6 +12,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.CallContext;
@@ -48,7 +49,18 @@ final class IndexDdl {
     return runner.run(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        DdlLocks.collection(request.database(), request.collection()),
+        DdlIdempotency.inCollection(
+            MessageType.CREATE_INDEX,
+            request.database(),
+            request.collection(),
+            new CreateIndex(
+                "",
+                "",
+                request.field(),
+                request.indexName(),
+                request.userParams(),
+                request.buildParams())),
         () -> checkCreate(request));
   }
 
@@ -134,7 +146,12 @@ final class IndexDdl {
     return runner.run(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        DdlLocks.collection(request.database(), request.collection()),
+        DdlIdempotency.inCollection(
+            MessageType.ALTER_INDEX,
+            request.database(),
+            request.collection(),
+            new AlterIndex("", "", request.indexName(), request.set(), request.deleteKeys())),
         () -> checkAlter(request));
   }
 
@@ -201,7 +218,12 @@ final class IndexDdl {
     return runner.run(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        DdlLocks.collection(request.database(), request.collection()),
+        DdlIdempotency.inCollection(
+            MessageType.DROP_INDEX,
+            request.database(),
+            request.collection(),
+            new DropIndex("", "", request.indexName())),
         () -> checkDrop(request));
   }
 

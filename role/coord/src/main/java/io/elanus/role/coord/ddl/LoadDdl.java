@@ -9,6 +9,7 @@ import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.IndexMeta;
@@ -45,10 +46,12 @@ final class LoadDdl {
   }
 
   CompletableFuture<DdlReply> load(CallContext context, Load request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_LOAD_CONFIG,
+        request.database(),
+        request.collection(),
         () -> checkLoad(request));
   }
 
@@ -120,7 +123,7 @@ final class LoadDdl {
     String errorPrefix =
         "load field list " + CatalogErrors.formatList(names) + " does not contain ";
     for (FieldSchema field : meta.schema().fields()) {
-      String role = keyRoleOf(field);
+      String role = SchemaAssembler.keyRoleOf(field);
       if (role != null && !ids.contains(field.id())) {
         throw DbException.invalid(errorPrefix + role + " field " + field.name());
       }
@@ -129,17 +132,6 @@ final class LoadDdl {
       throw DbException.invalid(errorPrefix + "vector field");
     }
     return List.copyOf(ids);
-  }
-
-  /// What makes the collection need a field; null when nothing does.
-  static @Nullable String keyRoleOf(FieldSchema field) {
-    if (field.isPrimaryKey()) {
-      return "primary key";
-    }
-    if (field.flags().partitionKey()) {
-      return "partition key";
-    }
-    return field.flags().clusteringKey() ? "clustering key" : null;
   }
 
   private void checkIndexes(CollectionMeta meta, List<FieldId> fields) {
@@ -201,10 +193,12 @@ final class LoadDdl {
   }
 
   CompletableFuture<DdlReply> release(CallContext context, Release request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.DROP_LOAD_CONFIG,
+        request.database(),
+        request.collection(),
         () -> checkRelease(request));
   }
 

@@ -5,9 +5,8 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.context.CoordConfig;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -15,7 +14,6 @@ import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest.CreatePartition;
 import io.elanus.wire.service.DdlRequest.DropPartition;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Create and drop partitions.
@@ -32,11 +30,6 @@ final class PartitionDdl {
     this.config = config;
   }
 
-  /// Keys of a DDL on one collection, which may be named by an alias.
-  static List<ResourceKey> keys(Catalog catalog, String database, String collection) {
-    return LockPattern.COLLECTION.of(database, catalog.resolveName(database, collection));
-  }
-
   /// Error 1100: `disable <action> if partition key mode is used`.
   static void checkNoPartitionKey(CollectionMeta meta, String action) {
     if (SchemaAssembler.hasPartitionKey(meta.schema())) {
@@ -45,10 +38,12 @@ final class PartitionDdl {
   }
 
   CompletableFuture<DdlReply> create(CallContext context, CreatePartition request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> keys(catalog, request.database(), request.collection()),
+        MessageType.CREATE_PARTITION,
+        request.database(),
+        request.collection(),
         () -> checkCreate(request));
   }
 
@@ -80,10 +75,12 @@ final class PartitionDdl {
   }
 
   CompletableFuture<DdlReply> drop(CallContext context, DropPartition request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> keys(catalog, request.database(), request.collection()),
+        MessageType.DROP_PARTITION,
+        request.database(),
+        request.collection(),
         () -> checkDrop(request));
   }
 

@@ -6,8 +6,8 @@ import io.elanus.role.coord.rbac.PrivilegeGroupRules;
 import io.elanus.role.coord.rbac.RbacRestoreRules;
 import io.elanus.role.coord.rbac.RoleRules;
 import io.elanus.role.coord.rbac.UserRules;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message.AlterAccess;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.AccessMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
@@ -38,7 +38,9 @@ final class RbacDdl {
     return runner.run(
         context,
         request,
-        () -> LockPattern.ACCESS.of("", ""),
+        DdlLocks.RBAC,
+        DdlIdempotency.inCluster(MessageType.ALTER_ACCESS)
+            .withCanonicalRequest(withoutPasswordHash(request)),
         () -> {
           AlterAccess change = change(catalog.rbac().current(), request);
           return change == null ? DdlPlan.NO_OP : DdlPlan.change(runner.route(change));
@@ -59,6 +61,17 @@ final class RbacDdl {
       case DdlRequest.DropPrivilegeGroup r -> PrivilegeGroupRules.drop(current, r);
       case DdlRequest.OperatePrivilegeGroup r -> PrivilegeGroupRules.alter(current, r);
       case DdlRequest.RestoreRBAC r -> new RbacRestoreRules(users, roles).restore(current, r);
+    };
+  }
+
+  /// Every attempt is hashed with a new salt, so the proxy compares the passwords of retries.
+  private static DdlRequest withoutPasswordHash(DdlRequest.Access request) {
+    return switch (request) {
+      case DdlRequest.CreateCredential r ->
+          new DdlRequest.CreateCredential(r.username(), "", r.description());
+      case DdlRequest.UpdateCredential r when r.passwordHash() != null ->
+          DdlRequest.UpdateCredential.replayOnly(r.username(), r.description());
+      default -> request;
     };
   }
 }

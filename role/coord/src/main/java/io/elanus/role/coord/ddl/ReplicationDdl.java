@@ -2,8 +2,8 @@ package io.elanus.role.coord.ddl;
 
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.tso.Tso;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.ReplicateConfig;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.DdlReply;
@@ -40,7 +40,12 @@ final class ReplicationDdl {
   }
 
   private CompletableFuture<DdlReply> run(CallContext context, AlterReplication request) {
-    return runner.run(context, request, () -> LockPattern.CLUSTER.of("", ""), () -> check(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.CLUSTER,
+        DdlIdempotency.inCluster(MessageType.ALTER_REPLICATE_CONFIG),
+        () -> check(request));
   }
 
   private boolean isAlreadyApplied(AlterReplication request) {

@@ -6,8 +6,8 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.role.coord.catalog.CatalogErrors;
 import io.elanus.role.coord.resourcegroup.ResourceGroupManager;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.ResourceGroupMeta;
@@ -38,7 +38,15 @@ final class ResourceGroupDdl {
   }
 
   CompletableFuture<DdlReply> alter(CallContext context, DdlRequest.ResourceGroups request) {
-    return runner.run(context, request, () -> LockPattern.CLUSTER.of("", ""), () -> check(request));
+    return runner.run(
+        context,
+        request,
+        DdlLocks.CLUSTER,
+        DdlIdempotency.inCluster(
+            request instanceof DdlRequest.DropResourceGroup
+                ? MessageType.DROP_RESOURCE_GROUP
+                : MessageType.ALTER_RESOURCE_GROUPS),
+        () -> check(request));
   }
 
   private DdlPlan check(DdlRequest.ResourceGroups request) {
@@ -190,10 +198,12 @@ final class ResourceGroupDdl {
   }
 
   CompletableFuture<DdlReply> transfer(CallContext context, DdlRequest.TransferReplica request) {
-    return runner.run(
+    return runner.runOnCollection(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        MessageType.ALTER_LOAD_CONFIG,
+        request.database(),
+        request.collection(),
         () -> checkTransfer(request));
   }
 

@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /// Turns the schema of a request into that of the catalog: field ids from 100 in order, structs
 /// with their members behind other fields, the dynamic field last. Repeats the checks that protect
@@ -20,8 +21,7 @@ import java.util.Set;
 ///
 /// Thread-safe: stateless.
 final class SchemaAssembler {
-  private static final Set<String> SYSTEM_NAMES =
-      Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
+  static final Set<String> SYSTEM_NAMES = Set.of("RowID", "Timestamp", "$meta", "$namespace_id");
 
   private SchemaAssembler() {}
 
@@ -133,5 +133,16 @@ final class SchemaAssembler {
 
   static boolean hasPartitionKey(CollectionSchema schema) {
     return schema.fields().stream().anyMatch(field -> field.flags().partitionKey());
+  }
+
+  /// What makes the collection need a field; null when nothing does.
+  static @Nullable String keyRoleOf(FieldSchema field) {
+    if (field.isPrimaryKey()) {
+      return "primary key";
+    }
+    if (field.flags().partitionKey()) {
+      return "partition key";
+    }
+    return field.flags().clusteringKey() ? "clustering key" : null;
   }
 }

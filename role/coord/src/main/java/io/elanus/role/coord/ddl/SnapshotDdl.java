@@ -11,9 +11,8 @@ import io.elanus.role.coord.context.RestoreJobs;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.tso.Tso;
 import io.elanus.wire.codec.WireJson;
-import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
-import io.elanus.wire.message.ResourceKey;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
@@ -31,7 +30,6 @@ import io.elanus.wire.service.DdlRequest.RestoreExternalSnapshot;
 import io.elanus.wire.service.DdlRequest.RestoreSnapshot;
 import io.elanus.wire.service.DdlRequest.Snapshots;
 import io.elanus.wire.service.DdlRequest.UnpinSnapshotData;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +112,12 @@ final class SnapshotDdl {
             runner.run(
                 context,
                 request,
-                () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+                DdlLocks.collection(request.database(), request.collection()),
+                DdlIdempotency.inCollection(
+                    MessageType.CREATE_SNAPSHOT,
+                    request.database(),
+                    request.collection(),
+                    new CreateSnapshot("", "", request.name(), request.description())),
                 () -> checkCreate(request, collection, contents)));
   }
 
@@ -172,7 +175,12 @@ final class SnapshotDdl {
     return runner.run(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        DdlLocks.collection(request.database(), request.collection()),
+        DdlIdempotency.inCollection(
+            MessageType.DROP_SNAPSHOT,
+            request.database(),
+            request.collection(),
+            new DropSnapshot("", "", request.name())),
         () -> checkDrop(request));
   }
 
@@ -196,12 +204,9 @@ final class SnapshotDdl {
     return runner.run(
         context,
         request,
-        () -> {
-          List<ResourceKey> keys =
-              new ArrayList<>(PartitionDdl.keys(catalog, request.database(), request.collection()));
-          keys.addAll(LockPattern.COLLECTION.of(request.targetDatabase(), request.target()));
-          return keys.stream().distinct().toList();
-        },
+        DdlLocks.collection(request.database(), request.collection())
+            .and(DdlLocks.collectionName(request.targetDatabase(), request.target())),
+        DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
         () -> checkRestore(request));
   }
 
@@ -226,7 +231,8 @@ final class SnapshotDdl {
     return runner.run(
         context,
         request,
-        () -> LockPattern.COLLECTION.of(request.targetDatabase(), request.target()),
+        DdlLocks.collectionName(request.targetDatabase(), request.target()),
+        DdlIdempotency.inDatabase(MessageType.CREATE_COLLECTION, request.targetDatabase()),
         () -> {
           requireNoReplication();
           return collections.restore(snapshot, true, request.targetDatabase(), request.target());

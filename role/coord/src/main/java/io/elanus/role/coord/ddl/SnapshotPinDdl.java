@@ -6,6 +6,7 @@ import io.elanus.base.time.Clock;
 import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.message.LockPattern;
 import io.elanus.wire.message.Message;
+import io.elanus.wire.message.MessageType;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SnapshotMeta;
 import io.elanus.wire.meta.SnapshotMeta.Pin;
@@ -48,7 +49,12 @@ final class SnapshotPinDdl {
     return runner.run(
         context,
         request,
-        () -> PartitionDdl.keys(catalog, request.database(), request.collection()),
+        DdlLocks.collection(request.database(), request.collection()),
+        DdlIdempotency.inCollection(
+            MessageType.PIN_SNAPSHOT,
+            request.database(),
+            request.collection(),
+            new PinSnapshotData("", "", request.name(), request.ttlSeconds())),
         () -> {
           CollectionMeta collection =
               catalog.requireCollection(request.database(), request.collection());
@@ -79,11 +85,12 @@ final class SnapshotPinDdl {
     return runner.run(
         context,
         request,
-        () -> {
+        _ -> {
           CollectionMeta current = catalog.collection(pinned.collection().id());
           CollectionMeta meta = current == null ? pinned.collection() : current;
           return LockPattern.COLLECTION.of(meta.owner().databaseName(), meta.name());
         },
+        DdlIdempotency.inCluster(MessageType.PIN_SNAPSHOT),
         () -> checkUnpin(request.pinId()));
   }
 

@@ -1,0 +1,53 @@
+package io.elanus.role.coord.ddl;
+
+import io.elanus.role.coord.catalog.Catalog;
+import io.elanus.wire.message.LockPattern;
+import io.elanus.wire.message.ResourceKey;
+import java.util.List;
+import java.util.stream.Stream;
+
+/// The resource keys that a DDL operation locks. The keys can depend on the catalog, for example
+/// when an alias names the collection, so [DdlRunner] resolves them again once they are held.
+///
+/// Thread-safe.
+@FunctionalInterface
+interface DdlLocks {
+  /// Locks the cluster exclusively.
+  DdlLocks CLUSTER = _ -> LockPattern.CLUSTER.of("", "");
+
+  /// Locks all users, roles, grants and privilege groups.
+  DdlLocks RBAC = _ -> LockPattern.ACCESS.of("", "");
+
+  /// Returns the keys for the current state of `catalog`.
+  List<ResourceKey> resolve(Catalog catalog);
+
+  /// Locks a database exclusively.
+  static DdlLocks database(String database) {
+    return _ -> LockPattern.DATABASE.of(database, "");
+  }
+
+  /// Locks the collection that `nameOrAlias` refers to, and its database in shared mode.
+  static DdlLocks collection(String database, String nameOrAlias) {
+    return catalog ->
+        LockPattern.COLLECTION.of(database, catalog.resolveName(database, nameOrAlias));
+  }
+
+  /// Like [#collection], but does not resolve aliases. Used to create or drop the name itself.
+  static DdlLocks collectionName(String database, String name) {
+    return _ -> LockPattern.COLLECTION.of(database, name);
+  }
+
+  /// Locks both databases of a rename exclusively, and RBAC because grants follow the collection.
+  static DdlLocks rename(String sourceDatabase, String targetDatabase) {
+    DdlLocks source = _ -> LockPattern.RENAME.of(sourceDatabase, "");
+    return source.and(_ -> LockPattern.RENAME.of(targetDatabase, ""));
+  }
+
+  /// Returns the union of these locks and `other`.
+  default DdlLocks and(DdlLocks other) {
+    return catalog ->
+        Stream.concat(resolve(catalog).stream(), other.resolve(catalog).stream())
+            .distinct()
+            .toList();
+  }
+}
