@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/// Turns requests into lines by the format of their method.
+/// Formats completed requests as log lines, using the format configured for their method.
 ///
-/// Thread-safe: the formats are fixed.
+/// Thread-safe.
 public final class AccessLog {
-  /// Keeps nothing.
+  /// An access log that discards all entries.
   public static final AccessLog DISABLED = new AccessLog();
 
   private static final String UNKNOWN = "Unknown";
@@ -31,7 +31,9 @@ public final class AccessLog {
     this.sink = _ -> {};
   }
 
-  /// @param sink takes every line, and must not block
+  /// Creates an enabled access log.
+  ///
+  /// @param sink receives each line without a terminator; must be thread-safe and must not block
   public AccessLog(AccessLogConfig.Formats formats, Consumer<String> sink) {
     this.enabled = true;
     this.base = AccessLogFormat.parse(formats.base());
@@ -47,11 +49,12 @@ public final class AccessLog {
     }
   }
 
-  /// Whether requests have to be told of at all.
+  /// Returns whether entries are recorded. If not, callers need not build them.
   public boolean isEnabled() {
     return enabled;
   }
 
+  /// Formats `entry` on the calling thread and passes it to the sink.
   public void write(AccessLogEntry entry) {
     sink.accept(
         byMethod

@@ -3,66 +3,66 @@ package io.elanus.frontend.accesslog;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// The access log.
+/// Settings of the access log.
 ///
 /// Immutable.
 public record AccessLogConfig(Output output, Formats formats) {
 
-  /// Whether there is one, and where.
+  /// The destination of the log and its rotation.
   public record Output(
       @Key(
               value = "proxy.accessLog.enable",
               defaultValue = "false",
-              doc = "Whether every request of a client gets a line in the access log.")
+              doc = "Whether to write an access log line for every client request.")
           boolean enabled,
       @Key(
               value = "proxy.accessLog.localPath",
               defaultValue = "/tmp/milvus_access",
-              doc = "Folder of the access log.")
+              doc = "Directory of the access log.")
           String directory,
       @Key(
               value = "proxy.accessLog.filename",
               defaultValue = "",
-              doc = "Name of the file of the access log; empty: lines go to the standard output.")
+              doc = "File name of the access log. If empty, lines go to standard output.")
           String fileName,
       @Key(
               value = "proxy.accessLog.maxSize",
               defaultValue = "64",
               unit = "MB",
-              doc = "Size at which the access log begins a new file.")
+              doc = "File size at which the access log is rotated.")
           int maxSizeMb,
       @Key(
               value = "proxy.accessLog.rotatedTime",
               min = "0",
               defaultValue = "0",
               unit = "s",
-              doc = "Age at which the access log begins a new file; 0: at no age.")
+              doc = "File age at which the access log is rotated. 0 disables rotation by age.")
           Duration maxAge) {}
 
-  /// What lines look like.
+  /// The line formats and the methods that use them.
   public record Formats(
       @Key(
               value = "proxy.accessLog.formatters.base.format",
               defaultValue = BASE,
-              doc = "Format of a line, with $placeholders.")
+              doc = "Default line format, with $placeholders.")
           String base,
       @Key(
               value = "proxy.accessLog.formatters.query.format",
               defaultValue = BASE + TARGET + " [expr: $method_expr] [params: $query_params]",
-              doc = "Format of the lines of the methods below.")
+              doc = "Line format for the query methods.")
           String query,
       @Key(
               value = "proxy.accessLog.formatters.query.methods",
               defaultValue =
                   "Query, Delete, /v2/vectordb/entities/query, /v2/vectordb/entities/get,"
                       + " /v2/vectordb/entities/delete",
-              doc = "RPCs and REST routes that have the format of queries.")
+              doc = "RPCs and REST routes that use the query format.")
           String queryMethods,
       @Key(
               value = "proxy.accessLog.formatters.search.format",
               defaultValue =
                   BASE + TARGET + " [expr: $method_expr] [nq: $nq] [params: $search_params]",
-              doc = "Format of the lines of the methods below.")
+              doc = "Line format for the search methods.")
           String search,
       @Key(
               value = "proxy.accessLog.formatters.search.methods",
@@ -70,7 +70,7 @@ public record AccessLogConfig(Output output, Formats formats) {
                   "HybridSearch, Search, /v2/vectordb/entities/search,"
                       + " /v2/vectordb/entities/advanced_search,"
                       + " /v2/vectordb/entities/hybrid_search",
-              doc = "RPCs and REST routes that have the format of searches.")
+              doc = "RPCs and REST routes that use the search format.")
           String searchMethods) {
     private static final String BASE =
         "[$time_now] [ACCESS] <$user_name: $user_addr> $method_name [status: $method_status]"

@@ -2,15 +2,13 @@ package io.elanus.frontend.accesslog;
 
 import java.util.function.Function;
 
-/// A request that ended, as a line of the log tells of it.
+/// A completed request, as recorded in the access log.
 ///
-/// @param method the RPC's name or the REST route
-/// @param client who sent it from where
-/// @param outcome how it ended
-/// @param startedMs wall time
-/// @param durationNanos from its arrival to its answer
-/// @param fields what the request says under a name of the gRPC contract, such as
-///   `collection_name`; empty when it says nothing. Passwords have no name here.
+/// @param method the RPC name or REST path
+/// @param startedMs the arrival time in epoch milliseconds
+/// @param durationNanos the time from arrival to response
+/// @param fields looks up a request field by its protobuf name, such as `collection_name`; returns
+///   an empty string if it is absent. No placeholder refers to a password.
 public record AccessLogEntry(
     String method,
     Client client,
@@ -19,15 +17,20 @@ public record AccessLogEntry(
     long durationNanos,
     Function<String, String> fields) {
 
-  /// @param user empty when it is not known
-  /// @param address where the connection comes from
-  /// @param sdk the client's own name for itself
-  /// @param requestId the one that errors carry
+  /// The origin of a request. Unknown values are empty.
+  ///
+  /// @param user the user name that the client sent, even if authentication failed
+  /// @param address the remote address of the connection
+  /// @param sdk the gRPC user agent, or `Restful`
+  /// @param requestId the ID that also appears in error responses
   public record Client(String user, String address, String sdk, String requestId) {}
 
-  /// @param status `Successful`, `Failed` or what the transport says
-  /// @param code 0 for success
-  /// @param inputError whether it failed by the caller's mistake
+  /// The result of a request.
+  ///
+  /// @param status `Successful`, `Failed`, or a transport status such as `HttpError401`
+  /// @param code the Milvus error code, or 0 if there is none
+  /// @param inputError whether invalid input caused the failure
+  /// @param sizeBytes the size of the response, or of its first chunk if it is streamed
   public record Outcome(
       String status, int code, String message, boolean inputError, int sizeBytes) {}
 }

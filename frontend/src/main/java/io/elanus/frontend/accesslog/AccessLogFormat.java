@@ -6,17 +6,17 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// A line with `$placeholders`; what is none is text.
+/// A parsed line format, consisting of literal text and `$placeholders`.
 ///
 /// Immutable.
 record AccessLogFormat(List<Part> parts) {
   private static final Pattern PLACEHOLDER = Pattern.compile("\\$([a-z_]+)");
 
-  /// Of longer values only the beginning is told: a filter may have megabytes, and many lines wait.
+  /// Longer values are truncated, because a filter can take megabytes and many lines may be queued.
   private static final int MAX_CHARS = 2_000;
 
-  /// Text, then a placeholder's name; empty for none.
-  record Part(String text, String name) {}
+  /// Literal text followed by a placeholder, whose name is empty in the last part.
+  record Part(String literal, String placeholder) {}
 
   static AccessLogFormat parse(String format) {
     List<Part> parts = new ArrayList<>();
@@ -30,13 +30,14 @@ record AccessLogFormat(List<Part> parts) {
     return new AccessLogFormat(List.copyOf(parts));
   }
 
-  /// The line, without its end. What clients say can't begin another one.
+  /// Returns a line without a terminator. Control characters in values are escaped to prevent log
+  /// injection.
   String format(UnaryOperator<String> values) {
     StringBuilder out = new StringBuilder();
     for (Part part : parts) {
-      out.append(part.text());
-      if (!part.name().isEmpty()) {
-        appendEscaped(out, values.apply(part.name()));
+      out.append(part.literal());
+      if (!part.placeholder().isEmpty()) {
+        appendEscaped(out, values.apply(part.placeholder()));
       }
     }
     return out.toString();

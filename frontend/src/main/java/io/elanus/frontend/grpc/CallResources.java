@@ -29,7 +29,9 @@ public record CallResources(
     return Context.current().withValue(KEY, this);
   }
 
-  /// Reserves `bytes` and then runs `task`, on the calling thread if it is small and need not wait.
+  /// Reserves `bytes`, waiting for memory if necessary, and then runs `task`. The task runs on the
+  /// calling thread if the reservation is small and granted immediately, otherwise on
+  /// `offloadExecutor`.
   public <T> CompletableFuture<T> reserveThen(
       Reservation reservation, long bytes, Supplier<T> task) {
     CompletableFuture<Void> granted = reservation.growWhenFree(bytes, cancellation);
@@ -38,11 +40,13 @@ public record CallResources(
         : granted.thenApplyAsync(_ -> task.get(), offloadExecutor);
   }
 
-  /// Reserves the futures and errors of `count` concurrent catalog lookups, or throws.
+  /// Reserves heap for the futures and errors of `count` concurrent catalog lookups. Throws if the
+  /// memory budget is exhausted.
   public void reserveLookups(long count) {
     heap.grow(LOOKUP_BYTES * count);
   }
 
+  /// Returns the resources of the current call, or untracked ones outside a call.
   public static CallResources current() {
     return KEY.get();
   }

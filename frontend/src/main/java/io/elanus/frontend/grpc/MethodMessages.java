@@ -16,16 +16,17 @@ import org.jspecify.annotations.Nullable;
 
 /// Operations on the messages of any gRPC method, for the transport's admission control.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class MethodMessages {
   private MethodMessages() {}
 
-  /// Estimates the heap that parsing `request` takes in addition to its bytes.
+  /// Estimates the heap, in bytes, that parsing `request` allocates in addition to the array
+  /// itself.
   public static long parsedBytes(MethodDescriptor<?, ?> method, byte[] request) {
     return RequestHeapEstimator.estimate(request, schemaOf(method).getInputType());
   }
 
-  /// Parses a request, which may retain `request`.
+  /// Parses a request. The result may retain the array, so the caller must not modify it.
   ///
   /// @throws io.grpc.StatusRuntimeException INTERNAL with the parser's reason if it is malformed
   public static <Q> Q parse(MethodDescriptor<Q, ?> method, byte[] request) {
@@ -67,7 +68,7 @@ public final class MethodMessages {
         .getMethodDescriptor();
   }
 
-  /// Hands out its array instead of a copy, because inserts use it as their columns.
+  /// Returns its array instead of a copy, so that the columns of an insert can be views of it.
   private static final class OwnedBytes extends ByteArrayInputStream implements KnownLength {
     OwnedBytes(byte[] request) {
       super(request);

@@ -3,9 +3,14 @@ package io.elanus.frontend.grpc;
 import java.util.List;
 import java.util.function.Supplier;
 
-/// What the operations calls tell about this process.
+/// Describes this process in the responses of Connect, GetMetrics and similar RPCs.
 ///
-/// Immutable; `health` is asked at each call.
+/// Immutable.
+///
+/// @param milvusVersion the Milvus version reported to clients
+/// @param productVersion the Elanus version
+/// @param deployMode `STANDALONE` or `DISTRIBUTED`
+/// @param health evaluated on every health check; must not block
 public record ProxyInfo(
     String milvusVersion,
     String productVersion,
@@ -14,6 +19,6 @@ public record ProxyInfo(
     String address,
     Supplier<Health> health) {
 
-  /// Reasons are empty when healthy.
+  /// The result of a health check. `reasons` is empty if the node is healthy.
   public record Health(boolean healthy, List<String> reasons) {}
 }

@@ -22,25 +22,26 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a request takes in memory as parsed messages, estimated from its bytes before it is parsed:
-/// an empty message within another is two bytes on the wire and over a hundred in memory. Packed
-/// numbers, most of a large insert, are not looked into but for integers, which are counted.
+/// Estimates the heap size of a parsed request by scanning its serialized form. The wire size is
+/// not a usable bound: an empty nested message takes two bytes on the wire and can take over a
+/// hundred on the heap. Packed fixed-width numbers, the bulk of a large insert, are skipped; packed
+/// varints are counted.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RequestHeapEstimator {
   private static final int MESSAGE_BYTES = 32;
   private static final int FIELD_BYTES = 4;
   private static final int NUMBER_BYTES = 8;
 
-  /// A text or byte string without its content.
+  /// Overhead of a string or byte string, excluding its content.
   private static final int STRING_BYTES = 56;
 
   private static final int UNKNOWN_BYTES = 160;
 
-  /// Parsers refuse what is deeper.
+  /// The recursion limit of the protobuf parser.
   private static final int MAX_DEPTH = 100;
 
-  /// Byte strings that are messages, which the calls parse later.
+  /// Fields of type `bytes` that hold a serialized message, which the handlers parse later.
   private static final Map<FieldDescriptor, Descriptor> EMBEDDED =
       Map.of(
           field(CreateCollectionRequest.getDescriptor(), "schema"),
@@ -69,21 +70,21 @@ final class RequestHeapEstimator {
     return message.findFieldByName(name);
   }
 
-  /// Returns the estimated bytes of `request`, a message of `type`. A malformed message counts up
-  /// to where its parser gives up.
+  /// Returns the estimated heap size in bytes of `request`, a message of `type`. A malformed
+  /// message is counted up to the first error.
   static long estimate(byte[] request, Descriptor type) {
     RequestHeapEstimator estimator = new RequestHeapEstimator(request);
     try {
       estimator.add(CodedInputStream.newInstance(request), type, 0);
     } catch (IOException e) {
-      return estimator.bytes; // The parser says what is wrong.
+      return estimator.bytes; // The parser reports the error later.
     }
     return estimator.bytes;
   }
 
-  /// Adds the rest of a message, up to the limit of `in` or the end of a group.
+  /// Counts the rest of a message, up to the limit of `in` or the end of a group.
   ///
-  /// @param type null for a group: this contract has none
+  /// @param type null for a protobuf group, which is always an unknown field in the Milvus API
   private void add(CodedInputStream in, @Nullable Descriptor type, int depth) throws IOException {
     if (depth > MAX_DEPTH) {
       throw new InvalidProtocolBufferException("too deep");
@@ -108,7 +109,7 @@ final class RequestHeapEstimator {
     }
   }
 
-  /// Newer clients send fields of searches that are parsed later.
+  /// Looks up a field, including the search fields added after Milvus 2.6, which are parsed later.
   private static @Nullable FieldDescriptor findField(Descriptor type, int number) {
     FieldDescriptor field = type.findFieldByNumber(number);
     return field == null && type.equals(SearchRequest.getDescriptor())
@@ -165,8 +166,8 @@ final class RequestHeapEstimator {
       return;
     }
     for (int i = 0; i < length; i++) {
-      if (in.readRawByte() >= 0) { // The last byte of a number.
-        bytes += 3 * NUMBER_BYTES; // In a list that grows by copying, then in a column.
+      if (in.readRawByte() >= 0) { // The last byte of a varint.
+        bytes += 3 * NUMBER_BYTES; // A growing list, its copy and the column.
       }
     }
   }

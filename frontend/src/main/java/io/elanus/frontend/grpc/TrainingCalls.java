@@ -7,11 +7,12 @@ import io.elanus.wire.proto.milvus.MilvusServiceGrpc.MilvusServiceBlockingStub;
 import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
 import io.grpc.Channel;
 
-/// What an official client asks first, made as a client: it shows the JVM the classes of a served
-/// call when a class archive is recorded.
+/// Issues the RPCs that a Milvus SDK sends first, so that a training run records the classes of the
+/// serving path in the JVM's class archive.
 public final class TrainingCalls {
   private TrainingCalls() {}
 
+  /// Issues the calls on `channel` and blocks until they complete.
   public static void run(Channel channel) {
     MilvusServiceBlockingStub milvus = MilvusServiceGrpc.newBlockingStub(channel);
     milvus.connect(ConnectRequest.getDefaultInstance());

@@ -1,11 +1,9 @@
-/// The Milvus service over gRPC: messages to domain values and back, nothing else. Reading order:
-/// [io.elanus.frontend.grpc.service.MilvusServiceHandler],
-/// [io.elanus.frontend.grpc.service.MilvusCalls], its groups of calls
-/// ([io.elanus.frontend.grpc.service.CollectionCalls], [io.elanus.frontend.grpc.service.DataCalls],
-/// [io.elanus.frontend.grpc.service.IndexCalls], [io.elanus.frontend.grpc.service.SystemCalls]),
-/// then the converters ([io.elanus.frontend.grpc.convert.FieldDataReader],
-/// [io.elanus.frontend.grpc.convert.FieldDataWriter],
-/// [io.elanus.frontend.grpc.convert.SchemaConverter]).
+/// The gRPC frontend. This package holds the types that it shares with the server's transport; the
+/// subpackages hold the interceptors, the service and the message converters.
+///
+/// The transport uses [MethodMessages] to estimate, parse and reject the requests of any method,
+/// and passes the memory reservations of a call to the service as [CallResources]. Memory is
+/// reserved before a request is parsed and before a large response is built.
 @NullMarked
 package io.elanus.frontend.grpc;
 

@@ -12,7 +12,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// Makes the member names of a request body case-insensitive by rewriting them once, before
 /// authorization or a route reads them. Rows, parameters and properties keep their keys.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class MemberNameNormalizer {
   /// Members whose values are objects, or arrays of objects, with names defined by the API.
   private static final Set<String> STRUCTURED =

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// One REST call as the access log sees it.
+/// Collects the access log entry of one REST call.
 ///
-/// Thread-safe: one thread works on a call at a time.
+/// Not thread-safe; may be handed from one thread to another.
 final class RestAccessLogEntry {
   private final AccessLog log;
   private final Clock clock;
@@ -32,7 +32,8 @@ final class RestAccessLogEntry {
     this.startedNanos = clock.nanoTime();
   }
 
-  /// Remembers what the log may tell of the call, not the call: its rows can be large.
+  /// Copies the loggable fields and returns its argument, which is not retained because the body
+  /// can be large.
   RestCall captureFields(RestCall parsed) {
     if (log.isEnabled()) {
       fields = fields(parsed);
@@ -40,7 +41,9 @@ final class RestAccessLogEntry {
     return parsed;
   }
 
-  /// @param body the reply's body, with `code` and `message` for a failure
+  /// Writes the entry.
+  ///
+  /// @param body the response body, with `code` and `message` if the call failed
   void finish(HttpReply reply, @Nullable Throwable failure, ObjectNode body) {
     boolean success = failure == null;
     if (!log.isEnabled()) {

@@ -11,10 +11,10 @@ import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Who makes a call: by `Authorization: Bearer user:password`, the same without `Bearer`, or HTTP
-/// Basic.
+/// Authenticates HTTP requests by their `Authorization` header: `Bearer user:password`, a bare
+/// `user:password`, or HTTP Basic (RFC 7617).
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RestAuthenticator {
   private final Authenticator authenticator;
 
@@ -22,7 +22,10 @@ public final class RestAuthenticator {
     this.authenticator = authenticator;
   }
 
-  /// Empty when logins are not required; error 1800 for a wrong one.
+  /// Verifies the credentials of a request.
+  ///
+  /// @return the user name, or an empty string if authentication is disabled. Fails with
+  ///   NEED_AUTHENTICATE if the credentials are missing or wrong.
   public CompletableFuture<String> authenticate(HttpCall call) {
     if (!authenticator.isLoginRequired()) {
       return CompletableFuture.completedFuture("");
@@ -44,7 +47,7 @@ public final class RestAuthenticator {
         });
   }
 
-  /// Whom a call names, whether or not the password is right; empty for nobody.
+  /// Returns the unverified user name in the header, or an empty string if there is none.
   static String claimedUser(HttpCall call) {
     Credentials credentials = parseHeader(call.header("authorization"));
     return credentials == null ? "" : credentials.user();

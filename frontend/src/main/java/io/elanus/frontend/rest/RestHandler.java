@@ -47,11 +47,11 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Routes of REST v2 under `/v2/vectordb` (rest-v2.md): parses the body, finds the route, renders
-/// its answer or its error; those of REST v1 too. `/openapi.json` describes the former. Bodies
-/// above [#INLINE_BYTES] are parsed off the event loop.
+/// Serves REST v2 under `/v2/vectordb`, REST v1 under `/v1/vector`, and `/openapi.json`. For each
+/// request it finds the route, authenticates the caller, parses the body and renders the result or
+/// error. Bodies larger than [#INLINE_BYTES] are parsed off the event loop.
 ///
-/// Thread-safe: the routes are fixed.
+/// Thread-safe.
 public final class RestHandler implements HttpHandler {
 
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
@@ -74,13 +74,15 @@ public final class RestHandler implements HttpHandler {
   private final Executor offloadExecutor;
   private final boolean int64AsNumber;
 
-  /// `offloadExecutor` takes requests whose bodies are too big for an event loop.
+  /// Creates a handler that has no access log and returns INT64 values as numbers by default.
   public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor offloadExecutor) {
     this(proxy, tracer, clock, offloadExecutor, AccessLog.DISABLED, true);
   }
 
-  /// The same with an access log. `int64AsNumber` applies to requests without a valid
-  /// `Accept-Type-Allow-Int64` header.
+  /// Creates a handler.
+  ///
+  /// @param offloadExecutor processes requests that are too large for an event loop
+  /// @param int64AsNumber applies to requests without a valid `Accept-Type-Allow-Int64` header
   public RestHandler(
       ProxyApi proxy,
       Tracer tracer,
@@ -144,7 +146,8 @@ public final class RestHandler implements HttpHandler {
             }));
   }
 
-  /// Adds the user and the route's operation to the context, by which the proxy authorizes it.
+  /// Returns the route's handler, wrapped so that the context carries the user and the operation
+  /// for the proxy to authorize.
   private RouteHandler withCaller(String path, RouteHandler route) {
     if (!proxy.access().isLoginRequired()) {
       return route;
@@ -175,13 +178,12 @@ public final class RestHandler implements HttpHandler {
                 granted.isDone() ? executor : offloadExecutor));
   }
 
-  /// Estimates the heap taken by the tree of a body, the parser's buffers and the columns read from
-  /// it.
+  /// Estimates the heap for a body's JSON tree, the parser's buffers and the resulting columns.
   private static long parsedBytes(byte[] body) {
     return JsonHeapEstimator.estimateBytes(body, 0, body.length) + 2L * body.length;
   }
 
-  /// Returns the response to a request that was not admitted.
+  /// Returns the response for a request that admission control rejected.
   public static HttpReply rejection(DbException error) {
     return toHttpReply(
         NODES.objectNode().put("code", error.code().number()).put("message", error.getMessage()));
@@ -249,7 +251,7 @@ public final class RestHandler implements HttpHandler {
     return members;
   }
 
-  /// The members of a body. `null` has none: some clients send it for nothing.
+  /// Parses a request body. JSON `null`, which some clients send, is treated as an empty object.
   static JsonNode parseObject(byte[] text) {
     if (text.length == 0) {
       throw malformedBody("the request body should be nil, however {} is valid");

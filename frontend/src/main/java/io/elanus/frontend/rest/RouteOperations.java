@@ -7,7 +7,7 @@ import java.util.TreeMap;
 /// Maps each route to its [io.elanus.wire.access.Operation], usually that of the equivalent gRPC
 /// method.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class RouteOperations {
 
   private static final Map<String, String> CALLS =

@@ -1,6 +1,10 @@
-/// REST v2 over [io.elanus.role.proxy.api.ProxyApi]. Reading order: [RestHandler] (routes, errors),
-/// then the groups: [io.elanus.frontend.rest.route.CollectionRoutes],
-/// [io.elanus.frontend.rest.route.IndexRoutes], [io.elanus.frontend.rest.route.EntityRoutes].
+/// The REST frontend, which implements Milvus's REST API on the proxy API. See
+/// docs/reference/rest.md.
+///
+/// [RestHandler] is the entry point. It authenticates with [RestAuthenticator] and dispatches to
+/// the routes in the `route` subpackage, from which [OpenApi] also generates the API description.
+///
+/// A request is authenticated, and memory is reserved for it, before its body is parsed.
 @NullMarked
 package io.elanus.frontend.rest;
 

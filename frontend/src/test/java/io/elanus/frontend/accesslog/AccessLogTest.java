@@ -14,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests the selection and rendering of access log formats.
 class AccessLogTest {
   private final List<String> lines = new ArrayList<>();
 

@@ -25,6 +25,7 @@ import io.elanus.wire.proto.schema.VectorField;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
 
+/// Compares the estimated heap size of requests with their wire size.
 class RequestHeapEstimatorTest {
   private static final int MANY = 10_000;
 

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// What the document says of the routes is what they do.
+/// Checks that the OpenAPI document matches the behavior of the routes.
 class OpenApiTest {
   private static final String PREFIX = "/v2/vectordb";
 
@@ -30,7 +30,7 @@ class OpenApiTest {
       new RestHandler(emptyProxy(), Tracer.NONE, new TestThreads().clock(), Runnable::run);
   private final OpenApi api = new OpenApi();
 
-  /// A database without anything in it.
+  /// Returns a proxy without authentication whose operations all fail with COLLECTION_NOT_FOUND.
   private static ProxyApi emptyProxy() {
     InvocationHandler behavior =
         (_, method, _) ->

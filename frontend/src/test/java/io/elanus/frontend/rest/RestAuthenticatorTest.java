@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.Test;
 
+/// Checks that every REST route is authenticated and authorized.
 class RestAuthenticatorTest {
 
   private boolean passwordMatches;

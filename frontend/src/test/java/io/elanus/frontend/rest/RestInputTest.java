@@ -25,8 +25,8 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
-/// JSON that is well-formed but not what a member should be: refused by its code, never ignored and
-/// never an internal error.
+/// Checks that well-formed JSON with invalid values is rejected with a specific error code, instead
+/// of being ignored or causing an internal error.
 class RestInputTest {
   private static final String HUGE_INTEGER = "9" + "0".repeat(400);
 
@@ -121,7 +121,7 @@ class RestInputTest {
     assertRejected(
         () -> RestSearchParams.readQueries(json("[[[1,2]],[]]"), schema, "s[v]"),
         ErrorCode.PARAMETER_INVALID,
-        "a query is no list of vectors");
+        "query is not a list of vectors");
   }
 
   @Test
@@ -147,7 +147,7 @@ class RestInputTest {
         () -> read(schema, "{'id':1,'d':1,'j':1,'more':-1e400}"),
         ErrorCode.INVALID_INSERT_DATA,
         "field more holds a number beyond the range of a double");
-    // Refused later, with all infinite values.
+    // Row validation rejects this later, like any infinite value.
     assertThat(read(schema, "{'id':1,'d':" + HUGE_INTEGER + ",'j':1}").rows()).isEqualTo(1);
   }
 

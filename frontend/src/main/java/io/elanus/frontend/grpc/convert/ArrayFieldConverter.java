@@ -22,14 +22,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// ARRAY columns between the wire's form, a message a row, and the domain's.
+/// Converts ARRAY columns between protobuf, which has one message per row, and [Column].
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ArrayFieldConverter {
   private ArrayFieldConverter() {}
 
-  /// A column as it was sent: the arrays themselves say what they hold. Integers of up to 32 bits
-  /// are read as INT32; the write narrows them.
+  /// Reads a column and infers the element type from the payload. Integers of up to 32 bits are
+  /// read as INT32; the write path narrows them to the field's type.
+  ///
+  /// @throws DbException PARAMETER_INVALID if a row is untyped or the rows differ in element type
   static NamedColumn read(FieldData field) {
     List<ScalarField> arrays = field.getScalars().getArrayData().getDataList();
     DataType element = null;
@@ -58,7 +60,7 @@ public final class ArrayFieldConverter {
         field.getFieldName(), field.getIsDynamic(), DataType.ARRAY, out.build(), expected);
   }
 
-  /// What an upsert asks to do with stored arrays, by field.
+  /// Returns the array operations of a partial upsert, keyed by field name.
   public static Map<String, ArrayOp> readOps(List<FieldPartialUpdateOp> ops) {
     return ArrayOp.byField(
         ops.stream().map(op -> Map.entry(op.getFieldName(), nameOf(op))).toList());
@@ -80,7 +82,7 @@ public final class ArrayFieldConverter {
       case STRING_DATA -> DataType.VARCHAR;
       case DATA_NOT_SET -> null;
       case BYTES_DATA, ARRAY_DATA, JSON_DATA, GEOMETRY_DATA, TIMESTAMPTZ_DATA, GEOMETRY_WKT_DATA ->
-          throw DbException.invalid("an array can't hold " + array.getDataCase());
+          throw DbException.invalid("unsupported array element type: " + array.getDataCase());
     };
   }
 
@@ -93,7 +95,7 @@ public final class ArrayFieldConverter {
     array.getStringData().getDataList().forEach(out::addString);
   }
 
-  /// The arrays of `element` values; a null row is an empty array, beside its `valid_data`.
+  /// Writes a column of arrays. A null row becomes an empty array; the caller sets `valid_data`.
   static ArrayArray write(Column column, DataType element) {
     ArrayArray.Builder out = ArrayArray.newBuilder().setElementTypeValue(element.number());
     for (int row = 0; row < column.rows(); row++) {
@@ -150,7 +152,7 @@ public final class ArrayFieldConverter {
         }
         out.setStringData(data);
       }
-      default -> throw new IllegalStateException("no arrays of " + element);
+      default -> throw new IllegalStateException("unsupported array element type: " + element);
     }
     return out.build();
   }

@@ -17,26 +17,27 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads inserts and upserts without turning packed float vectors into lists: their bytes on the
-/// wire are the bytes of a column, so the column is a view of the request.
+/// Parses insert and upsert requests without copying their float vectors. Packed floats have the
+/// same layout on the wire as in a column, so the column can be a view of the request bytes.
 ///
-/// The request is walked along the path `fields_data` / `vectors` / `float_vector` / `data`; the
-/// packed run is cut out and the rest, much smaller, is parsed as usual. A request whose vectors
-/// are not one packed run each is parsed as a whole.
+/// The marshaller follows the field path `fields_data.vectors.float_vector.data`, extracts the
+/// packed floats and passes the much smaller remainder to the generated parser. If a field's floats
+/// are not a single packed run, the generated parser reads the whole request. See the [protobuf
+/// encoding](https://protobuf.dev/programming-guides/encoding/).
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class BulkMarshaller<T extends Message>
     implements MethodDescriptor.Marshaller<BulkRequest<T>> {
-  /// `fields_data` of InsertRequest and UpsertRequest.
+  /// Field number of `fields_data` in both InsertRequest and UpsertRequest.
   private static final int FIELDS_DATA = 5;
 
-  /// `vectors` of FieldData, `float_vector` of VectorField, `data` of FloatArray.
+  /// Field numbers of `FieldData.vectors`, `VectorField.float_vector` and `FloatArray.data`.
   private static final int VECTORS = 4;
 
   private static final int FLOAT_VECTOR = 2;
   private static final int DATA = 1;
 
-  /// Below this, walking costs more than it saves.
+  /// Up to this request size, the extraction costs more than it saves.
   private static final int ZERO_COPY_THRESHOLD_BYTES = 8192;
 
   private final Parser<T> parser;
@@ -62,7 +63,7 @@ public final class BulkMarshaller<T extends Message>
     }
   }
 
-  public BulkRequest<T> parse(byte[] bytes) throws IOException {
+  BulkRequest<T> parse(byte[] bytes) throws IOException {
     if (bytes.length <= ZERO_COPY_THRESHOLD_BYTES) {
       return new BulkRequest<>(parser.parseFrom(bytes), List.of(), bytes.length);
     }
@@ -73,8 +74,8 @@ public final class BulkMarshaller<T extends Message>
         : new BulkRequest<>(parser.parseFrom(remainder), floats, bytes.length);
   }
 
-  /// The request without its packed floats, which are added to `floats`; null when it has another
-  /// form.
+  /// Returns the request without its packed floats, and adds one entry per field to `floats`.
+  /// Returns null if the floats cannot be extracted.
   private static @Nullable ByteString extractFloats(
       byte[] bytes, List<@Nullable MemorySegment> floats) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes);
@@ -92,7 +93,7 @@ public final class BulkMarshaller<T extends Message>
       }
       int length = in.readRawVarint32();
       int from = in.getTotalBytesRead();
-      in.skipRawBytes(length); // Fails when the request ends too early.
+      in.skipRawBytes(length); // Throws if the request is truncated.
       ExtractedFloats extracted = new ExtractedFloats();
       ByteString field = extractFloats(bytes, from, from + length, VECTORS, extracted);
       if (field == null) {
@@ -103,12 +104,13 @@ public final class BulkMarshaller<T extends Message>
     }
   }
 
-  /// What was cut out of one field's data.
+  /// Receives the packed floats of one field.
   private static final class ExtractedFloats {
     @Nullable MemorySegment floats;
   }
 
-  /// The message in `[from, to)` with the message under `number` replaced by one without floats.
+  /// Descends into field `number` of the message in `[from, to)`. Returns that message without its
+  /// packed floats, or null if they cannot be extracted.
   private static @Nullable ByteString extractFloats(
       byte[] bytes, int from, int to, int number, ExtractedFloats extracted) throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(bytes, from, to - from);
@@ -121,7 +123,7 @@ public final class BulkMarshaller<T extends Message>
       }
       if (tag != delimitedTag(number)) {
         if (number == DATA && WireFormat.getTagFieldNumber(tag) == DATA) {
-          return null; // Floats one by one: the packed run is only part of them.
+          return null; // Unpacked encoding: the floats are not contiguous.
         }
         in.skipField(tag);
         remainder.copy(start, from + in.getTotalBytesRead());
@@ -129,7 +131,7 @@ public final class BulkMarshaller<T extends Message>
       }
       int length = in.readRawVarint32();
       int inner = from + in.getTotalBytesRead();
-      in.skipRawBytes(length); // Fails when the message ends too early.
+      in.skipRawBytes(length); // Throws if the message is truncated.
       if (number == DATA) {
         if (extracted.floats != null) {
           return null;
@@ -151,7 +153,7 @@ public final class BulkMarshaller<T extends Message>
     return number << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
   }
 
-  /// What stays of a message.
+  /// Accumulates the bytes of a message that are not extracted.
   private static final class Remainder {
     private final byte[] bytes;
     private ByteString out = ByteString.EMPTY;

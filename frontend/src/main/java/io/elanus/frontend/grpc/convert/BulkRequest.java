@@ -4,11 +4,14 @@ import java.lang.foreign.MemorySegment;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// An insert or upsert as it came from the wire, its float vectors left where they are in the
-/// request's bytes: `floats[i]` belongs to `fields_data[i]` (null for other types), whose own list
-/// is empty then. `sizeBytes` is the whole request.
+/// A parsed insert or upsert whose float vectors remain in the request buffer.
 ///
-/// Immutable: nobody writes the bytes any more.
+/// Immutable, provided that the buffer is not modified.
+///
+/// @param message the request, with empty float lists where vectors were extracted
+/// @param floats per entry of `fields_data`, its little-endian floats or null; empty if nothing was
+///   extracted
+/// @param sizeBytes the serialized size of the whole request
 public record BulkRequest<T>(T message, List<@Nullable MemorySegment> floats, int sizeBytes) {
 
   private static final int MAX_LISTED_ROWS = 1 << 16;

@@ -19,18 +19,21 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Columns of the wire as domain columns, without an object a row. Nullable columns arrive compact
-/// (only the present values) beside `valid_data`; scalars leave expanded, as [Column] wants them.
+/// Converts protobuf `FieldData` to columns without allocating an object per row. A nullable column
+/// usually arrives compact, with only its non-null values and `valid_data`; scalars are expanded to
+/// one slot per row, as [Column] requires.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class FieldDataReader {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
   private FieldDataReader() {}
 
-  /// `floats` holds the bytes of fields' float vectors that were cut out of the request, see
-  /// [BulkRequest]; it may be shorter than `fields`.
+  /// Returns one column per field, or per sub-field for a struct array.
+  ///
+  /// @param floats the extracted vectors, as in [BulkRequest]; may be shorter than `fields`
+  /// @throws DbException PARAMETER_INVALID if a payload is malformed or of an unsupported type
   public static List<NamedColumn> read(
       List<FieldData> fields, List<@Nullable MemorySegment> floats) {
     List<NamedColumn> columns = new ArrayList<>(fields.size());
@@ -74,7 +77,7 @@ public final class FieldDataReader {
           yield DataType.VARCHAR;
         }
         throw DbException.invalid(
-            "the data of field " + field.getFieldName() + " is not of its type",
+            "the data of field " + field.getFieldName() + " does not match its type",
             DataType.ofNumber(declared).wireName(),
             field.getScalars().getDataCase());
       }
@@ -84,7 +87,7 @@ public final class FieldDataReader {
 
   private static DataType vectorTypeOf(FieldData field) {
     if (field.getVectors().getDim() == 0 && isAllNull(field)) {
-      return DataType.BOOL; // Any type will do: the write gives an all-null column its field's.
+      return DataType.BOOL; // Arbitrary: the write path retypes all-null columns.
     }
     return switch (field.getVectors().getDataCase()) {
       case FLOAT_VECTOR -> DataType.FLOAT_VECTOR;
@@ -128,8 +131,10 @@ public final class FieldDataReader {
     return out.build();
   }
 
-  /// Adds a row for every one of the field: `add` gets the index of its value among the `size` that
-  /// were sent.
+  /// Appends every row of `field` to `out`, with nulls as `valid_data` specifies.
+  ///
+  /// @param size the number of values in the payload
+  /// @param add appends the payload value at the given index
   static void expand(FieldData field, int size, ColumnBuilder out, IntConsumer add) {
     if (field.getValidDataCount() == 0) {
       for (int i = 0; i < size; i++) {
@@ -148,7 +153,7 @@ public final class FieldDataReader {
     }
   }
 
-  /// Whether the data holds only the present values. Some clients send a value for every row.
+  /// Returns whether the payload omits null rows. Some clients send a value for every row.
   private static boolean isCompact(FieldData field, int size) {
     int present = 0;
     for (int i = 0; i < field.getValidDataCount(); i++) {
@@ -205,7 +210,7 @@ public final class FieldDataReader {
           INT8_VECTOR,
           ARRAY_OF_VECTOR,
           ARRAY_OF_STRUCT ->
-          throw new IllegalStateException(type + " is no scalar");
+          throw new IllegalStateException(type + " is not a scalar type");
     };
   }
 
@@ -240,7 +245,7 @@ public final class FieldDataReader {
     return withNulls(field, Column.fixed(DataType.FLOAT_VECTOR, (int) dim, rows, values, null));
   }
 
-  /// The vectors that were sent with a row without one wherever `valid_data` says so.
+  /// Returns `vectors` with a null row wherever `valid_data` is false.
   static Column withNulls(FieldData field, Column vectors) {
     int rows = field.getValidDataCount();
     boolean isComplete = rows == 0 || !field.getValidDataList().contains(false);

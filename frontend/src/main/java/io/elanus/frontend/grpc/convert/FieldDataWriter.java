@@ -28,10 +28,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/// Result columns in the wire's form: scalars expanded, vectors compact, with `valid_data` when a
-/// value is null.
+/// Converts result columns to protobuf `FieldData`. Scalars have one value per row, vectors omit
+/// null rows, and `valid_data` is set only if the column contains a null.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class FieldDataWriter {
   private static final ValueLayout.OfFloat FLOAT =
       ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -40,6 +40,7 @@ public final class FieldDataWriter {
 
   private FieldDataWriter() {}
 
+  /// Converts one column. The message may share memory with it.
   public static FieldData write(NamedColumn named) {
     Column column = named.column();
     FieldData.Builder out =
@@ -79,7 +80,7 @@ public final class FieldDataWriter {
         FloatArray.Builder data = FloatArray.newBuilder();
         long values = (long) column.ordinalAt(column.rows()) * column.dim();
         if (isZeroCopy(column)) {
-          // Packed floats are the column's own bytes. An unknown field is the only way to give them
+          // Packed floats have the column's layout. An unknown field is the only way to pass them
           // to protobuf without a copy.
           ByteString packed =
               UnsafeByteOperations.unsafeWrap(column.data().asSlice(0, 4 * values).asByteBuffer());
@@ -114,7 +115,7 @@ public final class FieldDataWriter {
           TIMESTAMPTZ,
           ARRAY_OF_VECTOR,
           ARRAY_OF_STRUCT ->
-          throw new IllegalStateException(column.type() + " is no vector");
+          throw new IllegalStateException(column.type() + " is not a vector type");
     };
   }
 
@@ -175,7 +176,7 @@ public final class FieldDataWriter {
           out.setArrayData(
               ArrayFieldConverter.write(column, Objects.requireNonNull(named.elementType())));
       case GEOMETRY, TIMESTAMPTZ ->
-          throw new IllegalStateException(column.type() + " goes out as text");
+          throw new IllegalStateException(column.type() + " must be converted to strings first");
       case ARRAY_OF_STRUCT -> throw unsupported(column);
       case BINARY_VECTOR,
           FLOAT_VECTOR,
@@ -184,7 +185,7 @@ public final class FieldDataWriter {
           SPARSE_FLOAT_VECTOR,
           INT8_VECTOR,
           ARRAY_OF_VECTOR ->
-          throw new IllegalStateException(column.type() + " is no scalar");
+          throw new IllegalStateException(column.type() + " is not a scalar type");
     }
     return out.build();
   }
@@ -209,6 +210,7 @@ public final class FieldDataWriter {
     return UnsafeByteOperations.unsafeWrap(column.bytesAt(row));
   }
 
+  /// Converts primary keys, preserving their order.
   public static IDs writeIds(PrimaryKeys keys) {
     IDs.Builder out = IDs.newBuilder();
     switch (keys) {

@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Key-value lists of the wire.
+/// Converts between protobuf key-value lists and maps.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class KeyValuePairs {
   private KeyValuePairs() {}
 
-  /// As a map; the last of a repeated key wins.
+  /// Returns the pairs as a sorted map. The last value of a repeated key wins.
   public static Map<String, String> toMap(List<KeyValuePair> pairs) {
     Map<String, String> map = new TreeMap<>();
     for (KeyValuePair pair : pairs) {
@@ -21,11 +21,13 @@ public final class KeyValuePairs {
     return map;
   }
 
-  /// Returns the parameters of a search or query, in which the first of a repeated key wins.
+  /// Returns the parameters of a search or query. As in Milvus, the first value of a repeated key
+  /// wins.
   public static Map<String, String> readParams(List<KeyValuePair> pairs) {
     return toMap(pairs.reversed());
   }
 
+  /// Returns the entries in the iteration order of `map`.
   public static List<KeyValuePair> toList(Map<String, String> map) {
     List<KeyValuePair> pairs = new ArrayList<>(map.size());
     map.forEach((key, value) -> pairs.add(of(key, value)));

@@ -8,14 +8,14 @@ import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.SearchReply;
 import java.util.List;
 
-/// Estimates the heap that a result takes as protobuf messages, before they are built.
+/// Estimates the heap size in bytes of the protobuf response for a result, before it is built.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ResponseHeapEstimator {
-  /// A string, byte string or small message without its content.
+  /// Overhead of a string, byte string or small message, excluding its content.
   private static final int OBJECT_BYTES = 64;
 
-  /// Repeated numbers grow by half while the old array is still referenced.
+  /// A repeated numeric field grows by half while its old array is still referenced.
   private static final int LIST_GROWTH = 3;
 
   /// Narrow array elements become 32-bit numbers, and each string element becomes an object.
@@ -23,16 +23,19 @@ public final class ResponseHeapEstimator {
 
   private ResponseHeapEstimator() {}
 
+  /// Returns the estimate for a Query response.
   public static long estimate(QueryReply reply) {
     return estimateColumns(reply.columns());
   }
 
+  /// Returns the estimate for a Search or HybridSearch response.
   public static long estimate(SearchReply reply) {
     return (long) reply.scores().length * (Long.BYTES + Float.BYTES) * 2
         + estimateColumns(reply.fields().columns())
         + estimateColumns(reply.fields().groups());
   }
 
+  /// Returns the estimate for a RunAnalyzer response.
   public static long estimateTokens(List<List<Token>> results) {
     return results.stream().mapToLong(tokens -> (1L + tokens.size()) * OBJECT_BYTES).sum();
   }

@@ -25,14 +25,16 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Schemas between the wire's form and the domain.
+/// Converts collection schemas between protobuf and the domain model. The read methods throw
+/// PARAMETER_INVALID for malformed input and UNIMPLEMENTED for unsupported field options; the proxy
+/// validates the resulting schema.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class SchemaConverter {
-  /// The flag of structs that newer clients know.
+  /// Field number of `StructArrayFieldSchema.nullable`, which was added after Milvus 2.6.
   private static final int STRUCT_NULLABLE = 6;
 
-  /// What newer clients may say of a field and isn't there.
+  /// Unsupported options that were added after Milvus 2.6, by protobuf field number.
   private static final Map<Integer, String> UNSUPPORTED_FIELD_OPTIONS =
       Map.of(17, "external_field", 18, "type_schema", 19, "element_nullable");
 
@@ -41,10 +43,9 @@ public final class SchemaConverter {
 
   private SchemaConverter() {}
 
-  /// Reads the serialised schema of a create request; 1100 when the bytes are no schema.
+  /// Parses the serialized schema of a CreateCollection request.
   ///
-  /// `name` is the collection's name in the request: the schema may leave it out, but not name
-  /// another one.
+  /// @param name the collection name in the request; the schema's name must be equal to it or empty
   public static CollectionSchema readSchema(ByteString bytes, String name) {
     io.elanus.wire.proto.schema.CollectionSchema proto;
     try {
@@ -79,7 +80,8 @@ public final class SchemaConverter {
         proto.getFunctionsList().stream().map(SchemaConverter::readFunction).toList());
   }
 
-  /// A type that isn't known can't be converted, but what is wrong with the key is said before.
+  /// An unknown type fails the conversion before the schema is validated. In that case, reports
+  /// primary key errors here, because they take precedence.
   private static void checkTypes(List<io.elanus.wire.proto.schema.FieldSchema> fields) {
     if (fields.stream().allMatch(field -> DataType.isKnown(field.getDataTypeValue()))) {
       return;
@@ -94,7 +96,7 @@ public final class SchemaConverter {
     }
   }
 
-  /// An array of structs, without its [#readStructFields].
+  /// Converts a struct array field without its sub-fields; see [#readStructFields].
   public static StructSchema readStruct(StructArrayFieldSchema proto) {
     rejectUnsupported(UNSUPPORTED_STRUCT_OPTIONS, proto.getUnknownFields(), proto.getName());
     return new StructSchema(
@@ -104,6 +106,7 @@ public final class SchemaConverter {
         KeyValuePairs.toMap(proto.getTypeParamsList()));
   }
 
+  /// Converts the sub-fields of a struct array to flat fields named `struct[field]`.
   public static List<FieldSchema> readStructFields(StructArrayFieldSchema proto) {
     List<Long> flag = proto.getUnknownFields().getField(STRUCT_NULLABLE).getVarintList();
     boolean isNullable = !flag.isEmpty() && flag.getLast() != 0;
@@ -113,7 +116,7 @@ public final class SchemaConverter {
         .toList();
   }
 
-  /// The properties that a schema message carries.
+  /// Returns the collection properties in a serialized schema.
   public static Map<String, String> readProperties(ByteString bytes) {
     try {
       return KeyValuePairs.toMap(
@@ -123,6 +126,7 @@ public final class SchemaConverter {
     }
   }
 
+  /// Parses a serialized field schema.
   public static FieldSchema readField(ByteString bytes) {
     try {
       return readField(io.elanus.wire.proto.schema.FieldSchema.parseFrom(bytes));
@@ -141,6 +145,7 @@ public final class SchemaConverter {
     });
   }
 
+  /// Converts a field schema.
   public static FieldSchema readField(io.elanus.wire.proto.schema.FieldSchema proto) {
     rejectUnsupported(UNSUPPORTED_FIELD_OPTIONS, proto.getUnknownFields(), proto.getName());
     int element = proto.getElementTypeValue();
@@ -158,7 +163,7 @@ public final class SchemaConverter {
             proto.getIsClusteringKey(),
             proto.getIsDynamic(),
             proto.getNullable(),
-            false), // Set by the function that computes it.
+            false), // The function-output flag is derived from the functions.
         KeyValuePairs.toMap(proto.getTypeParamsList()),
         proto.hasDefaultValue()
             ? readDefaultValue(proto.getName(), type, proto.getDefaultValue())
@@ -189,6 +194,7 @@ public final class SchemaConverter {
     };
   }
 
+  /// Converts a function schema.
   public static FunctionSchema readFunction(io.elanus.wire.proto.schema.FunctionSchema proto) {
     return new FunctionSchema(
         proto.getId(),
@@ -222,7 +228,9 @@ public final class SchemaConverter {
         .toList();
   }
 
-  /// What DescribeCollection shows: the dynamic field and system fields are hidden.
+  /// Returns the schema for DescribeCollection, which omits the dynamic field and system fields.
+  ///
+  /// @param zone the time zone in which TIMESTAMPTZ defaults are formatted
   public static io.elanus.wire.proto.schema.CollectionSchema toProto(
       CollectionSchema schema, ZoneId zone) {
     io.elanus.wire.proto.schema.CollectionSchema.Builder out =

@@ -20,13 +20,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Buckets of hits on the wire: parts of messages that only newer clients know.
+/// Converts search aggregations from and to protobuf. They were added after Milvus 2.6, so they are
+/// carried as unknown fields of the 2.6 messages.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class SearchAggregationConverter {
   private SearchAggregationConverter() {}
 
-  /// Null when the request wants none; error 1100 for what else newer clients may ask for.
+  /// Returns the aggregation of a search, or null if it has none.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the unknown fields are malformed or contain function
+  ///   chains
   public static @Nullable BucketRequest read(SearchRequest request) {
     SearchRequestPart part;
     try {
@@ -65,7 +69,7 @@ public final class SearchAggregationConverter {
         .toList();
   }
 
-  /// The buckets of all queries one after another.
+  /// Writes the buckets of all queries as one flat list, with the count per query in `agg_topks`.
   public static void write(List<List<Bucket>> buckets, SearchResultDataPart.Builder out) {
     for (List<Bucket> queryBuckets : buckets) {
       out.addAggTopks(queryBuckets.size());

@@ -4,13 +4,14 @@ import io.elanus.wire.proto.milvus.HybridSearchRequest;
 import io.elanus.wire.proto.milvus.SearchRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
 
-/// Converts the second encoding of a hybrid search: a Search request with `sub_reqs`, whose own
-/// parameters are those of the reranker.
+/// Converts protobuf search requests to those of the proxy API.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class SearchRequestReader {
   private SearchRequestReader() {}
 
+  /// Converts the alternative encoding of a hybrid search: a Search request with `sub_reqs`, whose
+  /// search parameters are those of the reranker.
   public static HybridSearchRequest toHybridMessage(SearchRequest request) {
     HybridSearchRequest.Builder hybrid =
         HybridSearchRequest.newBuilder()

@@ -20,13 +20,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Arrays of structs: one field with a column a member on the wire, a column a member here.
+/// Converts struct arrays between protobuf, which nests the sub-fields in one `FieldData`, and the
+/// domain model, which has a top-level column per sub-field.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class StructFieldConverter {
   private StructFieldConverter() {}
 
-  /// The members of a struct field, under the names of their fields.
+  /// Returns one column per sub-field, named `struct[field]`.
   static List<NamedColumn> read(FieldData struct) {
     List<NamedColumn> columns = new ArrayList<>();
     for (FieldData member : struct.getStructArrays().getFieldsList()) {
@@ -55,7 +56,8 @@ public final class StructFieldConverter {
     return columns;
   }
 
-  /// What the lists hold; a client may leave it to the vectors to tell.
+  /// Returns the vector type of the payload, falling back to `element_type`, which clients may
+  /// omit.
   private static DataType elementOf(VectorArray lists) {
     for (VectorField list : lists.getDataList()) {
       switch (list.getDataCase()) {
@@ -94,7 +96,7 @@ public final class StructFieldConverter {
           byte[] bytes = toBytes(lists.getData(i), element);
           if (bytes == null || width == 0 || dim > Short.MAX_VALUE || bytes.length % width != 0) {
             throw DbException.invalid(
-                "the data of field %s is not lists of %s of dim %d"
+                "the data of field %s must be arrays of %s with dim %d"
                     .formatted(name, element.wireName(), lists.getDim()));
           }
           out.addBytes(bytes);
@@ -102,7 +104,7 @@ public final class StructFieldConverter {
     return out.build();
   }
 
-  /// The vectors of a list as a column has them; null when they are of another type.
+  /// Returns the vectors of one row in column layout, or null if they are not of type `element`.
   private static byte @Nullable [] toBytes(VectorField list, DataType element) {
     return switch (list.getDataCase()) {
       case DATA_NOT_SET -> new byte[0];
@@ -131,7 +133,7 @@ public final class StructFieldConverter {
     return bytes.array();
   }
 
-  /// Result columns as fields, with the members of each struct gathered in one.
+  /// Converts all result columns, nesting the sub-fields of each struct array in one `FieldData`.
   public static List<FieldData> write(List<NamedColumn> columns) {
     Map<String, StructArrayField.Builder> structs = new LinkedHashMap<>();
     List<FieldData> fields = new ArrayList<>();
@@ -157,7 +159,7 @@ public final class StructFieldConverter {
     return fields;
   }
 
-  /// Lists of vectors of type `element`.
+  /// Writes an ARRAY_OF_VECTOR column whose vectors are of type `element`.
   static VectorField writeVectorArrays(Column column, DataType element) {
     VectorArray.Builder out =
         VectorArray.newBuilder().setDim(column.dim()).setElementTypeValue(element.number());

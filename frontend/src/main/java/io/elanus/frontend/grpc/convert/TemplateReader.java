@@ -12,12 +12,15 @@ import java.util.TreeMap;
 import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 
-/// Template values of filters.
+/// Converts the values of filter template placeholders from protobuf.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class TemplateReader {
   private TemplateReader() {}
 
+  /// Returns the arguments by placeholder name.
+  ///
+  /// @throws DbException PARAMETER_INVALID if a value is unset, or is a JSON object or null
   public static Map<String, TemplateArgument> read(Map<String, TemplateValue> values) {
     if (values.isEmpty()) {
       return Map.of();
@@ -67,7 +70,7 @@ public final class TemplateReader {
     return new TemplateArgument.Many(values);
   }
 
-  /// Mixed arrays arrive as JSON texts.
+  /// Parses an element of a mixed-type array, which clients send as JSON.
   private static TemplateArgument readJson(String name, String text) {
     try {
       return readJson(name, JsonText.mapper().readTree(text));

@@ -14,16 +14,17 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// Vectors that are not float32 between the wire and columns: both hold the same bytes.
+/// Converts binary, 16-bit float, INT8 and sparse vectors between protobuf and [Column]. Both use
+/// the same byte layout.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class VectorFieldConverter {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private VectorFieldConverter() {}
 
-  /// The column of a field of this type, which is a vector type.
+  /// Reads a column of the vector type `type`, including its null rows.
   static Column read(FieldData field, DataType type) {
     return FieldDataReader.withNulls(field, readVectors(field, type));
   }
@@ -45,7 +46,7 @@ final class VectorFieldConverter {
       case SPARSE_FLOAT_VECTOR -> sparse(vectors.getSparseFloatVector());
       case FLOAT_VECTOR, VECTOR_ARRAY, DATA_NOT_SET ->
           throw DbException.invalid(
-              "the data of field " + field.getFieldName() + " is not of its type",
+              "the data of field " + field.getFieldName() + " does not match its type",
               type.wireName(),
               vectors.getDataCase());
     };
@@ -70,7 +71,7 @@ final class VectorFieldConverter {
     return out.build();
   }
 
-  /// A column of such vectors as the wire has it.
+  /// Writes the non-null vectors of a column.
   static VectorField write(Column column) {
     VectorField.Builder out = VectorField.newBuilder().setDim(column.dim());
     if (column.type() == DataType.SPARSE_FLOAT_VECTOR) {
@@ -83,7 +84,8 @@ final class VectorFieldConverter {
       case FLOAT16_VECTOR -> out.setFloat16Vector(bytes);
       case BFLOAT16_VECTOR -> out.setBfloat16Vector(bytes);
       case INT8_VECTOR -> out.setInt8Vector(bytes);
-      default -> throw new IllegalStateException(column.type() + " has a form of its own");
+      default ->
+          throw new IllegalStateException(column.type() + " is not a byte-encoded vector type");
     }
     return out.build();
   }
@@ -98,7 +100,7 @@ final class VectorFieldConverter {
     return rows.build();
   }
 
-  /// The largest index of all rows, plus 1.
+  /// Returns the largest dimension index in any row, plus one.
   private static long sparseDim(Column column) {
     long dim = 0;
     for (int row = 0; row < column.rows(); row++) {

@@ -22,8 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Tells the access log of every call that ended. Needs [CallContextInterceptor] before it, and
-/// stands before [AuthenticationInterceptor] to see whom that refuses.
+/// Writes an access log entry for every completed or cancelled call. Must run after
+/// [CallContextInterceptor], and before [AuthenticationInterceptor] so that rejected calls are
+/// logged too.
 ///
 /// Thread-safe.
 public final class AccessLogInterceptor implements ServerInterceptor {
@@ -60,10 +61,12 @@ public final class AccessLogInterceptor implements ServerInterceptor {
     };
   }
 
-  /// A call that remembers what is said of it.
+  /// Records the request and the response of a call.
   private final class LoggedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final AccessLogEntry.Client client;
-    private final String database = CallContextInterceptor.database(""); // Calls end elsewhere.
+    private final String database =
+        CallContextInterceptor.database(
+            ""); // Captured now, because the call may end outside its gRPC context.
     private final AtomicBoolean logged = new AtomicBoolean();
     private final long startedMs = clock.wallMs();
     private final long startedNanos = clock.nanoTime();
@@ -94,7 +97,7 @@ public final class AccessLogInterceptor implements ServerInterceptor {
       super.close(status, trailers);
     }
 
-    /// Tells of the first end only: a cancelled call is closed too.
+    /// Logs only the first outcome, because a cancelled call is also closed.
     private void logOnce(Status status) {
       if (!logged.compareAndSet(false, true)) {
         return;
@@ -129,7 +132,7 @@ public final class AccessLogInterceptor implements ServerInterceptor {
         size);
   }
 
-  /// The status in an answer, if it has one.
+  /// Returns the Milvus status of a response, or success if it has none.
   private static io.elanus.wire.proto.common.Status statusOf(@Nullable Object response) {
     if (response instanceof io.elanus.wire.proto.common.Status status) {
       return status;
@@ -144,8 +147,9 @@ public final class AccessLogInterceptor implements ServerInterceptor {
     return WireStatus.success();
   }
 
-  /// What a message says in the field `name`; of the searches of a hybrid one, each.
-  static String fieldValue(@Nullable Object request, String name) {
+  /// Returns the field `name` of a request as a string, empty if there is no such field. For a
+  /// hybrid search without the field, joins the values of its sub-searches.
+  private static String fieldValue(@Nullable Object request, String name) {
     if (!(request instanceof Message message)) {
       return "";
     }

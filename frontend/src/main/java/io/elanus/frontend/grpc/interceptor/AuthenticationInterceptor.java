@@ -25,9 +25,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Lets calls through whose metadata `authorization` is the base64 of `user:password` of a user, if
-/// logins are required. The others end here, before their request is read. Needs
-/// [CallContextInterceptor] before it.
+/// Authenticates calls by their `authorization` metadata, the Base64 encoding of `user:password`. A
+/// call that fails is closed before its request is read. Does nothing if authentication is
+/// disabled. Must run after [CallContextInterceptor].
 ///
 /// Thread-safe.
 public final class AuthenticationInterceptor implements ServerInterceptor {
@@ -44,13 +44,14 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     this.access = access;
   }
 
-  /// Who makes the call under way on this thread; empty when logins are not required.
+  /// Returns the authenticated user of the current call, or an empty string if authentication is
+  /// disabled.
   public static String user() {
     String user = USER.get();
     return user == null ? "" : user;
   }
 
-  /// Whom the metadata names, whether or not its password is right; empty for nobody.
+  /// Returns the unverified user name in the metadata, or an empty string if there is none.
   static String claimedUser(Metadata headers) {
     String token = headers.get(AUTHORIZATION);
     try {
@@ -92,7 +93,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
             .logIn(callContext, credentials, peer(call))
             .handle((authenticated, failure) -> {
               if (failure != null) {
-                // A client may try again: nobody said that its password is wrong.
+                // Retriable, because the password has not been checked.
                 return reject(
                     call,
                     Status.UNAVAILABLE,
@@ -115,8 +116,8 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
         : new Peer("", null);
   }
 
-  /// A client that connects gets the refusal as an answer: of an error of gRPC, pymilvus would only
-  /// tell its user that the server may be unavailable.
+  /// Rejects invalid credentials. Connect receives the error in its response, because pymilvus
+  /// reports any gRPC error from Connect as an unavailable server.
   private static <Q, R> ServerCall.Listener<Q> rejectCredentials(
       ServerCall<Q, R> call, String requestId) {
     MethodDescriptor<Q, R> method = call.getMethodDescriptor();

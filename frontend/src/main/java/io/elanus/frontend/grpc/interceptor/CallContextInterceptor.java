@@ -20,8 +20,8 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/// Gives every call its [CallContext] (deadline from the gRPC timeout, request id from the client
-/// or made here, the first step of its trace) and the database of its metadata.
+/// Creates the [CallContext] of each call: its deadline, request ID, idempotency key and root span.
+/// Also records the database named by the `dbname` metadata.
 ///
 /// Thread-safe.
 public final class CallContextInterceptor implements ServerInterceptor {
@@ -43,7 +43,10 @@ public final class CallContextInterceptor implements ServerInterceptor {
   private final Rng rng;
   private final Duration defaultTimeout;
 
-  /// `defaultTimeout` bounds calls whose client set no deadline.
+  /// Creates the interceptor.
+  ///
+  /// @param rng generates the request ID if the client sends no `client_request_id`
+  /// @param defaultTimeout applies to calls without a gRPC deadline
   public CallContextInterceptor(Clock clock, Rng rng, Tracer tracer, Duration defaultTimeout) {
     this.tracer = tracer;
     this.clock = clock;
@@ -88,8 +91,7 @@ public final class CallContextInterceptor implements ServerInterceptor {
     return span.equals(Span.NONE) ? listener : new TracingListener<>(listener, span);
   }
 
-  /// Returns the time left until the client's deadline of the current call, or `defaultTimeout`
-  /// without one.
+  /// Returns the time until the deadline of the current call, or `defaultTimeout` if it has none.
   public static Duration timeout(Duration defaultTimeout) {
     io.grpc.@Nullable Deadline deadline = Context.current().getDeadline();
     return deadline == null
@@ -97,7 +99,7 @@ public final class CallContextInterceptor implements ServerInterceptor {
         : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
   }
 
-  /// Ends the call's first step with the call.
+  /// Ends the root span when the call ends.
   private static final class TracingListener<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Span span;
 
@@ -119,21 +121,23 @@ public final class CallContextInterceptor implements ServerInterceptor {
     }
   }
 
-  /// The context of the call under way on this thread.
+  /// Returns the context of the current call. Call it before any asynchronous step, because the
+  /// gRPC context is thread-local.
   public static CallContext current() {
     CallContext context = CALL.get();
     if (context == null) {
-      throw new IllegalStateException("the service is bound without its interceptor");
+      throw new IllegalStateException("the service is bound without CallContextInterceptor");
     }
     return context;
   }
 
-  /// Returns the current gRPC context, in which [#current] returns `context`.
+  /// Returns a copy of the current gRPC context in which [#current] returns `context`.
   static Context with(CallContext context) {
     return Context.current().withValue(CALL, context);
   }
 
-  /// `name`, or the database of the metadata when it is empty.
+  /// Resolves the database of the current call: `name` unless it is empty, then the `dbname`
+  /// metadata, then the default database.
   public static String database(String name) {
     if (!name.isEmpty()) {
       return name;

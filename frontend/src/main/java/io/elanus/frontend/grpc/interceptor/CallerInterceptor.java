@@ -18,8 +18,8 @@ import io.grpc.Status;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// Adds the authenticated user and the method's [Operation] to the call's context, by which the
-/// proxy authorizes it. Must follow [AuthenticationInterceptor].
+/// Adds the authenticated user and the method's [Operation] to the call context, which the proxy
+/// uses for authorization. Must run after [AuthenticationInterceptor].
 ///
 /// Thread-safe.
 public final class CallerInterceptor implements ServerInterceptor {
@@ -54,7 +54,8 @@ public final class CallerInterceptor implements ServerInterceptor {
                     Optional.ofNullable(failure).map(CallerInterceptor::toGrpcStatus)));
   }
 
-  /// A check that could not be made is retriable, unlike a denial.
+  /// Maps a failed privilege check to a gRPC status: PERMISSION_DENIED for a denial, and the
+  /// retriable UNAVAILABLE if the check could not be completed.
   public static Status toGrpcStatus(Throwable failure) {
     return PermissionDenied.isCauseOf(failure)
         ? Status.PERMISSION_DENIED.withDescription(WireStatus.classify(failure).getMessage())

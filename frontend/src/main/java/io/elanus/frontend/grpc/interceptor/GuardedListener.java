@@ -10,10 +10,11 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Passes on what happens to a call, in order, once the call has begun and its request was let
-/// through. A fault ends the call, as gRPC itself would have it.
+/// Defers the events of a call until its delegate is available and an asynchronous guard has
+/// admitted the request, then delivers them in order. If the delegate throws, the call is closed
+/// with UNKNOWN, as gRPC does for a synchronous listener.
 ///
-/// Confined to the caller: gRPC tells one thing after another.
+/// Not thread-safe; gRPC serializes the events of a call.
 final class GuardedListener<Q> extends ServerCall.Listener<Q> {
   private static final Logger log = LoggerFactory.getLogger(GuardedListener.class);
 
@@ -22,7 +23,9 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
   private CompletableFuture<ServerCall.Listener<Q>> tail;
   private boolean failed;
 
-  /// `guard` answers how the call ends, if it may not go on with the request.
+  /// Creates a listener.
+  ///
+  /// @param guard returns the status with which to close the call, or empty to admit the request
   GuardedListener(
       ServerCall<Q, ?> call,
       CompletableFuture<ServerCall.Listener<Q>> delegate,
@@ -32,7 +35,7 @@ final class GuardedListener<Q> extends ServerCall.Listener<Q> {
     tail = delegate;
   }
 
-  /// Ends the call; what comes after that is told to nobody.
+  /// Closes the call and returns a listener that ignores all further events.
   static <Q> ServerCall.Listener<Q> close(ServerCall<Q, ?> call, Status status) {
     call.close(status, new Metadata());
     return new ServerCall.Listener<>() {};

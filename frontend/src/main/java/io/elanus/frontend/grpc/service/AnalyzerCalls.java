@@ -18,9 +18,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 
-/// RunAnalyzer (analyzer contract, section 7).
+/// Handles RunAnalyzer.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class AnalyzerCalls {
   private final ProxyApi proxy;
 

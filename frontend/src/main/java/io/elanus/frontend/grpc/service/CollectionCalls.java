@@ -58,10 +58,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/// Databases, collections, partitions and aliases.
+/// Handles the RPCs that create, alter, describe and list collections.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old clients still read what the contract has deprecated.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
 final class CollectionCalls {
 
   private final ProxyApi proxy;
@@ -184,7 +184,7 @@ final class CollectionCalls {
     return proxy.collection(context, FindCollection.byId(new CollectionId(id)));
   }
 
-  /// Older clients recognise a missing collection by this text and the old code 1.
+  /// Older clients recognize a missing collection by this exact message and the legacy code 1.
   private static DescribeCollectionResponse describeFailure(
       Status status, String database, String name) {
     Status listed = status;

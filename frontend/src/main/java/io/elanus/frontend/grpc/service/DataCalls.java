@@ -57,9 +57,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Insert, upsert, delete, search, query.
+/// Handles Insert, Upsert, Delete, Search, HybridSearch and Query.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class DataCalls {
 
   private final ProxyApi proxy;
@@ -68,7 +68,7 @@ final class DataCalls {
     this.proxy = proxy;
   }
 
-  /// A namespace separates tenants: what ignores it would mix their rows.
+  /// Namespaces isolate tenants, so ignoring one would mix their rows.
   private static void rejectNamespace(boolean present, String namespace) {
     if (present && !namespace.isEmpty()) {
       throw DbException.invalid("namespaces are not supported yet");
@@ -98,7 +98,7 @@ final class DataCalls {
         status -> toFailedMutation(status, bulk.errorIndexCount(rows)));
   }
 
-  /// Without a column there is nothing to hold the claimed number of rows against.
+  /// Rejects a positive `num_rows` without columns, because the count could not be validated.
   private static List<NamedColumn> readColumns(
       List<FieldData> fields, BulkRequest<?> bulk, int rows) {
     if (fields.isEmpty() && rows > 0) {
@@ -195,25 +195,27 @@ final class DataCalls {
         status -> SearchResults.newBuilder().setStatus(status).build());
   }
 
-  /// What would change the answer and is not there must be refused, never ignored.
+  /// Rejects unsupported options, because ignoring them would change the result.
   private static void rejectUnsupported(io.elanus.wire.proto.milvus.SearchRequest request) {
     rejectNamespace(request.hasNamespace(), request.getNamespace());
     if (request.getHighlighter().getType() != HighlightType.Lexical) {
       throw DbException.invalid("semantic highlighters are not supported yet");
     }
     if (request.getSubReqsCount() > 0) {
-      throw DbException.invalid("sub requests belong to HybridSearch");
+      throw DbException.invalid(
+          "sub-requests are supported only at the top level of a hybrid search");
     }
   }
 
-  /// What only a search of its own can have.
+  /// Rejects options that are not valid in a sub-search of a hybrid search.
   private static void rejectUnsupportedInSubSearch(
       io.elanus.wire.proto.milvus.SearchRequest request) {
     if (request.hasIds()) {
       throw DbException.invalid("search by primary keys is not supported in a hybrid search");
     }
     if (request.getFunctionScore().getFunctionsCount() > 0) {
-      throw DbException.invalid("rerank functions belong to the whole hybrid search");
+      throw DbException.invalid(
+          "rerank functions must be set on the hybrid search, not on a sub-search");
     }
     if (request.hasHighlighter()) {
       throw DbException.invalid("not support hybrid search with highlight now");
@@ -285,12 +287,12 @@ final class DataCalls {
           "number of placeholders should be 1, got " + group.getPlaceholdersCount());
     }
     PlaceholderValue value = group.getPlaceholders(0);
-    // Without queries clients name no type, which is no fault of its own: their number is.
+    // Clients send no type with zero queries. Assume one, so that the error reports the count.
     boolean isEmpty = value.getValuesCount() == 0 && value.getTypeValue() == 0;
     int type = isEmpty ? DataType.FLOAT_VECTOR.number() : value.getTypeValue();
     List<byte[]> vectors = new ArrayList<>(value.getValuesCount());
     value.getValuesList().forEach(bytes -> vectors.add(bytes.toByteArray()));
-    // Lists have the numbers of their vectors' types, 200 higher.
+    // The placeholder type of an embedding list is that of its vectors plus 200.
     int elementType =
         type - (PlaceholderType.EmbListBinaryVector_VALUE - DataType.BINARY_VECTOR.number());
     return elementType < DataType.BINARY_VECTOR.number()
@@ -397,7 +399,7 @@ final class DataCalls {
     try {
       return data.mergeFrom(extension.build().toByteString()).build();
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException(e); // These are bytes of a message.
+      throw new IllegalStateException(e); // Unreachable: the bytes were just serialized.
     }
   }
 

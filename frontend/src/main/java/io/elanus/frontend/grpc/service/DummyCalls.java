@@ -10,10 +10,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// The contract's probe: a query as JSON, answered with whether it succeeded. It needs the query's
-/// privilege; the probe itself needs none.
+/// Handles the Dummy RPC, a diagnostic probe that runs a JSON-encoded query and reports only
+/// whether it succeeded. Any user may call it, but the query fails without the Query privilege.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class DummyCalls {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 

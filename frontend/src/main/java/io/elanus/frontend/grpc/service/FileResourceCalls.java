@@ -12,9 +12,9 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 
-/// Files that analyzers use.
+/// Handles the RPCs for file resources, such as the dictionaries of analyzers.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class FileResourceCalls {
   private final ProxyApi proxy;
 

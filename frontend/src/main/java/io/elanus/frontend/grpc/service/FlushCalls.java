@@ -25,12 +25,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/// FlushAll seals every growing segment by one broadcast; its state is whether all data written
-/// before is stored. As in Milvus 2.6, the request's database limits nothing.
+/// Handles Flush, FlushAll and the RPCs that poll their state. FlushAll seals every growing segment
+/// with one broadcast, and is complete when all earlier writes are persisted. As in Milvus 2.6, it
+/// ignores the database in the request.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings(
-    "deprecation") // Clients of today read the fields that the contract has deprecated.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Current clients still read the deprecated fields.
 final class FlushCalls {
   private final ProxyApi proxy;
 
@@ -47,8 +47,8 @@ final class FlushCalls {
         status -> FlushAllResponse.newBuilder().setStatus(status).build());
   }
 
-  /// The one timestamp for older clients is the smallest: each shard's checkpoint passes it as soon
-  /// as that shard has stored what was sealed, and it is above all that was written before.
+  /// Older clients read a single timestamp, which is set to the minimum time tick. It exceeds all
+  /// earlier writes, and each shard's checkpoint passes it once the sealed segments are persisted.
   private static FlushAllResponse toFlushAllResponse(DdlReply flushed) {
     HybridTs minTimeTick = flushed.effectiveTs();
     ClusterInfo.Builder cluster = ClusterInfo.newBuilder();
@@ -65,7 +65,7 @@ final class FlushCalls {
     return out.setFlushAllTs(minTimeTick.value()).setClusterInfo(cluster).build();
   }
 
-  /// Properties are named and written as Milvus does it: numbers to the base of 36.
+  /// Uses Milvus's property names and its base-36 encoding of numbers.
   private static ImmutableMessage toMessage(DdlReply.Copy copy) {
     return ImmutableMessage.newBuilder()
         .setId(MessageID.newBuilder().setId(copy.position().toString()))
@@ -119,7 +119,7 @@ final class FlushCalls {
                 .toList());
   }
 
-  /// Runs `mapper` on all items at once and answers in their order.
+  /// Applies `mapper` to all items concurrently and returns the results in input order.
   private static <A, B> CompletableFuture<List<B>> mapAsync(
       List<A> items, Function<A, CompletableFuture<B>> mapper) {
     List<CompletableFuture<B>> running = new ArrayList<>(items.size());

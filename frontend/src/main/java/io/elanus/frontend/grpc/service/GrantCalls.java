@@ -23,10 +23,10 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 
-/// What is granted to roles.
+/// Handles the RPCs that grant, revoke and list the privileges of roles.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old SDKs read only the legacy error code.
 final class GrantCalls {
   private final ProxyApi proxy;
 
@@ -34,7 +34,7 @@ final class GrantCalls {
     this.proxy = proxy;
   }
 
-  /// The first version: a privilege on an object of a type.
+  /// Grants or revokes a privilege on an object of an explicit type (version 1 of the API).
   void operate(OperatePrivilegeRequest request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     String grantor = AuthenticationInterceptor.user();
@@ -61,7 +61,7 @@ final class GrantCalls {
         });
   }
 
-  /// The second version: a privilege or a group of them, in a database or on a collection.
+  /// Grants or revokes a privilege or privilege group on a database or collection (version 2).
   void operate(OperatePrivilegeV2Request request, StreamObserver<Status> observer) {
     var context = CallContextInterceptor.current();
     String privilege = request.getGrantor().getPrivilege().getName();

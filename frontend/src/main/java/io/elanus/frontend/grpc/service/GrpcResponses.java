@@ -17,10 +17,11 @@ import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Turns the outcome of a call into exactly one message: the answer, or the same message type
-/// holding the failure's status. Only denials are gRPC errors (errors.md, section 1).
+/// Completes unary calls. As in Milvus, an error is returned in the `status` field of a regular
+/// response; only a permission denial becomes a gRPC error. All methods must be called in the gRPC
+/// context of the call.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class GrpcResponses {
   private static final Logger log = LoggerFactory.getLogger(GrpcResponses.class);
 
@@ -28,7 +29,11 @@ final class GrpcResponses {
 
   private GrpcResponses() {}
 
-  /// Answers `observer` when the work ends. `operation` itself may throw.
+  /// Starts `operation` and sends exactly one response when it completes.
+  ///
+  /// @param operation runs on the calling thread; throwing is equivalent to failing its future
+  /// @param onSuccess converts the result to the response
+  /// @param onFailure builds the response that carries an error status
   static <R, T> void respond(
       StreamObserver<T> observer,
       Supplier<CompletableFuture<R>> operation,
@@ -80,8 +85,8 @@ final class GrpcResponses {
     }
   }
 
-  /// Responds to a read, whose response can be large: memory is reserved first for the message,
-  /// then for its serialized form.
+  /// Responds to a read whose response can be large. Memory is reserved first for the message, then
+  /// for its serialized form.
   ///
   /// @param heapEstimate estimates the heap that `onSuccess` allocates, in bytes
   static <R, T extends MessageLite> void respond(
@@ -108,14 +113,14 @@ final class GrpcResponses {
         onFailure);
   }
 
-  /// The same for calls that answer a bare status.
+  /// Responds to an RPC whose response is a bare status.
   static <R> void respondWithStatus(
       StreamObserver<Status> observer, Supplier<CompletableFuture<R>> operation) {
     respond(observer, operation, _ -> WireStatus.success(), status -> status);
   }
 
-  /// The same with an old code of the call's own (errors.md, section 4): old SDKs read nothing
-  /// else.
+  /// Responds with a bare status. Errors carry the RPC-specific `legacyCode`, which is all that old
+  /// SDKs read.
   @SuppressWarnings("deprecation")
   static <R> void respondWithStatus(
       StreamObserver<Status> observer,
@@ -144,7 +149,7 @@ final class GrpcResponses {
     return status;
   }
 
-  /// Answers at once.
+  /// Sends `message` and completes the call.
   static <T> void send(StreamObserver<T> observer, T message) {
     observer.onNext(message);
     observer.onCompleted();

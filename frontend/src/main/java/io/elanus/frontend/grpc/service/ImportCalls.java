@@ -19,9 +19,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Locale;
 
-/// Bulk import (import contract, section 1).
+/// Handles the bulk import RPCs.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ImportCalls {
   private final ProxyApi proxy;
 
@@ -49,7 +49,8 @@ final class ImportCalls {
         status -> ImportResponse.newBuilder().setStatus(status).build());
   }
 
-  /// All NumPy files of a call are one unit, any other file is its own.
+  /// Groups the files that describe the same rows. NumPy files hold one column each and form a
+  /// single group; otherwise each file is its own group.
   private static List<List<String>> groupFiles(List<String> files) {
     boolean columnar =
         !files.isEmpty()

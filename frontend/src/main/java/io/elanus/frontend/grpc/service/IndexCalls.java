@@ -40,9 +40,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Indexes and loads.
+/// Handles the RPCs that create and describe indexes.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class IndexCalls {
   private final ProxyApi proxy;
 
@@ -99,7 +99,7 @@ final class IndexCalls {
         .build();
   }
 
-  /// The field's name; of an index on a dynamic key, the key.
+  /// Returns the name of the indexed field, or the key for an index on the dynamic field.
   private static String fieldName(IndexStatus status, Map<FieldId, String> names) {
     String name = names.getOrDefault(status.index().fieldId(), "");
     String path = status.index().buildParams().getOrDefault(IndexParamKeys.JSON_PATH, "");
@@ -147,7 +147,7 @@ final class IndexCalls {
         status -> GetIndexStatisticsResponse.newBuilder().setStatus(status).build());
   }
 
-  /// The only index meant by an old call: several are ambiguous (702).
+  /// Returns the one index that a legacy RPC refers to; throws INDEX_DUPLICATE if several match.
   private static IndexStatus onlyIndex(CollectionIndexes found) {
     if (found.findIndexes().size() > 1) {
       throw DbException.of(

@@ -16,12 +16,11 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/// The service of the wire contract: one line a call. What is not overridden answers gRPC
-/// UNIMPLEMENTED with the method's name; the contract's own stubs answer as it says (rpcs.md,
-/// section 7).
+/// Implements the generated Milvus 2.6 service by dispatching each RPC to the class for its
+/// resource. A method that is not overridden fails with the gRPC status UNIMPLEMENTED.
 ///
-/// Thread-safe: stateless. Runs on event loops and never blocks them.
-@SuppressWarnings("deprecation") // Old clients still call what the contract has deprecated.
+/// Thread-safe. Runs on event loops and never blocks.
+@SuppressWarnings("deprecation") // Old clients still call the deprecated methods.
 final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   private final CollectionCalls collections;
   private final IndexCalls indexes;
@@ -130,7 +129,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     roles.selectUser(request, out);
   }
 
-  // Roles and what they allow.
+  // Roles and privileges.
 
   @Override
   public void createRole(CreateRoleRequest request, StreamObserver<Status> out) {
@@ -392,7 +391,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     collections.listAliases(request, out);
   }
 
-  // Indexes and loads.
+  // Indexes and loading.
 
   @Override
   public void createIndex(CreateIndexRequest request, StreamObserver<Status> out) {
@@ -541,7 +540,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     analyzers.run(request, out);
   }
 
-  // Operations.
+  // Administration.
 
   @Override
   public void connect(ConnectRequest request, StreamObserver<ConnectResponse> out) {
@@ -695,7 +694,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
         status -> AllocTimestampResponse.newBuilder().setStatus(status).build());
   }
 
-  // Files that analyzers use.
+  // File resources.
 
   @Override
   public void addFileResource(AddFileResourceRequest request, StreamObserver<Status> out) {
@@ -713,7 +712,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     files.list(out);
   }
 
-  // Stubs of the contract.
+  // Methods that are stubs in Milvus too, with the same responses.
 
   private static Status unavailable(String reason) {
     return WireStatus.of(

@@ -19,12 +19,11 @@ import io.grpc.stub.ServerCalls;
 import java.util.ArrayList;
 import java.util.List;
 
-/// The Milvus service, ready to be bound to a gRPC server behind
-/// [io.elanus.frontend.grpc.interceptor.CallContextInterceptor]: the generated service with inserts
-/// and upserts read by [io.elanus.frontend.grpc.convert.BulkMarshaller], and with what newer
-/// clients call.
+/// The bindable Milvus gRPC service. It consists of the generated 2.6 service, with
+/// [BulkMarshaller] for Insert and Upsert, and the RPCs that later Milvus versions added. Must be
+/// bound behind [io.elanus.frontend.grpc.interceptor.CallContextInterceptor].
 ///
-/// Thread-safe: stateless. Runs on event loops and never blocks them.
+/// Thread-safe. Runs on event loops and never blocks.
 public final class MilvusServiceHandler implements BindableService {
   private final MilvusCalls calls;
   private final List<BindableService> extensions;
@@ -68,7 +67,7 @@ public final class MilvusServiceHandler implements BindableService {
     return definition.build();
   }
 
-  /// Newer clients call the method by its name in the service of the contract.
+  /// Renames an extension method into `MilvusService`, where clients expect it.
   private static <Q, R> ServerMethodDefinition<Q, R> inMilvusService(
       ServerMethodDefinition<Q, R> extensions) {
     MethodDescriptor<Q, R> descriptor = extensions.getMethodDescriptor();

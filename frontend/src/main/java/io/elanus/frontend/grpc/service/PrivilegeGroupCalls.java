@@ -16,10 +16,10 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 
-/// Privileges under one name.
+/// Handles the RPCs for privilege groups, which are named sets of privileges.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old SDKs read only the legacy error code.
 final class PrivilegeGroupCalls {
   private final ProxyApi proxy;
 

@@ -22,10 +22,11 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 
-/// All users, roles, grants and privilege groups as one message, without what every server has.
+/// Handles BackupRBAC and RestoreRBAC. A backup contains all users, roles, grants and privilege
+/// groups except the built-in ones.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old SDKs read only the legacy error code.
 final class RbacBackupCalls {
   private final ProxyApi proxy;
 

@@ -19,9 +19,9 @@ import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 
-/// The replication of clusters: who copies whose log.
+/// Handles the RPCs that read and update the cross-cluster replication topology.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ReplicationCalls {
   private final ProxyApi proxy;
 

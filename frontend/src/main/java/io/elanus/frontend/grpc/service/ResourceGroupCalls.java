@@ -34,9 +34,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// Which nodes serve what: resource groups, replicas in them, balance.
+/// Handles the RPCs for resource groups, replica transfer and load balancing.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ResourceGroupCalls {
   private final ProxyApi proxy;
   private final ProxyInfo localNode;
@@ -111,7 +111,7 @@ final class ResourceGroupCalls {
     GrpcResponses.respond(
         observer,
         () -> {
-          if (name.isEmpty()) { // An empty name would ask for all.
+          if (name.isEmpty()) { // An empty name would list all groups.
             throw DbException.withFields(ErrorCode.RESOURCE_GROUP_NOT_FOUND, "rg", name);
           }
           return proxy.resourceGroups(context, name);
@@ -159,7 +159,7 @@ final class ResourceGroupCalls {
         .build();
   }
 
-  /// Only this process's own address is known here.
+  /// The address is available only for the local process.
   private NodeInfo toNodeInfo(NodeId id) {
     return NodeInfo.newBuilder()
         .setNodeId(id.value())
@@ -183,8 +183,8 @@ final class ResourceGroupCalls {
                     Math.clamp(request.getNumReplica(), -1, Integer.MAX_VALUE))));
   }
 
-  /// Segments are where the hash of both ids puts them, evenly in their group; so what is asked for
-  /// is true already, or can't be had.
+  /// Validates a LoadBalance request but moves nothing. Segments are assigned by hashing the
+  /// segment and node IDs, so they are already balanced and cannot be moved to a chosen node.
   void balance(LoadBalanceRequest request, StreamObserver<Status> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
@@ -216,7 +216,8 @@ final class ResourceGroupCalls {
     }
     for (long segmentId : request.getSealedSegmentIDsList()) {
       if (segments.stream()
-          .noneMatch(there -> there.id().value() == segmentId && there.node().value() == source)) {
+          .noneMatch(
+              loaded -> loaded.id().value() == segmentId && loaded.node().value() == source)) {
         throw DbException.withFields(ErrorCode.SEGMENT_NOT_FOUND, "segment", segmentId)
             .inContext("segment not found in source node");
       }
@@ -224,7 +225,7 @@ final class ResourceGroupCalls {
     if (request.getDstNodeIDsList().stream().anyMatch(target -> target != source)) {
       throw DbException.described(
           ErrorCode.OPERATION_UNSUPPORTED,
-          "segments are spread over the nodes of their resource groups");
+          "segments are assigned to the nodes of their resource group automatically");
     }
     return true;
   }

@@ -27,10 +27,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 
-/// Roles and who has them.
+/// Handles the RPCs for roles and role membership.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old SDKs read only the legacy error code.
 final class RoleCalls {
   private final ProxyApi proxy;
 
@@ -78,7 +78,8 @@ final class RoleCalls {
         observer);
   }
 
-  /// One by name, or all. An unknown one is no failure.
+  /// Returns the named entry if `byName`, otherwise all entries. An unknown name yields an empty
+  /// result.
   private static <T> Collection<T> selectByName(Map<String, T> all, boolean byName, String name) {
     if (!byName) {
       return all.values();

@@ -22,9 +22,9 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.Map;
 
-/// Changes of fields and functions by the calls that newer clients have for them.
+/// Handles the schema change RPCs that were added after Milvus 2.6.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
   private final ProxyApi proxy;
 
@@ -101,7 +101,7 @@ final class SchemaCalls extends SchemasGrpc.SchemasImplBase {
     }
     AddedField field = add.getFieldInfos(0);
     if (!field.getIndexName().isEmpty() || field.getExtraParamsCount() > 0) {
-      throw unsupported("an index that comes with its field");
+      throw unsupported("adding a field together with an index");
     }
     return new DdlRequest.AddField(
         database, collection, SchemaConverter.readField(field.getFieldSchema()));

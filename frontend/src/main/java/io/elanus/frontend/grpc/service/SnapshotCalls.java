@@ -38,11 +38,12 @@ import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 
-/// Snapshots of collections, which newer clients know.
+/// Handles the snapshot RPCs, which were added after Milvus 2.6.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
-  /// In seconds. Compactions never touch what a snapshot names, so there is nothing to protect.
+  /// The protection period is validated but unused: files that a snapshot references always survive
+  /// compaction.
   private static final long MAX_PROTECTION_SECONDS = 604_800;
 
   private final ProxyApi proxy;

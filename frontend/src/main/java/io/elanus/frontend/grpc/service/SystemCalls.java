@@ -69,10 +69,11 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Connection, health, flush, statistics, segments, compaction.
+/// Handles the RPCs about the server itself: connection, version, health and metrics.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old clients still read what the contract has deprecated.
+/// Thread-safe.
+
+@SuppressWarnings("deprecation")
 final class SystemCalls {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -105,7 +106,7 @@ final class SystemCalls {
         status -> ConnectResponse.newBuilder().setStatus(status).build());
   }
 
-  /// The contract's version is empty here; telling it, as Connect does, helps people who look.
+  /// Returns the same version as Connect, although Milvus leaves this field empty.
   void version(StreamObserver<GetVersionResponse> observer) {
     GrpcResponses.send(
         observer,
@@ -174,7 +175,7 @@ final class SystemCalls {
     }
   }
 
-  /// This proxy and all query nodes.
+  /// Returns the `system_info` JSON, which lists this proxy and all query nodes.
   private String systemInfo(CatalogService.ResourceGroupList groups) {
     ObjectNode root = JSON.createObjectNode();
     ArrayNode nodes = root.putArray("nodes_info");
@@ -185,7 +186,7 @@ final class SystemCalls {
     return root.toString();
   }
 
-  /// The hardware and version of this process only are known here.
+  /// Adds a node. Hardware and version details are available only for the local process.
   private void addNode(ArrayNode nodes, String type, long id) {
     ObjectNode node = nodes.addObject().put("identifier", id);
     node.putArray("connected");
@@ -208,8 +209,6 @@ final class SystemCalls {
         .put("build_version", localNode.milvusVersion())
         .put("system_version", "elanus-" + localNode.productVersion());
   }
-
-  // Statistics.
 
   void collectionStatistics(
       GetCollectionStatisticsRequest request,
@@ -251,8 +250,6 @@ final class SystemCalls {
         status -> GetPartitionStatisticsResponse.newBuilder().setStatus(status).build());
   }
 
-  // Flush.
-
   private record FlushedCollection(String collection, DataCoordService.FlushReply reply) {}
 
   void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
@@ -270,7 +267,8 @@ final class SystemCalls {
         status -> FlushResponse.newBuilder().setStatus(status).build());
   }
 
-  /// Nothing is flushed if one of the collections is missing or denied.
+  /// Resolves all collections first, so that nothing is flushed if one is missing or not
+  /// authorized.
   private CompletableFuture<Void> resolveAll(
       CallContext context, String database, List<String> names) {
     return names.size() == 1
@@ -334,7 +332,7 @@ final class SystemCalls {
         status -> GetFlushStateResponse.newBuilder().setStatus(status).build());
   }
 
-  /// Old clients ask by segments only; id 0 stands for no collection.
+  /// Resolves a collection name. Old clients send only segment IDs; an empty name yields ID 0.
   private CompletableFuture<CollectionId> collectionId(
       CallContext context, String database, String name) {
     return name.isEmpty()
@@ -343,8 +341,6 @@ final class SystemCalls {
             .collection(context, FindCollection.byName(database, name))
             .thenApply(view -> view.meta().id());
   }
-
-  // Segments and replicas.
 
   void persistentSegments(
       GetPersistentSegmentInfoRequest request,
@@ -436,7 +432,8 @@ final class SystemCalls {
         status -> GetReplicasResponse.newBuilder().setStatus(status).build());
   }
 
-  /// Replicas are numbered from the collection's id on. Each is led by the nodes of the shards.
+  /// Replica IDs are synthetic, counting up from the collection ID. All replicas report the same
+  /// shard leaders.
   private GetReplicasResponse replicas(
       CollectionId collection, QueryCoordService.ShardList shards, List<PartitionMeta> partitions) {
     GetReplicasResponse.Builder out =
@@ -472,8 +469,6 @@ final class SystemCalls {
         .addAllNodeIds(nodes)
         .build();
   }
-
-  // Compaction.
 
   void compact(ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> observer) {
     CallContext context = CallContextInterceptor.current();

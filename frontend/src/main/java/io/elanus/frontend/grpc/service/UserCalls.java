@@ -18,11 +18,11 @@ import io.grpc.stub.StreamObserver;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
-/// Users and their passwords, which come in base64. Failures have old codes of their own
-/// (errors.md, section 4).
+/// Handles the credential RPCs. Passwords arrive Base64-encoded, and each RPC has its own legacy
+/// error code.
 ///
-/// Thread-safe: stateless.
-@SuppressWarnings("deprecation") // Old SDKs read nothing else than the old codes.
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old SDKs read only the legacy error code.
 final class UserCalls {
   private final ProxyApi proxy;
 

@@ -20,7 +20,7 @@ public final class JsonChunks implements Iterator<byte[]> {
 
   private record LazyArray(int size, IntFunction<? extends JsonNode> element) {}
 
-  /// Writes the next member or element of an open container, or else its end.
+  /// Writes the next member or element of an open container, or closes it if there is none.
   private interface Cursor {
     void advance();
   }
@@ -33,7 +33,9 @@ public final class JsonChunks implements Iterator<byte[]> {
     write(root);
   }
 
-  /// Returns a node that only this class can serialize.
+  /// Returns an array node that only this class can serialize.
+  ///
+  /// @param element creates the element at an index; called on the thread that requests the chunk
   public static JsonNode lazyArray(int size, IntFunction<? extends JsonNode> element) {
     return new POJONode(new LazyArray(size, element));
   }

@@ -13,14 +13,20 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
-/// What `/collections/create` makes without a schema: `id`, `vector` and its index, dynamic field
-/// on. The metric is checked here, so that a wrong one leaves no collection behind.
+/// The collection that `/collections/create` sets up if no schema is given: a primary key, a vector
+/// field with AUTOINDEX and, by default, the dynamic field.
 ///
 /// Immutable.
+///
+/// @param index the index parameters of the vector field
 public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
   private static final String VECTOR_TYPES =
       "FloatVector, BinaryVector, Float16Vector, BFloat16Vector, SparseFloatVector";
 
+  /// Reads the setup of the collection `name`. The metric is validated here, so that an invalid one
+  /// does not leave a collection without an index.
+  ///
+  /// @throws DbException PARAMETER_INVALID for an invalid type, dimension or metric
   public static QuickSetup of(RestCall call, String name) {
     @Nullable ObjectNode params = RestCall.getObject(call.body(), "params");
     FieldSchema vector = vectorField(call);
@@ -93,7 +99,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
           "collectionName & dimension",
           "collectionName");
     }
-    if (dim != (int) dim) { // Its limits are checked with the schema, after the index.
+    if (dim != (int) dim) { // Schema validation checks the exact range later.
       throw DbException.invalid("invalid dimension: " + dim);
     }
     return field.withTypeParams(Map.of(TypeParamKeys.DIM, Long.toString(dim)));
@@ -102,7 +108,7 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
   private static Map<String, String> indexParams(FieldSchema vector, String metric) {
     Map<String, String> params = new TreeMap<>(Map.of(IndexParamKeys.INDEX_TYPE, "AUTOINDEX"));
     if (!metric.isEmpty()) {
-      // The other metrics of bits are those of indexes that have to be asked for.
+      // The other binary metrics require an explicit index type.
       if (vector.type() == DataType.BINARY_VECTOR
           && !metric.equals("HAMMING")
           && !metric.equals("JACCARD")) {

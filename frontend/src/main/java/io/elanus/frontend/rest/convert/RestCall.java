@@ -18,16 +18,22 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// A parsed call: its JSON object, the database it means, whether the client takes 64-bit integers
-/// as JSON numbers, and who has logged in (empty when nobody has to).
+/// A parsed REST request. Its accessors read members of the body and treat null as absent. They
+/// throw MISSING_REQUIRED_PARAMETERS if a required member is absent, and INCORRECT_PARAMETER_FORMAT
+/// if a member has the wrong type.
 ///
-/// Immutable.
+/// Immutable, provided that `body` is not modified.
+///
+/// @param body a JSON object with normalized member names
+/// @param database from `dbName`, else from the `DB-Name` header, else the default database
+/// @param int64AsNumber whether the response encodes INT64 values as numbers instead of strings
+/// @param user the authenticated user; empty if authentication is disabled
 public record RestCall(
     JsonNode body, String database, boolean int64AsNumber, String user, CallContext context) {
 
-  /// Returns the same call with its user and `operation` as the caller in its context.
+  /// Returns a copy whose context carries the user and `operation`, for authorization.
   public RestCall withOperation(Operation operation) {
-    // In a cluster-wide request, `dbName` is an argument and not where the client works.
+    // In a cluster-wide request, `dbName` is an argument, not the client's current database.
     String connected =
         Privileges.isClusterWide(operation.privilege()) ? DatabaseMeta.DEFAULT_NAME : database;
     return new RestCall(
@@ -38,17 +44,17 @@ public record RestCall(
         context.withCaller(new Caller(user, operation, connected)));
   }
 
-  /// The same call, its work being part of `span`.
+  /// Returns a copy that is traced under `span`.
   public RestCall within(Span span) {
     return new RestCall(body, database, int64AsNumber, user, context.withSpan(span));
   }
 
-  /// The same call with another body.
+  /// Returns a copy with a different body.
   public RestCall withBody(ObjectNode other) {
     return new RestCall(other, database, int64AsNumber, user, context);
   }
 
-  /// A required string; 1802 when it is missing or empty.
+  /// Returns a required string, which must not be empty.
   public String requireString(String key) {
     String value = getString(key, "");
     if (value.isEmpty()) {
@@ -57,7 +63,7 @@ public record RestCall(
     return value;
   }
 
-  /// A required member of any kind; 1802 when it is missing or null.
+  /// Returns a required member of any type.
   public JsonNode requireNode(String key) {
     JsonNode node = body.get(key);
     if (node == null || node.isNull()) {
@@ -66,6 +72,7 @@ public record RestCall(
     return node;
   }
 
+  /// Returns the error for an absent required member, in Milvus's wording.
   public static DbException missing(String key) {
     String field = Character.toUpperCase(key.charAt(0)) + key.substring(1);
     return DbException.verbatim(
@@ -78,15 +85,18 @@ public record RestCall(
             + "' failed on the 'required' tag");
   }
 
+  /// Returns a string member, or the JSON text of a member of another type.
   public String getString(String key, String defaultValue) {
     return getString(body, key, defaultValue);
   }
 
+  /// Returns a string member, or the JSON text of a member of another type.
   public static String getString(JsonNode object, String key, String defaultValue) {
     JsonNode node = object.get(key);
     return node == null || node.isNull() ? defaultValue : asString(node);
   }
 
+  /// Returns a 64-bit integer, given as a number or a string.
   public long getLong(String key, long defaultValue) {
     JsonNode node = body.get(key);
     if (node == null || node.isNull()) {
@@ -95,8 +105,8 @@ public record RestCall(
     return getLong(key, node);
   }
 
-  /// A 64-bit integer, given as a number or as text; 1801 for anything else, also for integers
-  /// beyond 64 bits.
+  /// Converts a number or string to a 64-bit integer, rejecting overflow. `key` is used in the
+  /// error message.
   public static long getLong(String key, JsonNode node) {
     if (node.isIntegralNumber() && node.canConvertToLong()) {
       return node.longValue();
@@ -108,16 +118,18 @@ public record RestCall(
     }
   }
 
-  /// As the static one, but 1802 when it is missing.
+  /// Returns the members of a required object as strings.
   public Map<String, String> requireProperties(String key) {
     requireNode(key);
     return getProperties(body, key);
   }
 
+  /// Returns a boolean, which may be given as a string.
   public boolean getBoolean(String key, boolean defaultValue) {
     return getBoolean(body, key, defaultValue);
   }
 
+  /// Returns a boolean, which may be given as a string.
   public static boolean getBoolean(JsonNode object, String key, boolean defaultValue) {
     JsonNode node = object.get(key);
     if (node == null || node.isNull()) {
@@ -133,11 +145,12 @@ public record RestCall(
     return value;
   }
 
+  /// Returns the elements of an array as strings, or an empty list if it is absent.
   public List<String> getStrings(String key) {
     return getStrings(body, key);
   }
 
-  /// The strings of the member `key`, which has to be an array; empty when it is absent or null.
+  /// Returns the elements of an array as strings, or an empty list if it is absent.
   public static List<String> getStrings(JsonNode object, String key) {
     JsonNode node = object.get(key);
     if (node == null || node.isNull()) {
@@ -151,7 +164,7 @@ public record RestCall(
     return values;
   }
 
-  /// The member `key`, which has to be an object; null when it is absent or null.
+  /// Returns an object member, or null if it is absent.
   public static @Nullable ObjectNode getObject(JsonNode object, String key) {
     JsonNode node = object.get(key);
     if (node == null || node.isNull()) {
@@ -163,8 +176,7 @@ public record RestCall(
     throw wrongType(key, "an object", node);
   }
 
-  /// The entries of the member `key`, which has to be an array of objects; empty when it is absent
-  /// or null.
+  /// Returns the elements of an array of objects, or an empty list if it is absent.
   public static List<ObjectNode> getObjects(JsonNode object, String key) {
     JsonNode node = object.get(key);
     if (node == null || node.isNull()) {
@@ -183,7 +195,7 @@ public record RestCall(
     return values;
   }
 
-  /// The members of the object `key` as text, numbers in their JSON form; empty when it is absent.
+  /// Returns the members of an object as strings, or an empty map if it is absent.
   public static Map<String, String> getProperties(JsonNode object, String key) {
     ObjectNode node = getObject(object, key);
     if (node == null) {
@@ -194,11 +206,12 @@ public record RestCall(
     return Collections.unmodifiableMap(values);
   }
 
-  /// A string's value, or the JSON text of anything else.
+  /// Returns the value of a string, or the JSON text of any other node.
   public static String asString(JsonNode node) {
     return node.isString() ? node.stringValue() : node.toString();
   }
 
+  /// Returns the error for a member of the wrong type; `expected` reads like "an array".
   public static DbException wrongType(String key, String expected, JsonNode actual) {
     return DbException.verbatim(
         ErrorCode.INCORRECT_PARAMETER_FORMAT,

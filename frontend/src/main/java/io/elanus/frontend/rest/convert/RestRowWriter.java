@@ -19,9 +19,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Columns as JSON rows; keys of the dynamic column become members of the row.
+/// Converts result columns to JSON rows. The keys of the dynamic field become top-level members.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class RestRowWriter {
   /// A four-byte number becomes a node and a reference to it.
   private static final int VALUE_EXPANSION = 6;
@@ -41,7 +41,7 @@ public final class RestRowWriter {
     return columns.isEmpty() ? 0 : columns.getFirst().column().rows();
   }
 
-  /// Estimates the heap that the largest row takes as a tree.
+  /// Returns an upper estimate, in bytes, of the JSON tree of any one row.
   public long largestRowBytes() {
     long bytes = 0;
     for (NamedColumn named : columns) {
@@ -55,6 +55,7 @@ public final class RestRowWriter {
     return bytes;
   }
 
+  /// Builds the JSON object for the row at an offset.
   public ObjectNode row(int row) {
     ObjectNode out = NODES.objectNode();
     for (NamedColumn named : columns) {
@@ -66,14 +67,14 @@ public final class RestRowWriter {
         out.set(named.name(), value(named, row));
       } else if (!column.isNull(row)) {
         JsonNode dynamic = RestJson.JSON.readTree(column.bytesAt(row));
-        // A field that was added later hides the dynamic key of its name.
+        // A field that was added later shadows a dynamic key of the same name.
         dynamic.properties().forEach(e -> out.putIfAbsent(e.getKey(), e.getValue()));
       }
     }
     return out;
   }
 
-  /// Puts the values of a member into the objects of its struct's array.
+  /// Adds the values of one sub-field to the objects of its struct array.
   private void addStructField(ObjectNode out, String struct, NamedColumn named, int row) {
     if (named.column().isNull(row)) {
       out.putNull(struct);
@@ -129,7 +130,7 @@ public final class RestRowWriter {
     };
   }
 
-  /// `{"3":0.5,"7":1.0}`.
+  /// Renders a sparse vector as an object such as `{"3":0.5,"7":1.0}`.
   private static JsonNode sparse(byte[] entries) {
     ObjectNode out = NODES.objectNode();
     ByteBuffer bytes = ByteBuffer.wrap(entries).order(ByteOrder.LITTLE_ENDIAN);
@@ -139,8 +140,8 @@ public final class RestRowWriter {
     return out;
   }
 
-  /// The wire's oneof as JSON, e.g. `{"Data":{"LongData":{"data":[1,2]}}}`: numbers whatever the
-  /// client asked of INT64 fields.
+  /// Renders an array as Milvus renders its protobuf oneof, for example
+  /// `{"Data":{"LongData":{"data":[1,2]}}}`. INT64 elements are always numbers.
   private static JsonNode array(byte[] bytes, DataType element) {
     String kind =
         switch (element) {
@@ -169,6 +170,7 @@ public final class RestRowWriter {
     return data;
   }
 
+  /// Returns the primary key at `index` as JSON.
   public static JsonNode key(PrimaryKeys keys, int index, boolean int64AsNumber) {
     return switch (keys) {
       case PrimaryKeys.Longs longs -> longNode(longs.values()[index], int64AsNumber);

@@ -27,13 +27,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Schemas between their REST form and the domain.
+/// Converts collection schemas between JSON and the domain model. The read methods check only
+/// required members and their types; the proxy validates the resulting schema.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RestSchemas {
   private RestSchemas() {}
 
-  /// A full schema object.
+  /// Reads the `schema` object of a create request.
   public static CollectionSchema readSchema(String name, String description, JsonNode object) {
     boolean autoId = RestCall.getBoolean(object, "autoID", false);
     List<FieldSchema> fields = new ArrayList<>();
@@ -54,13 +55,13 @@ public final class RestSchemas {
         RestCall.getObjects(object, "functions").stream().map(RestSchemas::readFunction).toList());
   }
 
-  /// Whether a field is an array of structs, in either of its two spellings.
+  /// Returns whether a field is a struct array, declared by either `dataType` or `elementDataType`.
   public static boolean isStruct(JsonNode field) {
     return RestCall.getString(field, "dataType", "").equals(DataType.ARRAY_OF_STRUCT.wireName())
         || RestCall.getString(field, "elementDataType", "").equals("Struct");
   }
 
-  /// An array of structs, without its [#readStructFields].
+  /// Reads a struct array field without its sub-fields; see [#readStructFields].
   public static StructSchema readStruct(JsonNode node) {
     String name = RestCall.getString(node, "fieldName", "");
     if (name.isEmpty()) {
@@ -74,7 +75,8 @@ public final class RestSchemas {
         RestCall.getProperties(node, params));
   }
 
-  /// The members hold as many elements as their struct says, unless they say so themselves.
+  /// Reads the sub-fields of a struct array. Each inherits the struct's `max_capacity` unless it
+  /// sets its own.
   public static List<FieldSchema> readStructFields(StructSchema struct, JsonNode node) {
     boolean isNullable = RestCall.getBoolean(node, "nullable", false);
     List<FieldSchema> fields = new ArrayList<>();
@@ -88,7 +90,7 @@ public final class RestSchemas {
     return fields;
   }
 
-  /// An entry of `structFields` in a description.
+  /// Returns an entry of `structFields` in a collection description.
   public static ObjectNode toJson(StructSchema struct, CollectionSchema schema, ZoneId zone) {
     ObjectNode out = NODES.objectNode();
     out.put("name", struct.name());
@@ -111,6 +113,7 @@ public final class RestSchemas {
     }
   }
 
+  /// Reads a function. Its ID is assigned later.
   public static FunctionSchema readFunction(ObjectNode node) {
     return new FunctionSchema(
         0,
@@ -122,7 +125,7 @@ public final class RestSchemas {
         RestCall.getProperties(node, "params"));
   }
 
-  /// An entry of `functions` in a description.
+  /// Returns an entry of `functions` in a collection description.
   public static ObjectNode toJson(FunctionSchema function) {
     ObjectNode out = NODES.objectNode();
     out.put("name", function.name());
@@ -138,6 +141,7 @@ public final class RestSchemas {
     return out;
   }
 
+  /// Reads a field. Its ID is assigned later; `autoId` applies only to the primary key.
   public static FieldSchema readField(JsonNode node, boolean autoId) {
     String name = RestCall.getString(node, "fieldName", "");
     if (name.isEmpty()) {
@@ -193,7 +197,8 @@ public final class RestSchemas {
     throw DbException.invalid("convert defaultValue fail", type.wireName(), node);
   }
 
-  /// An entry of `fields` in a description.
+  /// Returns an entry of `fields` in a collection description. TIMESTAMPTZ defaults are formatted
+  /// in `zone`.
   public static ObjectNode toJson(FieldSchema field, ZoneId zone) {
     ObjectNode out = NODES.objectNode();
     out.put("name", field.name());
@@ -218,7 +223,7 @@ public final class RestSchemas {
     return out;
   }
 
-  /// The wire's oneof as JSON, e.g. `{"Data":{"IntData":5}}`.
+  /// Writes the value as Milvus renders its protobuf oneof, for example `{"Data":{"IntData":5}}`.
   private static void putDefaultValue(
       ObjectNode out, DataType type, FieldSchema.DefaultValue value, ZoneId zone) {
     ObjectNode data = out.putObject("Data");
@@ -237,7 +242,8 @@ public final class RestSchemas {
     }
   }
 
-  /// The type with this exact wire name; 1100 otherwise.
+  /// Returns the data type with the case-sensitive name in member `key`, or throws
+  /// PARAMETER_INVALID.
   private static DataType typeOf(JsonNode object, String key) {
     String name = RestCall.getString(object, key, "");
     for (DataType type : DataType.values()) {

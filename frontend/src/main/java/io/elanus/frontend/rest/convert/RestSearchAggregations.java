@@ -16,15 +16,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `searchAggregation` of a search, and the buckets that answer it.
+/// Parses the `searchAggregation` of a search and renders the resulting buckets.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RestSearchAggregations {
   private static final String KEY = "searchAggregation";
 
   private RestSearchAggregations() {}
 
-  /// Null when the call wants hits; 1100 for what doesn't go with buckets.
+  /// Returns the aggregation, or null if the request has none.
+  ///
+  /// @throws DbException PARAMETER_INVALID if it is malformed or combined with an incompatible
+  ///   option
   public static @Nullable BucketRequest read(RestCall call) {
     ObjectNode spec = RestCall.getObject(call.body(), KEY);
     if (spec == null) {
@@ -50,7 +53,7 @@ public final class RestSearchAggregations {
     return readSpec(spec);
   }
 
-  /// Hits of several searches come in no buckets.
+  /// Throws PARAMETER_INVALID if a hybrid search or sub-search has an aggregation.
   public static void rejectInHybridSearch(JsonNode hybrid) {
     rejectIf(
         RestCall.getObject(hybrid, KEY) != null,
@@ -145,7 +148,8 @@ public final class RestSearchAggregations {
     return text;
   }
 
-  /// `data` has an object with `buckets` for each query, `aggTopks` their numbers.
+  /// Returns the response: `data` holds one object with `buckets` per query, and `aggTopks` the
+  /// bucket counts.
   public static ObjectNode toResponse(SearchReply reply, boolean int64AsNumber) {
     ArrayNode queries = NODES.arrayNode();
     ArrayNode counts = NODES.arrayNode();

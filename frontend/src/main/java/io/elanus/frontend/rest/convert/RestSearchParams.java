@@ -23,11 +23,12 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `searchParams` and query vectors of a REST search in the wire's form.
+/// Converts the parameters and query vectors of a REST search to the form that gRPC clients send.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RestSearchParams {
-  /// Keys that stand beside `params` on the wire; every other one belongs inside.
+  /// Keys that are top-level search parameters in gRPC. All others go into the `params` JSON
+  /// string.
   private static final List<String> TOP_LEVEL_KEYS =
       List.of(
           IndexParamKeys.METRIC_TYPE,
@@ -47,7 +48,8 @@ public final class RestSearchParams {
 
   private RestSearchParams() {}
 
-  /// Flattens the member `name`, `{"metricType": .., "params": {..}, "ef": ..}`.
+  /// Adds the search parameters in member `name` to `out`. The member has the form `{"metricType":
+  /// .., "params": {..}, "ef": ..}`.
   public static void flatten(Map<String, String> out, JsonNode object, String name) {
     ObjectNode inner = RestJson.NODES.objectNode();
     @Nullable ObjectNode json = RestCall.getObject(object, name);
@@ -75,7 +77,7 @@ public final class RestSearchParams {
     out.put("params", inner.toString());
   }
 
-  /// The member `functionScore`, `{"functions": [{"type": .., "params": {..}}], "params": {..}}`.
+  /// Reads the member `functionScore`, or returns [FunctionScore#NONE] if it is absent.
   public static FunctionScore readFunctionScore(JsonNode object) {
     @Nullable ObjectNode score = RestCall.getObject(object, "functionScore");
     if (score == null) {
@@ -102,9 +104,14 @@ public final class RestSearchParams {
     return values;
   }
 
-  /// The queries as vectors of the field that is searched: `annsField`, or the only one. Texts for
-  /// a sparse one, or one that a function fills, stay texts. For a field of lists, a list of
-  /// vectors is one query, and a vector one for single elements.
+  /// Encodes the queries in the vector type of the searched field. Strings remain text for a
+  /// function output, and for a sparse field unless they contain a sparse vector. For an
+  /// ARRAY_OF_VECTOR field, a query is either an embedding list or a single vector for an
+  /// element-level search.
+  ///
+  /// @param data a JSON array with one element per query
+  /// @param annsField the field to search; empty for the first vector field
+  /// @throws DbException PARAMETER_INVALID if `data` is empty or does not match the field's type
   public static SearchRequest.Queries readQueries(
       JsonNode data, CollectionSchema schema, String annsField) {
     @Nullable FieldSchema field = schema.field(annsField);
@@ -139,7 +146,7 @@ public final class RestSearchParams {
             : VectorJson.parse(field, RestValues.canonical(field.type(), query));
     if (vector == null) {
       throw DbException.invalid(
-          "a query is no vector of its field", field.type().wireName(), query);
+          "query vector does not match the field type", field.type().wireName(), query);
     }
     return vector;
   }
@@ -155,7 +162,7 @@ public final class RestSearchParams {
       }
       if (vectors.size() == 0) {
         throw DbException.invalid(
-            "a query is no list of vectors", element.type().wireName(), query);
+            "query is not a list of vectors", element.type().wireName(), query);
       }
       values.add(vectors.toByteArray());
     }
@@ -166,11 +173,11 @@ public final class RestSearchParams {
 
   private static void checkQueries(JsonNode data) {
     if (!data.isArray() || data.isEmpty()) {
-      throw DbException.invalid("data should be a non-empty array of vectors or texts");
+      throw DbException.invalid("data should be a non-empty array of vectors or strings");
     }
   }
 
-  /// Arrays of numbers become float vectors, strings stay texts.
+  /// Encodes arrays of numbers as float vectors, and strings as text queries.
   public static SearchRequest.Queries readQueries(JsonNode data) {
     checkQueries(data);
     List<byte[]> values = new ArrayList<>(data.size());
@@ -184,7 +191,7 @@ public final class RestSearchParams {
 
   private static byte[] readText(JsonNode node) {
     if (!node.isString()) {
-      throw DbException.invalid("data should hold texts only, got " + node);
+      throw DbException.invalid("data should contain only strings, got " + node);
     }
     return node.stringValue().getBytes(StandardCharsets.UTF_8);
   }

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/common/run_analyzer` (rest-v2.md).
+/// The route that runs a text analyzer.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class AnalyzerRoutes {
   private final ProxyApi proxy;
 

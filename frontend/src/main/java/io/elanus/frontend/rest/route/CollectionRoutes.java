@@ -27,9 +27,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/collections/...` (rest-v2.md, section 2).
+/// The `/collections` routes, except for the schema changes in `SchemaRoutes`.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class CollectionRoutes {
   private final ProxyApi proxy;
 
@@ -134,7 +134,8 @@ public final class CollectionRoutes {
     JsonNode schema = call.requireNode("schema");
     if (!RestSchemas.isStruct(schema)) {
       throw DbException.invalid(
-          "schema should be an ArrayOfStruct; /v2/vectordb/collections/fields/add takes others");
+          "schema should be an ArrayOfStruct; use /v2/vectordb/collections/fields/add"
+              + " for other types");
     }
     StructSchema struct = RestSchemas.readStruct(schema);
     return new DdlRequest.AddStruct(
@@ -202,7 +203,7 @@ public final class CollectionRoutes {
         Objects.requireNonNull(RestCall.getObject(call.body(), "function")));
   }
 
-  /// Milvus documents this one with a capital letter.
+  /// Milvus documents this member as `FunctionName`, so both spellings are accepted.
   private static String functionName(RestCall call) {
     String name = call.getString("FunctionName", "");
     return name.isEmpty() ? call.requireString("functionName") : name;

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/collections/create`: the quick form (dimension only) and the full one, with indexes and load.
-/// As in the contract the steps are not one transaction: a failing index leaves the collection
-/// behind.
+/// Handles `/collections/create`. Creates the collection from a schema or by [QuickSetup]; if there
+/// are indexes, creates them and loads the collection. As in Milvus, the steps are not atomic: the
+/// collection remains if an index fails.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class CreateCollectionHandler {
-  /// Members of `params` that are properties under their own name.
+  /// Members of `params` that become collection properties of the same name.
   private static final List<String> PASS_THROUGH_PROPERTIES =
       List.of(
           PropertyKeys.MMAP,
@@ -95,7 +95,7 @@ final class CreateCollectionHandler {
         new DdlRequest.CreateCollection.Options(consistency(call, params), properties));
   }
 
-  /// Given beside `params` or in it.
+  /// Returns the consistency level, which may be given at the top level or in `params`.
   private static ConsistencyLevel consistency(RestCall call, @Nullable ObjectNode params) {
     String topLevel = call.getString("consistencyLevel", "");
     String nested = params == null ? "" : RestCall.getString(params, "consistencyLevel", "");
@@ -145,8 +145,8 @@ final class CreateCollectionHandler {
     return indexes;
   }
 
-  /// The index parameters of an `indexParams` entry. Its `params` stay one text, as clients of gRPC
-  /// send them and find them again.
+  /// Returns the index parameters of an `indexParams` entry. Its `params` object remains one JSON
+  /// string, the form that gRPC clients send and expect from DescribeIndex.
   static Map<String, String> params(JsonNode node) {
     Map<String, String> params = new TreeMap<>();
     ObjectNode nested = RestCall.getObject(node, "params");

@@ -46,9 +46,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/entities/...` (rest-v2.md, section 3).
+/// The `/entities` routes that insert, upsert and delete rows.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class EntityRoutes {
   private static final long CELL_BYTES = 20;
 
@@ -89,12 +89,10 @@ public final class EntityRoutes {
         .thenApply(view -> view.meta());
   }
 
-  // Writes.
-
   private CompletableFuture<ObjectNode> insert(RestCall call) {
     String collection = call.requireString("collectionName");
     JsonNode rows = call.requireNode("data");
-    boolean int64AsNumber = call.int64AsNumber(); // The call isn't kept until the answer.
+    boolean int64AsNumber = call.int64AsNumber(); // Avoids retaining the parsed rows.
     return meta(call)
         .thenCompose(meta -> {
           boolean acceptsKeys = PropertyKeys.allowsInsertAutoId(meta.options().properties());
@@ -167,7 +165,7 @@ public final class EntityRoutes {
     return delete(call, call.requireString("filter"));
   }
 
-  /// Deletes the rows whose keys are in `id`.
+  /// Deletes the rows whose primary keys are in `id`. Only REST v1 offers this.
   public CompletableFuture<ObjectNode> deleteByKeys(RestCall call) {
     JsonNode ids = call.requireNode("id");
     return schema(call).thenCompose(schema -> delete(call, keyFilter(schema.primaryKey(), ids)));
@@ -190,8 +188,6 @@ public final class EntityRoutes {
         });
   }
 
-  // Reads.
-
   private CompletableFuture<ObjectNode> get(RestCall call) {
     JsonNode ids = call.requireNode("id");
     return schema(call)
@@ -201,7 +197,9 @@ public final class EntityRoutes {
         });
   }
 
-  /// `pk in [...]` for one id or an array of them.
+  /// Returns the filter `pk in [...]` for a single ID or an array of IDs.
+  ///
+  /// @throws DbException CHECK_PRIMARY_KEY if the key is INT64 and an ID is not an integer
   private static String keyFilter(FieldSchema key, JsonNode ids) {
     ArrayNode list = NODES.arrayNode();
     if (ids.isArray()) {
@@ -212,7 +210,10 @@ public final class EntityRoutes {
     return key.name() + " in " + list;
   }
 
-  /// The keys that a search names; unlike in filters, each has to be of its field's type.
+  /// Converts the `ids` of a search. Stricter than [#keyFilter]: a VARCHAR key must not be empty or
+  /// a boolean.
+  ///
+  /// @throws DbException PARAMETER_INVALID with the index of the first invalid ID
   private static PrimaryKeys keys(FieldSchema key, JsonNode ids) {
     boolean isString = key.type() == DataType.VARCHAR;
     List<JsonNode> nodes = new ArrayList<>();
@@ -332,7 +333,7 @@ public final class EntityRoutes {
                 : RestSearchAggregations.toResponse(reply, call.int64AsNumber()));
   }
 
-  /// An array with something in it; null when there is none.
+  /// Returns the array `key`, or null if it is absent, null or empty.
   private static @Nullable JsonNode nonEmptyArray(RestCall call, String key) {
     JsonNode node = call.body().get(key);
     if (node == null || node.isNull() || (node.isArray() && node.isEmpty())) {
@@ -344,8 +345,8 @@ public final class EntityRoutes {
     return node;
   }
 
-  /// Refuses what would change the answer of a sub search and isn't there: only the whole search
-  /// can be grouped.
+  /// Rejects aggregation, grouping and rerank functions in a sub-search with PARAMETER_INVALID,
+  /// because ignoring them would change the result.
   public static void rejectUnsupportedInSubSearch(JsonNode sub) {
     RestSearchAggregations.rejectInHybridSearch(sub);
     rejectIfSet(sub, List.of("groupingField", "functionScore"));
@@ -425,7 +426,7 @@ public final class EntityRoutes {
     return new SearchRequest(target, queries, params, consistency);
   }
 
-  /// One flat list of rows over all queries, and how many each has.
+  /// Returns the hits of all queries as one flat array, with the count per query in `topks`.
   private static ObjectNode searchResponse(RestCall call, SearchReply reply) {
     RestRowWriter writer = new RestRowWriter(reply.fields().columns(), call.int64AsNumber());
     call.context().memory().grow(writer.largestRowBytes());
@@ -493,7 +494,7 @@ public final class EntityRoutes {
             + name);
   }
 
-  /// The template arguments of a call or a sub search.
+  /// Returns the filter template arguments in the `exprParams` of a request or sub-search.
   public static Map<String, TemplateArgument> templates(JsonNode object) {
     @Nullable ObjectNode params = RestCall.getObject(object, "exprParams");
     if (params == null) {
@@ -527,7 +528,8 @@ public final class EntityRoutes {
         "exprParams " + name + " should be a boolean, number, string or array, got " + node);
   }
 
-  /// A row takes room in every column, also in those of the fields that it omits.
+  /// Reserves memory for every field of the schema, because omitted fields also take a slot per
+  /// row.
   private static JsonRows readRows(
       CallContext context, CollectionSchema schema, JsonNode rows, JsonRows.Mode mode) {
     context.memory().grow(CELL_BYTES * rows.size() * schema.fields().size());

@@ -7,10 +7,10 @@ import io.elanus.base.trace.RecordedSpan;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Reads with `"explain": true` answer what they did beside their rows: the steps of the request's
-/// trace, with how long each took and what is known of it (docs/guides/operations.md).
+/// Decorates a read handler. If the request has `"explain": true`, the response includes the span
+/// tree of the request, with the duration and attributes of each span.
 ///
-/// Thread-safe: immutable.
+/// Thread-safe.
 public record ExplainHandler(Clock clock) {
   RouteHandler when(RouteHandler read) {
     return call -> {

@@ -11,9 +11,9 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Files that analyzers use (newer clients).
+/// The `/file_resources` routes, which manage files such as the dictionaries of analyzers.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class FileResourceRoutes {
   private final ProxyApi proxy;
 

@@ -20,9 +20,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Import jobs (rest-v2.md, section 4; import contract, section 1).
+/// The `/jobs/import` routes.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ImportRoutes {
 
   private final ProxyApi proxy;
@@ -57,7 +57,7 @@ public final class ImportRoutes {
         });
   }
 
-  /// A list of units, each a list of one file or of several that are columns.
+  /// Reads the file groups. A group is one row-based file, or several files with one column each.
   private static List<List<String>> files(JsonNode groups) {
     List<List<String>> files = new ArrayList<>();
     if (!groups.isArray() || !groups.valueStream().allMatch(JsonNode::isArray)) {
@@ -75,7 +75,7 @@ public final class ImportRoutes {
         .thenApply(_ -> RestJson.data(NODES.objectNode()));
   }
 
-  /// Clients write the key in two ways.
+  /// Returns the job ID, which clients spell `jobId` or `jobID`.
   static long jobId(RestCall call) {
     String key = call.body().has("jobID") ? "jobID" : "jobId";
     String text = strictString(key, call.requireNode(key));
@@ -86,7 +86,7 @@ public final class ImportRoutes {
     }
   }
 
-  /// Jobs outlive the request: what is no text is refused instead of guessed at.
+  /// Requires a JSON string. A wrongly coerced value would fail only later, in the background job.
   private static String strictString(String key, JsonNode node) {
     if (!node.isString()) {
       throw RestCall.wrongType(key, "a string", node);

@@ -22,9 +22,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Partitions, indexes, aliases and databases (rest-v2.md, section 4).
+/// The `/indexes` routes.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class IndexRoutes {
   private final ProxyApi proxy;
 
@@ -53,8 +53,6 @@ public final class IndexRoutes {
             call.context(), CatalogService.FindCollection.byName(call.database(), collection(call)))
         .thenApply(CatalogService.CollectionView::meta);
   }
-
-  // Partitions.
 
   private void partitions(Map<String, RouteHandler> routes) {
     routes.put("/partitions/list", this::listPartitions);
@@ -126,8 +124,6 @@ public final class IndexRoutes {
           return RestJson.data(stats);
         });
   }
-
-  // Indexes.
 
   private void indexes(Map<String, RouteHandler> routes) {
     routes.put("/indexes/list", this::listIndexes);
@@ -248,8 +244,6 @@ public final class IndexRoutes {
     return done.thenApply(_ -> RestJson.empty());
   }
 
-  // Aliases.
-
   private void aliases(Map<String, RouteHandler> routes) {
     routes.put("/aliases/list", this::listAliases);
     routes.put("/aliases/describe", this::describeAlias);
@@ -297,8 +291,6 @@ public final class IndexRoutes {
           return RestJson.data(out);
         });
   }
-
-  // Databases.
 
   private void databases(Map<String, RouteHandler> routes) {
     routes.put("/databases/list", this::listDatabases);

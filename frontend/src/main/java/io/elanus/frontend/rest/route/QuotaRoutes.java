@@ -10,10 +10,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/quotacenter/describe`: bytes of stored segments, which disk quotas are held against, as a JSON
-/// text under Milvus's names.
+/// The route that reports the persisted segment sizes to which disk quotas apply. The result is a
+/// JSON string with Milvus's member names.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class QuotaRoutes {
   private final ProxyApi proxy;
 

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/v1/vector/...`, the API before the present one (rest-v2.md, section 5): each call is put into
-/// the words of a present route, which does the work. Success has code 200.
+/// The legacy REST v1 API under `/v1/vector`. Each request is translated and passed to a v2
+/// handler. Successful responses have the code 200 instead of 0.
 ///
 /// Immutable.
 public final class RestV1Routes {
@@ -26,8 +26,10 @@ public final class RestV1Routes {
   private final RouteHandler deleteByKeys;
   private final Map<String, RouteHandler> handlers = new TreeMap<>();
 
-  /// @param v2Handlers the routes of version 2
-  /// @param deleteByKeys deletes the rows whose keys are in `id`
+  /// Creates the routes.
+  ///
+  /// @param v2Handlers the v2 handlers by path, including their authorization
+  /// @param deleteByKeys deletes the rows whose primary keys are in `id`
   public RestV1Routes(Map<String, RouteHandler> v2Handlers, RouteHandler deleteByKeys) {
     this.v2Handlers = v2Handlers;
     this.deleteByKeys = deleteByKeys;
@@ -43,9 +45,21 @@ public final class RestV1Routes {
         List.of("collectionName", "dimension"),
         RestV1Routes::translateCreate);
     handlers.put("POST /v1/vector/collections/drop", this::drop);
-    add("POST /v1/vector/insert", "/entities/insert", List.of("collectionName", "data"), b -> b);
-    add("POST /v1/vector/upsert", "/entities/upsert", List.of("collectionName", "data"), b -> b);
-    add("POST /v1/vector/query", "/entities/query", List.of("collectionName", "filter"), b -> b);
+    add(
+        "POST /v1/vector/insert",
+        "/entities/insert",
+        List.of("collectionName", "data"),
+        body -> body);
+    add(
+        "POST /v1/vector/upsert",
+        "/entities/upsert",
+        List.of("collectionName", "data"),
+        body -> body);
+    add(
+        "POST /v1/vector/query",
+        "/entities/query",
+        List.of("collectionName", "filter"),
+        body -> body);
     add("POST /v1/vector/get", "/entities/get", List.of("collectionName", "id"), body -> body);
     handlers.put("POST /v1/vector/delete", this::delete);
     add(
@@ -55,7 +69,7 @@ public final class RestV1Routes {
         RestV1Routes::translateSearch);
   }
 
-  /// Null when there is none.
+  /// Returns the handler for an HTTP method and absolute path, or null if there is none.
   public @Nullable RouteHandler findHandler(String method, String path) {
     return handlers.get(method + " " + path);
   }
@@ -107,7 +121,7 @@ public final class RestV1Routes {
     return body;
   }
 
-  /// Unlike its successor it says when there is nothing to drop.
+  /// Unlike in v2, dropping a collection that does not exist is an error.
   private CompletableFuture<ObjectNode> drop(RestCall call) {
     require(call, List.of("collectionName"));
     ObjectNode body = (ObjectNode) call.body();

@@ -17,9 +17,9 @@ import java.util.function.Function;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Roles, what is granted to them, and privilege groups (rest-v2.md, section 4).
+/// The `/roles` routes, which manage roles and their grants.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RoleRoutes {
   private final ProxyApi proxy;
 

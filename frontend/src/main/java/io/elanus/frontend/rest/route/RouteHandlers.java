@@ -6,9 +6,9 @@ import io.elanus.base.loop.Futures;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
-/// Looks into what a failed future carries.
+/// Building blocks that the route classes share.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RouteHandlers {
   private RouteHandlers() {}
 
@@ -18,11 +18,11 @@ public final class RouteHandlers {
         && known.code() == code;
   }
 
-  /// `handler`, which says that its collection is missing in the words that clients look for where
-  /// the schema is needed.
+  /// Wraps `handler` so that COLLECTION_NOT_FOUND has the message that Milvus uses on routes that
+  /// look up the schema. Clients match on it.
   public static RouteHandler withCollectionNotFoundMessage(RouteHandler handler) {
     return call -> {
-      String database = call.database(); // The call's rows aren't kept until the answer.
+      String database = call.database(); // Avoids retaining the parsed rows.
       String collection = call.getString("collectionName", "");
       return handler
           .handle(call)

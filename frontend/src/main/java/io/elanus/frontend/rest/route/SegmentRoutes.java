@@ -13,10 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// `/segments/describe` (rest-v2.md, section 4): segments of a collection, all without
-/// `segmentIDs`. Files have no numbers here, so that none are listed.
+/// The route that describes the segments of a collection. Unlike Milvus, it lists no binlog IDs,
+/// because segment files have none.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class SegmentRoutes {
   private final ProxyApi proxy;
 

@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Snapshots that leave the server and come back, and the jobs that restore them (newer clients).
+/// The `/jobs/snapshot` routes, which export and restore snapshots.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class SnapshotRoutes {
 
   private final ProxyApi proxy;

@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Users (rest-v2.md, section 4). Passwords are plain here.
+/// The `/users` routes. Unlike in gRPC, passwords are not Base64-encoded.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class UserRoutes {
   private final ProxyApi proxy;
 
@@ -40,7 +40,7 @@ public final class UserRoutes {
         });
   }
 
-  /// Nothing for an unknown user.
+  /// Returns the roles of a user. An unknown user yields an empty list, not an error.
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     String name = call.requireString("userName");
     return proxy

@@ -26,10 +26,12 @@ import io.elanus.wire.proto.schema.VectorField;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
+/// Tests the conversion of columns to and from protobuf.
 class FieldDataTest {
   private static Column randomColumn(DataType type, Rng rng) {
     int dim = type == DataType.FLOAT_VECTOR ? 3 : type.isVector() ? 16 : 0;
@@ -276,7 +278,7 @@ class FieldDataTest {
 
     assertThatThrownBy(() -> FieldDataReader.read(List.of(bad), List.of()))
         .isInstanceOf(DbException.class)
-        .hasMessageContaining("the data of field f is not of its type");
+        .hasMessageContaining("the data of field f does not match its type");
   }
 
   @Test
@@ -305,7 +307,7 @@ class FieldDataTest {
     CollectionSchema schema =
         new CollectionSchema(
             "c",
-            "what it is",
+            "a description",
             true,
             0,
             List.of(
@@ -320,12 +322,12 @@ class FieldDataTest {
     CollectionSchema withDynamic =
         new CollectionSchema(
             "c",
-            "what it is",
+            "a description",
             true,
             0,
-            java.util.stream.Stream.concat(
+            Stream.concat(
                     schema.fields().stream(),
-                    java.util.stream.Stream.of(
+                    Stream.of(
                         FieldSchema.of(103, "$meta", DataType.JSON)
                             .withFlags(
                                 new FieldSchema.Flags(

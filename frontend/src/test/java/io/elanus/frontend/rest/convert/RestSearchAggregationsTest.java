@@ -1,11 +1,8 @@
-package io.elanus.frontend.rest;
+package io.elanus.frontend.rest.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.elanus.frontend.rest.convert.RestCall;
-import io.elanus.frontend.rest.convert.RestJson;
-import io.elanus.frontend.rest.convert.RestSearchAggregations;
 import io.elanus.role.proxy.api.BucketRequest;
 import io.elanus.wire.service.CallContext;
 import java.util.List;
@@ -13,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// `searchAggregation` as clients write it.
-class RestBucketsTest {
+/// Tests the parsing of `searchAggregation`.
+class RestSearchAggregationsTest {
   private static @Nullable BucketRequest read(String body) {
     return RestSearchAggregations.read(
         new RestCall(

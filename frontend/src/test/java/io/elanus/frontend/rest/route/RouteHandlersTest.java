@@ -1,4 +1,4 @@
-package io.elanus.frontend.rest;
+package io.elanus.frontend.rest.route;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -6,14 +6,12 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
-import io.elanus.frontend.rest.route.RouteHandler;
-import io.elanus.frontend.rest.route.RouteHandlers;
 import io.elanus.wire.service.CallContext;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// What calls of REST say when they fail.
-class FaultsTest {
+/// Tests the error messages of REST routes.
+class RouteHandlersTest {
   private static final RestCall CALL =
       new RestCall(
           RestJson.JSON.readTree("{\"collectionName\":\"c\"}"),

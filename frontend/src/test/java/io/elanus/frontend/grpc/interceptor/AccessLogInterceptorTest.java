@@ -1,4 +1,4 @@
-package io.elanus.frontend.grpc;
+package io.elanus.frontend.grpc.interceptor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,8 +8,6 @@ import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogConfig;
-import io.elanus.frontend.grpc.interceptor.AccessLogInterceptor;
-import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.DropCollectionRequest;
@@ -23,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests which access log entries a gRPC call produces.
 class AccessLogInterceptorTest {
   private final List<String> lines = new ArrayList<>();
   private final List<ServerCall<DropCollectionRequest, Status>> startedCalls = new ArrayList<>();
@@ -51,7 +50,7 @@ class AccessLogInterceptorTest {
     }
   }
 
-  /// A call whose metadata names the database `sales`.
+  /// Starts a call whose metadata names the database `sales`.
   private ServerCall.Listener<DropCollectionRequest> startCall() {
     TestThreads threads = new TestThreads();
     Map<String, String> format =

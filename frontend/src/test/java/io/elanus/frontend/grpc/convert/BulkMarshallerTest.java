@@ -1,12 +1,9 @@
-package io.elanus.frontend.grpc;
+package io.elanus.frontend.grpc.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.random.Rng;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.frontend.grpc.convert.BulkMarshaller;
-import io.elanus.frontend.grpc.convert.BulkRequest;
-import io.elanus.frontend.grpc.convert.FieldDataReader;
 import io.elanus.testkit.Seeds;
 import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.schema.FieldData;
@@ -20,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Compares [BulkMarshaller] with the generated protobuf parser.
 class BulkMarshallerTest {
   private final BulkMarshaller<InsertRequest> marshaller =
       new BulkMarshaller<>(InsertRequest.parser());
@@ -144,7 +142,8 @@ class BulkMarshallerTest {
         });
   }
 
-  /// A failure names the rows that it refused: two bytes must not make a list of billions.
+  /// An error response lists every rejected row, so a tiny request must not be able to claim
+  /// billions.
   @Test
   void boundsErrorIndexByRequestSize() throws IOException {
     byte[] bytes = InsertRequest.newBuilder().setNumRows(Integer.MAX_VALUE).build().toByteArray();

@@ -1,11 +1,9 @@
-package io.elanus.frontend.grpc;
+package io.elanus.frontend.grpc.interceptor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
-import io.elanus.frontend.grpc.interceptor.AuthenticationInterceptor;
-import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
@@ -24,7 +22,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-class LoginInterceptorTest {
+/// Tests gRPC calls whose authentication completes asynchronously.
+class AuthenticationInterceptorTest {
   private final CompletableFuture<Boolean> authentication = new CompletableFuture<>();
   private final List<Status.Code> closed = new ArrayList<>();
   private final List<String> events = new ArrayList<>();

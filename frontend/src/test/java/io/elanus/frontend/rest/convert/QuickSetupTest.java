@@ -1,18 +1,15 @@
-package io.elanus.frontend.rest;
+package io.elanus.frontend.rest.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.frontend.rest.convert.QuickSetup;
-import io.elanus.frontend.rest.convert.RestCall;
-import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.wire.service.CallContext;
 import org.junit.jupiter.api.Test;
 
-/// Collections made without a schema.
-class QuickCollectionTest {
+/// Tests the creation of collections without a schema.
+class QuickSetupTest {
   private static QuickSetup of(String body) {
     return QuickSetup.of(
         new RestCall(

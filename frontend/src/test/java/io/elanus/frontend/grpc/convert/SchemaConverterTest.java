@@ -1,11 +1,10 @@
-package io.elanus.frontend.grpc;
+package io.elanus.frontend.grpc.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.elanus.base.schema.StructSchema;
-import io.elanus.frontend.grpc.convert.SchemaConverter;
 import io.elanus.wire.proto.schema.CollectionSchema;
 import io.elanus.wire.proto.schema.DataType;
 import io.elanus.wire.proto.schema.FieldSchema;
@@ -15,6 +14,7 @@ import java.time.ZoneOffset;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests schema conversion, including the options added after Milvus 2.6.
 class SchemaConverterTest {
   private static io.elanus.base.schema.CollectionSchema read(int nullable) {
     UnknownFieldSet extension =

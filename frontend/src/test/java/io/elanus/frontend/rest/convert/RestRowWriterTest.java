@@ -1,15 +1,15 @@
-package io.elanus.frontend.rest;
+package io.elanus.frontend.rest.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
-import io.elanus.frontend.rest.convert.RestRowWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class RowWriterTest {
+/// Tests the conversion of result columns to JSON rows.
+final class RestRowWriterTest {
   @Test
   void schemaFieldShadowsDynamicKey() {
     ColumnBuilder year = new ColumnBuilder(DataType.INT64, 0, 1);
