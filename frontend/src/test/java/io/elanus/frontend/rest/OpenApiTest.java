@@ -6,7 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
 import io.elanus.frontend.rest.convert.RestJson;
-import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.http.HttpCall;
@@ -37,7 +37,7 @@ class OpenApiTest {
             switch (method.getName()) {
               case "access" ->
                   stub(
-                      AccessApi.class,
+                      Authenticator.class,
                       (_, called, _) ->
                           called.getReturnType() == boolean.class ? (Object) false : notFound());
               default -> notFound();

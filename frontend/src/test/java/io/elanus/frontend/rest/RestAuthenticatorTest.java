@@ -3,7 +3,7 @@ package io.elanus.frontend.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.trace.Tracer;
-import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.testkit.TestThreads;
@@ -23,9 +23,9 @@ class RestAuthenticatorTest {
 
   private boolean passwordMatches;
 
-  private final AccessApi access =
+  private final Authenticator access =
       stub(
-          AccessApi.class,
+          Authenticator.class,
           (call, args) ->
               switch (call) {
                 case "isLoginRequired" -> true;

@@ -15,7 +15,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Tracer;
-import io.elanus.role.proxy.task.ProxyNode;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.server.config.NodeSettings;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.CollectionView;
@@ -79,8 +79,8 @@ class DdlRaceIT {
       roles.coordinator().whenChannelsReady().get();
     }
 
-    ProxyNode proxy() {
-      return roles.proxy();
+    ProxyApi proxy() {
+      return roles.proxy().clientApi();
     }
 
     CallContext context() {

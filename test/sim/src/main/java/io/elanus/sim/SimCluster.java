@@ -157,7 +157,9 @@ final class SimCluster implements Deployment {
     if (proxy != null) {
       services.put(
           ProxyApi.class,
-          goesOn(slot) ? proxy : SessionGuard.guard(ProxyApi.class, proxy, process::isAlive));
+          goesOn(slot)
+              ? proxy.clientApi()
+              : SessionGuard.guard(ProxyApi.class, proxy.clientApi(), process::isAlive));
     }
     network.serve(machine, services);
     process

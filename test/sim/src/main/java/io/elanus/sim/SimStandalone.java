@@ -97,7 +97,7 @@ final class SimStandalone implements Deployment {
                 new EmbeddedWal(disk, started, log),
                 objects),
             settings);
-    network.serve(started, Map.of(ProxyApi.class, roles.proxy()));
+    network.serve(started, Map.of(ProxyApi.class, roles.proxy().clientApi()));
     roles.start().whenComplete((_, failure) -> started(started, failure));
   }
 

@@ -2,7 +2,7 @@ package io.elanus.frontend.grpc.interceptor;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.wire.proto.milvus.ConnectResponse;
@@ -38,9 +38,9 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
   private static final String INVALID_CREDENTIALS =
       "auth check failure, please check username and password are correct";
 
-  private final AccessApi access;
+  private final Authenticator access;
 
-  public AuthenticationInterceptor(AccessApi access) {
+  public AuthenticationInterceptor(Authenticator access) {
     this.access = access;
   }
 

@@ -10,6 +10,7 @@ import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.convert.SchemaConverter;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.CollectionMeta;
@@ -308,9 +309,8 @@ final class CollectionCalls {
     List<CompletableFuture<ListedCollection>> results = new ArrayList<>();
     for (CollectionView view : views) {
       if (names.isEmpty() || names.contains(view.meta().name())) {
-        ProxyApi.CollectionTarget target =
-            new ProxyApi.CollectionTarget(
-                view.meta().owner().databaseName(), view.meta().name(), List.of());
+        CollectionTarget target =
+            new CollectionTarget(view.meta().owner().databaseName(), view.meta().name(), List.of());
         results.add(
             proxy.loadStatus(context, target).thenApply(load -> new ListedCollection(view, load)));
       }
@@ -371,8 +371,8 @@ final class CollectionCalls {
       return CompletableFuture.completedFuture(
           meta.partitions().stream().map(p -> new ListedPartition(p, 0)).toList());
     }
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
+    CollectionTarget target =
+        new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
     return proxy
         .loadStatus(context, target)
         .thenApply(load ->

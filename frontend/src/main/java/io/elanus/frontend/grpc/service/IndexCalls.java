@@ -8,6 +8,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.proto.common.IndexState;
 import io.elanus.wire.proto.common.LoadState;
@@ -238,8 +239,8 @@ final class IndexCalls {
       GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(
+    CollectionTarget target =
+        new CollectionTarget(
             database, request.getCollectionName(), List.copyOf(request.getPartitionNamesList()));
     FindCollection find = FindCollection.byName(database, request.getCollectionName());
     GrpcResponses.respond(
@@ -271,8 +272,8 @@ final class IndexCalls {
 
   void loadState(GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> observer) {
     CallContext context = CallContextInterceptor.current();
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(
+    CollectionTarget target =
+        new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             List.copyOf(request.getPartitionNamesList()));

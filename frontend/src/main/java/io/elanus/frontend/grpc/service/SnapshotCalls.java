@@ -2,8 +2,8 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.ProxyApi.CollectionTarget;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.role.proxy.check.SnapshotRules;
 import io.elanus.wire.meta.ImportStatus;

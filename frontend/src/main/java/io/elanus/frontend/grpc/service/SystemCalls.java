@@ -9,6 +9,7 @@ import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.ProxyInfo;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
@@ -214,8 +215,8 @@ final class SystemCalls {
       GetCollectionStatisticsRequest request,
       StreamObserver<GetCollectionStatisticsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(
+    CollectionTarget target =
+        new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             List.of());
@@ -234,8 +235,8 @@ final class SystemCalls {
       GetPartitionStatisticsRequest request,
       StreamObserver<GetPartitionStatisticsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(
+    CollectionTarget target =
+        new CollectionTarget(
             CallContextInterceptor.database(request.getDbName()),
             request.getCollectionName(),
             List.of(request.getPartitionName()));

@@ -2,9 +2,9 @@ package io.elanus.frontend.grpc.service;
 
 import io.elanus.base.error.DbException;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
-import io.elanus.role.proxy.api.AccessApi.UserUpdate;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.UserUpdate;
 import io.elanus.wire.proto.common.ErrorCode;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.CreateCredentialRequest;

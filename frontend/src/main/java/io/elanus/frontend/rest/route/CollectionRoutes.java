@@ -13,6 +13,7 @@ import io.elanus.base.schema.StructSchema;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.frontend.rest.convert.RestSchemas;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.CatalogService;
@@ -226,8 +227,7 @@ public final class CollectionRoutes {
   }
 
   private CompletableFuture<ObjectNode> stats(RestCall call) {
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(call.database(), name(call), List.of());
+    CollectionTarget target = new CollectionTarget(call.database(), name(call), List.of());
     return proxy
         .countRows(call.context(), target)
         .thenApply(count -> {
@@ -238,9 +238,8 @@ public final class CollectionRoutes {
   }
 
   private CompletableFuture<ObjectNode> loadState(RestCall call) {
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(
-            call.database(), name(call), call.getStrings("partitionNames"));
+    CollectionTarget target =
+        new CollectionTarget(call.database(), name(call), call.getStrings("partitionNames"));
     return proxy
         .loadStatus(call.context(), target)
         .thenApply(status -> {
@@ -306,8 +305,8 @@ public final class CollectionRoutes {
         .collection(call.context(), find)
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
-          ProxyApi.CollectionTarget target =
-              new ProxyApi.CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
+          CollectionTarget target =
+              new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
           CompletableFuture<QueryCoordService.LoadStatus> load =
               proxy.loadStatus(call.context(), target);
           CompletableFuture<DataCoordService.IndexList> indexes =

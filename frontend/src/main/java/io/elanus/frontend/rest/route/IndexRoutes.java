@@ -8,6 +8,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.CollectionMeta;
@@ -113,8 +114,8 @@ public final class IndexRoutes {
   }
 
   private CompletableFuture<ObjectNode> partitionStats(RestCall call) {
-    ProxyApi.CollectionTarget target =
-        new ProxyApi.CollectionTarget(
+    CollectionTarget target =
+        new CollectionTarget(
             call.database(), collection(call), List.of(call.requireString("partitionName")));
     return proxy
         .countRows(call.context(), target)

@@ -4,8 +4,8 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.ProxyApi.CollectionTarget;
 import io.elanus.role.proxy.check.SnapshotRules;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CatalogService.RestoreStatus;

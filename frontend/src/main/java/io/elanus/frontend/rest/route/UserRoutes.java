@@ -2,9 +2,9 @@ package io.elanus.frontend.rest.route;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
-import io.elanus.role.proxy.api.AccessApi.UserUpdate;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.UserUpdate;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.DdlRequest;
 import java.util.Map;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
-import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.testkit.TestThreads;
@@ -28,8 +28,8 @@ class AuthenticationInterceptorTest {
   private final List<Status.Code> closed = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
 
-  private final AccessApi access =
-      new AccessApi() {
+  private final Authenticator access =
+      new Authenticator() {
         @Override
         public boolean isLoginRequired() {
           return true;

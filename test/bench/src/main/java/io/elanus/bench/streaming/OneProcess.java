@@ -101,7 +101,7 @@ final class OneProcess implements AutoCloseable {
   }
 
   ProxyApi proxy() {
-    return Objects.requireNonNull(process.proxyNode());
+    return Objects.requireNonNull(process.proxyNode()).clientApi();
   }
 
   Coordinator coordinator() {

@@ -6,8 +6,8 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.Consistency;
-import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
@@ -79,7 +79,7 @@ final class SmallCollection {
         .ddl(one.context(), new DdlRequest.CreateIndex(DB, name, "v", "i", params, params))
         .join();
     one.proxy().ddl(one.context(), new DdlRequest.Load(DB, name, List.of(), 0, List.of())).join();
-    ProxyApi.CollectionTarget target = new ProxyApi.CollectionTarget(DB, name, List.of());
+    CollectionTarget target = new CollectionTarget(DB, name, List.of());
     while (one.proxy().loadStatus(one.context(), target).join().state() != LoadState.LOADED) {
       Thread.sleep(5);
     }

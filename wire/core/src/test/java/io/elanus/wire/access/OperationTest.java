@@ -3,6 +3,8 @@ package io.elanus.wire.access;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.wire.meta.PrivilegeGroupMeta;
+import io.elanus.wire.proto.common.CommonProto;
+import io.elanus.wire.proto.milvus.MilvusProto;
 import io.elanus.wire.proto.milvus.MilvusServiceGrpc;
 import io.elanus.wire.proto.newer.SchemasGrpc;
 import io.elanus.wire.proto.newer.SnapshotsGrpc;
@@ -48,5 +50,21 @@ class OperationTest {
           .extracting(Privileges::levelOf)
           .containsOnly(Privileges.levelOf(group.privileges().getFirst()));
     }
+  }
+
+  @Test
+  void agreesWithPrivilegesDeclaredInProtos() {
+    List<String> different = new ArrayList<>();
+    for (var method : MilvusProto.getDescriptor().findServiceByName("MilvusService").getMethods()) {
+      var options = method.getInputType().getOptions();
+      if (options.hasExtension(CommonProto.privilegeExtObj)) {
+        String declared =
+            Privileges.name(options.getExtension(CommonProto.privilegeExtObj).getObjectPrivilege());
+        if (!Operation.of(method.getName()).privileges().contains(declared)) {
+          different.add(method.getName());
+        }
+      }
+    }
+    assertThat(different).isEmpty();
   }
 }

@@ -5,16 +5,17 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.text.token.Token;
-import io.elanus.role.proxy.api.AccessApi;
 import io.elanus.role.proxy.api.AnalyzerRequest;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.api.ProxyApi.CollectionTarget;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.UserUpdate;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.access.Operation;
@@ -53,7 +54,7 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public AccessApi access() {
+  public Authenticator access() {
     return proxy.access();
   }
 
@@ -72,7 +73,7 @@ final class AuthorizingProxy implements ProxyApi {
 
   @Override
   public CompletableFuture<CatalogService.DdlReply> updateUser(
-      CallContext context, AccessApi.UserUpdate update) {
+      CallContext context, UserUpdate update) {
     return authorizer
         .user(context, update.present().user().strip())
         .thenCompose(_ -> proxy.updateUser(context, update));

@@ -2,6 +2,7 @@ package io.elanus.role.proxy.access;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.role.proxy.api.DdlDescriptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.GrantMeta;
@@ -47,38 +48,12 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
         });
   }
 
-  /// Without a default case: a new kind of DDL does not compile until its objects are declared.
+  /// Lists only the requests that need something other than a privilege on the target of their
+  /// [DdlDescriptor].
   private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
     return switch (request) {
-      case DdlRequest.CreateDatabase _,
-          DdlRequest.DropDatabase _,
-          DdlRequest.FlushAll _,
-          DdlRequest.Access _,
-          DdlRequest.ResourceGroups _,
-          DdlRequest.FileResources _,
-          DdlRequest.AlterReplication _,
-          DdlRequest.UnpinSnapshotData _ ->
-          authorizer.cluster(context);
       case DdlRequest.AlterDatabase r -> authorizer.database(context, r.name(), "AlterDatabase");
       case DdlRequest.CreateCollection r -> createIn(context, r.database());
-      case DdlRequest.DropCollection r -> collection(context, r.database(), r.name());
-      case DdlRequest.TruncateCollection r -> collection(context, r.database(), r.name());
-      case DdlRequest.AlterCollection r -> collection(context, r.database(), r.name());
-      case DdlRequest.AlterField r -> collection(context, r.database(), r.collection());
-      case DdlRequest.FieldChanges r -> collection(context, r.database(), r.collection());
-      case DdlRequest.Functions r -> collection(context, r.database(), r.collection());
-      case DdlRequest.CreatePartition r -> collection(context, r.database(), r.collection());
-      case DdlRequest.DropPartition r -> collection(context, r.database(), r.collection());
-      case DdlRequest.CreateIndex r -> collection(context, r.database(), r.collection());
-      case DdlRequest.AlterIndex r -> collection(context, r.database(), r.collection());
-      case DdlRequest.DropIndex r -> collection(context, r.database(), r.collection());
-      case DdlRequest.Load r -> collection(context, r.database(), r.collection());
-      case DdlRequest.Release r -> collection(context, r.database(), r.collection());
-      case DdlRequest.TransferReplica r -> collection(context, r.database(), r.collection());
-      case DdlRequest.Import r -> collection(context, r.database(), r.collection());
-      case DdlRequest.CreateSnapshot r -> collection(context, r.database(), r.collection());
-      case DdlRequest.DropSnapshot r -> collection(context, r.database(), r.collection());
-      case DdlRequest.PinSnapshotData r -> collection(context, r.database(), r.collection());
       case DdlRequest.RenameCollection r -> rename(context, r);
       case DdlRequest.CreateAlias r -> pointAlias(context, r.database(), r.alias(), r.collection());
       case DdlRequest.AlterAlias r -> pointAlias(context, r.database(), r.alias(), r.collection());
@@ -92,7 +67,15 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
           proxy
               .importStatus(context, r.jobId())
               .thenCompose(job -> authorizer.collectionById(context, job.target().collectionId()));
+      default -> authorizeTarget(context, DdlDescriptor.of(request));
     };
+  }
+
+  private CompletableFuture<Void> authorizeTarget(CallContext context, DdlDescriptor target) {
+    String name = target.collection();
+    return name == null
+        ? authorizer.cluster(context)
+        : collection(context, target.database(), name);
   }
 
   private CompletableFuture<Void> collection(CallContext context, String database, String name) {

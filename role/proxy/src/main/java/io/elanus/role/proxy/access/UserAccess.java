@@ -3,10 +3,11 @@ package io.elanus.role.proxy.access;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Threads;
-import io.elanus.role.proxy.api.AccessApi;
+import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.Peer;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.UserUpdate;
 import io.elanus.role.proxy.cache.CollectionCache;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.meta.UserMeta;
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
 /// passwords go no further than here.
 ///
 /// Thread-safe.
-public final class UserAccess implements AccessApi, AutoCloseable {
+public final class UserAccess implements Authenticator, AutoCloseable {
 
   private final AccessConfig config;
   private final AccessCache users;

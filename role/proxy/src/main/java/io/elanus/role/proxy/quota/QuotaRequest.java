@@ -1,8 +1,13 @@
 package io.elanus.role.proxy.quota;
 
+import io.elanus.role.proxy.api.DdlDescriptor;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 
 /// What a request asks for: bytes of a write, query vectors of a search, else 1. An empty
 /// `collection` stands for none, empty `partitions` for all.
@@ -14,36 +19,45 @@ public record QuotaRequest(
     partitions = List.copyOf(partitions);
   }
 
-  public static QuotaRequest one(RateClass type, String database, String collection) {
-    return new QuotaRequest(type, database, collection, List.of(), 1);
+  /// Returns a request of cost 1. Here and below, the operation must have a rate class.
+  public static QuotaRequest of(Operation operation, String database, String collection) {
+    return new QuotaRequest(rateClassOf(operation), database, collection, List.of(), 1);
   }
 
-  /// Of a DDL; null for one without a quota, which most have not.
-  public static @Nullable QuotaRequest of(DdlRequest request) {
-    return switch (request) {
-      case DdlRequest.CreateCollection r -> one(RateClass.DDL_COLLECTION, r.database(), "");
-      case DdlRequest.DropCollection r -> one(RateClass.DDL_COLLECTION, r.database(), "");
-      case DdlRequest.Load r -> ofLoad(r.database(), r.partitions());
-      case DdlRequest.Release r -> ofLoad(r.database(), r.partitions());
-      case DdlRequest.CreatePartition r -> one(RateClass.DDL_PARTITION, r.database(), "");
-      case DdlRequest.DropPartition r -> one(RateClass.DDL_PARTITION, r.database(), "");
-      case DdlRequest.CreateIndex r -> one(RateClass.DDL_INDEX, r.database(), "");
-      case DdlRequest.DropIndex r -> one(RateClass.DDL_INDEX, r.database(), "");
-      case DdlRequest.CreateDatabase _, DdlRequest.AlterDatabase _, DdlRequest.DropDatabase _ ->
-          one(RateClass.DDL_DATABASE, "", "");
-      case DdlRequest.Import r ->
-          new QuotaRequest(
-              RateClass.DML_IMPORT,
-              r.database(),
-              r.collection(),
-              r.partition().isEmpty() ? List.of() : List.of(r.partition()),
-              r.files().stream().flatMap(List::stream).mapToInt(String::length).sum());
-      default -> null;
-    };
+  /// Returns the request for a DDL. An import costs the total length of its file paths.
+  public static QuotaRequest ofDdl(DdlDescriptor descriptor, DdlRequest request) {
+    if (request instanceof DdlRequest.Import job) {
+      return new QuotaRequest(
+          rateClassOf(descriptor.operation()),
+          job.database(),
+          job.collection(),
+          listOf(job.partition()),
+          job.files().stream().flatMap(List::stream).mapToInt(String::length).sum());
+    }
+    return of(descriptor.operation(), descriptor.database(), "");
   }
 
-  private static QuotaRequest ofLoad(String database, List<String> partitions) {
-    return one(
-        partitions.isEmpty() ? RateClass.DDL_COLLECTION : RateClass.DDL_PARTITION, database, "");
+  /// Returns the request for a write of `bytes` bytes.
+  public static QuotaRequest ofWrite(Operation operation, WriteRequest request, long bytes) {
+    return new QuotaRequest(
+        rateClassOf(operation),
+        request.database(),
+        request.collection(),
+        listOf(request.partition()),
+        bytes);
+  }
+
+  /// Returns the request for a search with `cost` query vectors, or for a query if `cost` is 1.
+  public static QuotaRequest ofRead(Operation operation, ReadTarget target, int cost) {
+    return new QuotaRequest(
+        rateClassOf(operation), target.database(), target.collection(), target.partitions(), cost);
+  }
+
+  private static RateClass rateClassOf(Operation operation) {
+    return Objects.requireNonNull(operation.rateClass(), "the operation has no rate class");
+  }
+
+  private static List<String> listOf(String partition) {
+    return partition.isEmpty() ? List.of() : List.of(partition);
   }
 }

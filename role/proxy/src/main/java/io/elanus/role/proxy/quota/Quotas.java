@@ -9,6 +9,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryPool;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.time.Timers;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -83,7 +84,7 @@ public final class Quotas implements AutoCloseable {
     if (!Double.isInfinite(rates.cluster())) {
       metrics.gauge(
           "milvus_proxy_limiter_rate",
-          List.of(Tag.of("collection_id", "cluster"), Tag.of("msg_type", type.wireName)),
+          List.of(Tag.of("collection_id", "cluster"), Tag.of("msg_type", type.wireName())),
           rates,
           RateTable.Rates::cluster);
     }
@@ -160,7 +161,7 @@ public final class Quotas implements AutoCloseable {
 
   private void count(RateClass type, String status) {
     metrics
-        .counter("milvus_proxy_rate_limit_req_count", "msg_type", type.wireName, "status", status)
+        .counter("milvus_proxy_rate_limit_req_count", "msg_type", type.wireName(), "status", status)
         .increment();
   }
 
@@ -185,7 +186,7 @@ public final class Quotas implements AutoCloseable {
     RateClass type = demand.type();
     QuotaConfig.Switches switches = config.switches();
     boolean denied =
-        switch (type.kind) {
+        switch (type.kind()) {
           case DDL, DATABASE -> switches.denyDdl();
           case WRITE -> switches.denyWriting();
           case READ -> switches.denyReading();
@@ -193,12 +194,12 @@ public final class Quotas implements AutoCloseable {
     if (denied) {
       return DENIED;
     }
-    if (isTrue(seen.property(demand.database(), type.denyProperty))
-        || (type.kind == RateClass.Kind.DDL
+    if (isTrue(seen.property(demand.database(), type.denyProperty()))
+        || (type.kind() == RateClass.Kind.DDL
             && isTrue(seen.property(demand.database(), "database.force.deny.ddl")))) {
       return DENIED + ": force deny in database properties";
     }
-    if (type.kind != RateClass.Kind.WRITE) {
+    if (type.kind() != RateClass.Kind.WRITE) {
       return null;
     }
     if (pressure(seen) <= 0) {
@@ -238,15 +239,15 @@ public final class Quotas implements AutoCloseable {
       List<PartitionId> partitions) {
     RateClass type = demand.type();
     RateTable.Rates rates = config.rates().of(type);
-    double factor = type.kind == RateClass.Kind.WRITE ? pressure(seen) : 1;
+    double factor = type.kind() == RateClass.Kind.WRITE ? pressure(seen) : 1;
     List<Taken> taken = new ArrayList<>();
     try {
       take(taken, demand, "", rates.cluster());
       take(taken, demand, "database " + demand.database(), rates.database());
       if (collection != null) {
         double own = -1;
-        if (!type.rateProperty.isEmpty()) {
-          own = Usage.number(collection.options().properties().get(type.rateProperty), -1);
+        if (!type.rateProperty().isEmpty()) {
+          own = Usage.number(collection.options().properties().get(type.rateProperty()), -1);
         }
         double rate = own < 0 ? rates.collection() : RateTable.limit(type, own);
         take(taken, demand, "collection " + collection.id(), rate * factor);
@@ -266,7 +267,7 @@ public final class Quotas implements AutoCloseable {
     }
     if (rate == 0) {
       throw DbException.withFields(
-          ErrorCode.QUOTA_EXCEEDED, "reason", "rate type: " + demand.type().wireName);
+          ErrorCode.QUOTA_EXCEEDED, "reason", "rate type: " + demand.type().wireName());
     }
     long now = threads.clock().nanoTime();
     TokenBucket bucket =

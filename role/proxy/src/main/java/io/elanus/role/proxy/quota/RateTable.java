@@ -2,6 +2,7 @@ package io.elanus.role.proxy.quota;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
+import io.elanus.wire.access.RateClass;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Map;

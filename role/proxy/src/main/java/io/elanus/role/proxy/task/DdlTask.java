@@ -9,12 +9,11 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
 import io.elanus.common.ingest.StringEncodedTypes;
+import io.elanus.role.proxy.check.DdlValidator;
 import io.elanus.role.proxy.check.IndexRules;
 import io.elanus.role.proxy.check.Names;
-import io.elanus.role.proxy.check.PropertyRules;
 import io.elanus.role.proxy.check.SafetyOptions;
 import io.elanus.role.proxy.check.SchemaRules;
-import io.elanus.role.proxy.check.SnapshotRules;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
@@ -83,108 +82,11 @@ final class DdlTask {
       case DdlRequest.Functions change -> functions.checked(context, change);
       case DdlRequest.CreateCollection create -> checkedCreate(context, create);
       case DdlRequest.Access change -> access.checked(context, change);
-      case DdlRequest.CreateDatabase _,
-          DdlRequest.DropDatabase _,
-          DdlRequest.AlterDatabase _,
-          DdlRequest.DropCollection _,
-          DdlRequest.FieldDrops _,
-          DdlRequest.FlushAll _,
-          DdlRequest.TruncateCollection _,
-          DdlRequest.RenameCollection _,
-          DdlRequest.AlterCollection _,
-          DdlRequest.CreatePartition _,
-          DdlRequest.DropPartition _,
-          DdlRequest.CreateAlias _,
-          DdlRequest.AlterAlias _,
-          DdlRequest.DropAlias _,
-          DdlRequest.AlterIndex _,
-          DdlRequest.DropIndex _,
-          DdlRequest.Load _,
-          DdlRequest.Release _,
-          DdlRequest.TransferReplica _,
-          DdlRequest.ResourceGroups _,
-          DdlRequest.FileResources _,
-          DdlRequest.AlterReplication _,
-          DdlRequest.Import _,
-          DdlRequest.Snapshots _,
-          DdlRequest.EndImport _ -> {
-        checkForm(request);
-        yield done(request);
+      default -> {
+        DdlValidator.checkForm(request);
+        yield CompletableFuture.completedFuture(request);
       }
     };
-  }
-
-  /// Checks that need nothing but the request.
-  private static void checkForm(DdlRequest request) {
-    switch (request) {
-      case DdlRequest.CreateDatabase create -> Names.database(create.name());
-      case DdlRequest.DropDatabase drop -> Names.database(drop.name());
-      case DdlRequest.DropCollection drop -> Names.collection(drop.name());
-      case DdlRequest.TruncateCollection truncate -> Names.collection(truncate.name());
-      case DdlRequest.RenameCollection rename -> Names.collection(rename.newName());
-      case DdlRequest.AlterCollection alter -> {
-        Names.collection(alter.name());
-        if (!alter.set().isEmpty() && !alter.deleteKeys().isEmpty()) {
-          throw DbException.invalid("cannot provide both DeleteKeys and ExtraParams");
-        }
-        PropertyRules.check(alter.set());
-      }
-      case DdlRequest.CreatePartition create -> {
-        Names.collection(create.collection());
-        Names.partition(create.partition(), true);
-      }
-      case DdlRequest.DropPartition drop -> {
-        Names.collection(drop.collection());
-        Names.partition(drop.partition(), true);
-      }
-      case DdlRequest.CreateAlias create -> {
-        Names.alias(create.alias());
-        Names.collection(create.collection());
-      }
-      case DdlRequest.AlterAlias alter -> {
-        Names.alias(alter.alias());
-        Names.collection(alter.collection());
-      }
-      case DdlRequest.DropAlias drop -> Names.alias(drop.alias());
-      case DdlRequest.AlterIndex alter -> {
-        if (alter.indexName().isEmpty()) {
-          throw DbException.invalid("index name is empty");
-        }
-      }
-      case DdlRequest.DropIndex drop -> Names.collection(drop.collection());
-      case DdlRequest.FieldDrops drop -> Names.collection(drop.collection());
-      case DdlRequest.Load load -> Names.collection(load.collection());
-      case DdlRequest.Release release -> Names.collection(release.collection());
-      case DdlRequest.Import started -> Names.collection(started.collection());
-      case DdlRequest.Snapshots change -> SnapshotRules.check(change);
-      case DdlRequest.CreateResourceGroup create -> Names.resourceGroup(create.name());
-      case DdlRequest.TransferNode transfer -> {
-        Names.resourceGroup(transfer.source());
-        Names.resourceGroup(transfer.target());
-      }
-      case DdlRequest.TransferReplica transfer -> {
-        Names.resourceGroup(transfer.source());
-        Names.resourceGroup(transfer.target());
-      }
-      case DdlRequest.Functions _,
-          DdlRequest.DropResourceGroup _,
-          DdlRequest.UpdateResourceGroups _,
-          DdlRequest.FileResources _,
-          DdlRequest.Access _,
-          DdlRequest.AlterDatabase _,
-          DdlRequest.FlushAll _,
-          DdlRequest.EndImport _,
-          DdlRequest.CreateCollection _,
-          DdlRequest.CreateIndex _,
-          DdlRequest.AddField _,
-          DdlRequest.AddStruct _,
-          DdlRequest.AlterField _,
-          DdlRequest.AlterReplication _ -> {}
-    }
-  }
-
-  private static CompletableFuture<DdlRequest> done(DdlRequest request) {
-    return CompletableFuture.completedFuture(request);
   }
 
   /// Services of models are tried, unless the client says not to.
@@ -335,47 +237,5 @@ final class DdlTask {
         field.type() == DataType.JSON
             ? IndexRules.withPointer(rules.buildParams(), field, schema)
             : rules.buildParams());
-  }
-
-  /// The name of the call that a DDL came by, as metrics show it.
-  static String operation(DdlRequest request) {
-    String name = request.getClass().getSimpleName();
-    return switch (request) {
-      case DdlRequest.Load load ->
-          load.partitions().isEmpty() ? "LoadCollection" : "LoadPartitions";
-      case DdlRequest.Release release ->
-          release.partitions().isEmpty() ? "ReleaseCollection" : "ReleasePartitions";
-      case DdlRequest.AddField _ -> "AddCollectionField";
-      case DdlRequest.AddStruct _ -> "AddCollectionStructField";
-      case DdlRequest.AlterField _ -> "AlterCollectionField";
-      case DdlRequest.FieldDrops _, DdlRequest.AddFunctionField _ -> "AlterCollectionSchema";
-      case DdlRequest.AlterReplication _ -> "UpdateReplicateConfiguration";
-      case DdlRequest.Functions _ -> name.replace("Function", "CollectionFunction");
-      case DdlRequest.CreateDatabase _,
-          DdlRequest.AlterDatabase _,
-          DdlRequest.DropDatabase _,
-          DdlRequest.CreateCollection _,
-          DdlRequest.DropCollection _,
-          DdlRequest.FlushAll _,
-          DdlRequest.TruncateCollection _,
-          DdlRequest.RenameCollection _,
-          DdlRequest.AlterCollection _,
-          DdlRequest.CreatePartition _,
-          DdlRequest.DropPartition _,
-          DdlRequest.CreateAlias _,
-          DdlRequest.AlterAlias _,
-          DdlRequest.DropAlias _,
-          DdlRequest.CreateIndex _,
-          DdlRequest.AlterIndex _,
-          DdlRequest.DropIndex _,
-          DdlRequest.Import _,
-          DdlRequest.EndImport _,
-          DdlRequest.Snapshots _,
-          DdlRequest.TransferReplica _,
-          DdlRequest.ResourceGroups _,
-          DdlRequest.FileResources _,
-          DdlRequest.Access _ ->
-          name;
-    };
   }
 }

@@ -3,7 +3,7 @@ package io.elanus.role.proxy.task;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.PartitionId;
-import io.elanus.role.proxy.api.ProxyApi.CollectionTarget;
+import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.check.Names;
 import io.elanus.wire.service.CallContext;

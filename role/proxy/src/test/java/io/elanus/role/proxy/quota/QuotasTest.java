@@ -12,6 +12,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.task.FakeCluster;
 import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.RateClass;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;

@@ -15,6 +15,7 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.engine.text.token.Token;
 import io.elanus.role.proxy.api.AnalyzerRequest;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.FileResourceMeta;
@@ -31,7 +32,7 @@ class AnalyzerFilesTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-  private final ProxyNode proxy = cluster.proxy();
+  private final ProxyApi proxy = cluster.proxy();
   private String content = "";
 
   @BeforeEach

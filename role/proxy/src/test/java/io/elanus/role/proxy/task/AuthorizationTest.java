@@ -120,7 +120,7 @@ final class AuthorizationTest {
         ConfigBinder.bind(
             AccessConfig.class,
             Settings.of(Map.of("common.security.authorizationEnabled", "true")));
-    return cluster.proxy(
+    return cluster.node(
         new ProxyServices(
             fakes.tso(),
             new Catalog(),

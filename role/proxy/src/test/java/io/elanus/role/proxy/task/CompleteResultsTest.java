@@ -18,6 +18,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.common.ingest.NamedColumn;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.HybridSearchRequest;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
@@ -47,7 +48,7 @@ class CompleteResultsTest {
   private static final int ROWS = 40_000;
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
-  private final ProxyNode proxy = cluster.proxy();
+  private final ProxyApi proxy = cluster.proxy();
   private int fetchedRows;
   private int copiesPerKey = 1;
 

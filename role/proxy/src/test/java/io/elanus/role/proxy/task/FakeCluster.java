@@ -20,6 +20,7 @@ import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.model.Models;
 import io.elanus.testkit.TestThreads;
 import io.elanus.wire.message.Message;
@@ -69,6 +70,7 @@ public final class FakeCluster {
   static final long FIRST_TS = HybridTs.of(1_000_000, 0).value();
 
   final TestThreads threads = new TestThreads();
+  final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
   final List<WalMessage> appended = new ArrayList<>();
   final List<StreamingService.AppendRequest> appends = new ArrayList<>();
   final List<ReadRequest> reads = new ArrayList<>();
@@ -155,17 +157,22 @@ public final class FakeCluster {
         new HybridTs(11 + version));
   }
 
-  ProxyNode proxy() {
-    return proxy(services(), ProxyConfig.DEFAULT);
+  /// Returns the API of a new proxy with the default settings.
+  ProxyApi proxy() {
+    return node().clientApi();
   }
 
-  ProxyNode proxy(ProxyServices services, ProxyConfig config) {
+  ProxyNode node() {
+    return node(services(), ProxyConfig.DEFAULT);
+  }
+
+  ProxyNode node(ProxyServices services, ProxyConfig config) {
     return new ProxyNode(
         services,
         new ProxyNode.Surroundings(
             threads,
             new Rng(1),
-            new SimpleMeterRegistry(),
+            metrics,
             Models.of(ProxyConfig.DEFAULT.models(), threads),
             MemoryBudget.unlimited()),
         config);

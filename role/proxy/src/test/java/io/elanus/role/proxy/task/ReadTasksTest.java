@@ -17,6 +17,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.QueryReply;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
@@ -42,7 +43,8 @@ class ReadTasksTest {
   private static final Consistency STRONG = new Consistency(false, ConsistencyLevel.STRONG, 0);
 
   private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-  private final ProxyNode proxy = cluster.proxy();
+  private final ProxyNode node = cluster.node();
+  private final ProxyApi proxy = node.clientApi();
 
   private static ReadTarget target(String filter, String... outputs) {
     return new ReadTarget("default", "c", List.of(), filter, Map.of(), List.of(outputs));
@@ -374,7 +376,7 @@ class ReadTasksTest {
     cluster.threads.await(answer, Duration.ofSeconds(6));
     assertThat(cluster.reads).hasSize(1);
 
-    proxy.invalidate(CONTEXT, ProxyCacheService.InvalidateCache.EVERYTHING).join();
+    node.invalidate(CONTEXT, ProxyCacheService.InvalidateCache.EVERYTHING).join();
     cluster.loadingUntil = Long.MAX_VALUE;
     assertThatThrownBy(() ->
             cluster.threads.await(proxy.search(CONTEXT, search(params())), Duration.ofSeconds(12)))
@@ -400,8 +402,7 @@ class ReadTasksTest {
     assertThat(cluster.routeLookUps).isEqualTo(1);
     assertThat(cluster.collectionLookUps).isEqualTo(1);
 
-    proxy
-        .invalidate(
+    node.invalidate(
             CONTEXT,
             new ProxyCacheService.InvalidateCache("default", List.of("c"), FakeCluster.COLLECTION))
         .join();
@@ -410,7 +411,7 @@ class ReadTasksTest {
     assertThat(cluster.routeLookUps).isEqualTo(2);
     assertThat(cluster.collectionLookUps).isEqualTo(2);
 
-    proxy.invalidate(CONTEXT, ProxyCacheService.InvalidateCache.EVERYTHING).join();
+    node.invalidate(CONTEXT, ProxyCacheService.InvalidateCache.EVERYTHING).join();
     proxy.search(CONTEXT, search(params())).join();
 
     assertThat(cluster.routeLookUps).isEqualTo(3);

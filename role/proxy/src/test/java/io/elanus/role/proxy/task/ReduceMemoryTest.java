@@ -50,7 +50,7 @@ class ReduceMemoryTest {
 
   private void read(String kind, MemoryBudget budget) {
     cluster.reader = this::shardReply;
-    try (ProxyNode proxy = cluster.proxy();
+    try (ProxyNode node = cluster.node();
         Reservation memory = budget.pool(MemoryUse.REQUESTS).open("the request")) {
       CallContext context = CallContext.background("test").withMemory(memory);
       String limit = Integer.toString(ROWS);
@@ -58,11 +58,12 @@ class ReduceMemoryTest {
         SearchRequest.Queries vector =
             new SearchRequest.Queries(DataType.FLOAT_VECTOR, List.of(new byte[8]), 1);
         cluster.threads.await(
-            proxy.search(
-                context, new SearchRequest(TARGET, vector, Map.of("topk", limit), STRONG)));
+            node.clientApi()
+                .search(context, new SearchRequest(TARGET, vector, Map.of("topk", limit), STRONG)));
       } else {
         cluster.threads.await(
-            proxy.query(context, new QueryRequest(TARGET, Map.of("limit", limit), STRONG)));
+            node.clientApi()
+                .query(context, new QueryRequest(TARGET, Map.of("limit", limit), STRONG)));
       }
     }
   }
@@ -73,7 +74,7 @@ class ReduceMemoryTest {
         Map.of(
             "ids",
             new TemplateArgument.Many(Collections.nCopies(1000, new TemplateArgument.Whole(1))));
-    try (ProxyNode proxy = cluster.proxy()) {
+    try (ProxyNode node = cluster.node()) {
       for (String filter :
           List.of(
               "id in " + Collections.nCopies(100_000, 1),
@@ -86,7 +87,7 @@ class ReduceMemoryTest {
 
         assertThatThrownBy(() ->
                 cluster.threads.await(
-                    proxy.query(context, new QueryRequest(target, Map.of(), STRONG))))
+                    node.clientApi().query(context, new QueryRequest(target, Map.of(), STRONG))))
             .hasMessageContaining(MemoryBudget.SETTING);
       }
     }

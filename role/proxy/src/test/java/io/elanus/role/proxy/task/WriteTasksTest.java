@@ -23,6 +23,7 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.base.trace.Span;
 import io.elanus.common.ingest.KeyHashing;
 import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.WriteReply;
 import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.testkit.RecordedTraces;
@@ -157,7 +158,7 @@ class WriteTasksTest {
         new FakeCluster(
             FakeCluster.collection(
                 0, 4, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector())));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     cluster.threads.await(proxy.insert(CONTEXT, insert(1, vectors(1)))); // Allocates the writer id.
     cluster.tsoCalls = 0;
     long first = cluster.nextId;
@@ -209,7 +210,7 @@ class WriteTasksTest {
     FieldSchema key = FakeCluster.key(DataType.INT64, true);
     FakeCluster cluster =
         new FakeCluster(FakeCluster.collection(0, 1, List.of(key, FakeCluster.vector())));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     long unused = cluster.nextId;
 
     refused(
@@ -267,7 +268,7 @@ class WriteTasksTest {
   @Test
   void refusesUnknownCollectionsAndPartitions() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
 
     refused(
         proxy.insert(CONTEXT, new WriteRequest.Insert("default", "nope", "", List.of(), 1, 0)),
@@ -284,7 +285,7 @@ class WriteTasksTest {
   @Test
   void refreshesAStaleSchemaAndWritesAgain() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     proxy.insert(CONTEXT, insert(1, ids(1), vectors(1))).join();
     cluster.meta = FakeCluster.collection(1, 1);
     cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
@@ -359,7 +360,7 @@ class WriteTasksTest {
   @Test
   void leavesAStaleSchemaToTheClientThatNamedIt() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     long current = cluster.meta.updateTs().value();
 
     refused(
@@ -396,7 +397,7 @@ class WriteTasksTest {
   @Test
   void aWriteWhoseAnswerIsLostHappensOnce() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     cluster.lostAppends.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
     CompletableFuture<WriteReply> answer =
@@ -412,7 +413,7 @@ class WriteTasksTest {
   @Test
   void aFullQueueDoesNotEndAWriteThatMayHaveHappened() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     cluster.lostAppends.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
     CompletableFuture<WriteReply> answer = proxy.insert(CONTEXT, insert(1, ids(1), vectors(1)));
@@ -427,7 +428,7 @@ class WriteTasksTest {
   @Test
   void aWriteThatIsTriedAgainStaysUnsettledOnItsChannel() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
     cluster.lostAppends.add(DbException.of(ErrorCode.NODE_NOT_AVAILABLE));
 
     CompletableFuture<WriteReply> lost = proxy.insert(CONTEXT, insert(1, ids(1), vectors(1)));
@@ -534,7 +535,7 @@ class WriteTasksTest {
 
   @Test
   void upsertWantsKeysAndEachOnce() {
-    ProxyNode proxy = new FakeCluster(FakeCluster.collection(0, 1)).proxy();
+    ProxyApi proxy = new FakeCluster(FakeCluster.collection(0, 1)).proxy();
 
     refused(
         proxy.upsert(CONTEXT, upsert(false, 1, vectors(1))),
@@ -652,7 +653,7 @@ class WriteTasksTest {
   void refusesDeletesOfEverythingAndOfUnloadedRows() {
     FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
     cluster.loaded = false;
-    ProxyNode proxy = cluster.proxy();
+    ProxyApi proxy = cluster.proxy();
 
     refused(
         proxy.delete(CONTEXT, delete("")),

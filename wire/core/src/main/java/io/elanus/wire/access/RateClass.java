@@ -1,4 +1,4 @@
-package io.elanus.role.proxy.quota;
+package io.elanus.wire.access;
 
 /// Kinds of requests with a quota of their own (rpcs.md, section 8).
 ///
@@ -21,21 +21,19 @@ public enum RateClass {
   DQL_QUERY("DQLQuery", Kind.READ, "database.force.deny.reading", "collection.queryRate.max.qps");
 
   /// What is denied together.
-  enum Kind {
+  public enum Kind {
     DDL,
     DATABASE,
     WRITE,
     READ
   }
 
-  final String wireName;
-  final Kind kind;
+  private final String wireName;
+  private final Kind kind;
 
-  /// Property of a database that denies the class; empty for none.
-  final String denyProperty;
+  private final String denyProperty;
 
-  /// Property of a collection that holds its rate; empty for none.
-  final String rateProperty;
+  private final String rateProperty;
 
   RateClass(String wireName, Kind kind, String denyProperty, String rateProperty) {
     this.wireName = wireName;
@@ -45,7 +43,26 @@ public enum RateClass {
   }
 
   /// Units of its cost in a unit of its settings: those of writes are in MB, their cost in bytes.
-  double unit() {
+  public double unit() {
     return kind == Kind.WRITE ? 1 << 20 : 1;
+  }
+
+  /// Returns the name used in error messages and in the `msg_type` metric label.
+  public String wireName() {
+    return wireName;
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+
+  /// Returns the database property that denies this class, or an empty string if there is none.
+  public String denyProperty() {
+    return denyProperty;
+  }
+
+  /// Returns the collection property that overrides the rate, or an empty string if there is none.
+  public String rateProperty() {
+    return rateProperty;
   }
 }

@@ -1,0 +1,87 @@
+package io.elanus.role.proxy.api;
+
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.RoleMeta;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.QueryCoordService;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/// Manages passwords and describes users, grants, resource groups, replication and segment
+/// placement. Changes that involve no password are made through [CatalogApi#ddl]. See [ProxyApi]
+/// for the conventions and errors common to all methods.
+///
+/// Thread-safe. No method blocks the calling thread.
+public interface AdminApi {
+
+  /// Creates a user. Only the bcrypt hash of the password leaves the proxy. Fails with
+  /// PARAMETER_INVALID if the user exists.
+  ///
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID for an invalid name, password or
+  ///   description, unless the returned future reports it
+  CompletableFuture<CatalogService.DdlReply> createUser(
+      CallContext context, Credentials user, String description);
+
+  /// Changes the password or the description of a user. A password change fails with
+  /// NOT_AUTHENTICATED if the current password is wrong, unless the caller is a superuser, and with
+  /// RATE_LIMIT after too many wrong attempts.
+  ///
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID for an invalid password or
+  ///   description, unless the returned future reports it
+  CompletableFuture<CatalogService.DdlReply> updateUser(CallContext context, UserUpdate update);
+
+  /// Returns all users, roles, grants and privilege groups. The result includes password hashes.
+  CompletableFuture<AccessMeta> users(CallContext context);
+
+  /// Returns a user, or an empty result if it does not exist. Callers may always read their own
+  /// account.
+  default CompletableFuture<Optional<UserMeta>> user(CallContext context, String name) {
+    return users(context).thenApply(access -> Optional.ofNullable(access.users().get(name)));
+  }
+
+  /// Returns a role, or an empty result if it does not exist. Callers may always read their own
+  /// roles.
+  default CompletableFuture<Optional<RoleMeta>> role(CallContext context, String name) {
+    return users(context).thenApply(access -> Optional.ofNullable(access.roles().get(name)));
+  }
+
+  /// Returns the grants of a role. Fails with PARAMETER_INVALID if the role does not exist.
+  ///
+  /// @param on restricts the result to a database (`*` for all, empty for the default) and, unless
+  ///   the object type is empty, to one object
+  CompletableFuture<Collection<GrantMeta>> grants(
+      CallContext context, String role, GrantMeta.Scope on);
+
+  /// Returns resource groups with their nodes and replicas, ordered by name.
+  ///
+  /// @param name the group to describe; empty for all. An unknown name fails with
+  ///   RESOURCE_GROUP_NOT_FOUND.
+  CompletableFuture<CatalogService.ResourceGroupList> resourceGroups(
+      CallContext context, String name);
+
+  /// Returns the cross-cluster replication topology without its access tokens.
+  CompletableFuture<ReplicateConfig> replication(CallContext context);
+
+  /// Returns the persisted segments of a collection.
+  CompletableFuture<DataCoordService.SegmentList> segments(
+      CallContext context, String database, String collection);
+
+  /// Returns the loaded segments of a collection and their QueryNodes. Fails with
+  /// COLLECTION_NOT_LOADED.
+  CompletableFuture<QueryCoordService.LoadedSegmentList> loadedSegments(
+      CallContext context, String database, String collection);
+
+  /// Returns the shard leaders and replicas of a collection. Fails with COLLECTION_NOT_LOADED, or
+  /// with COLLECTION_NOT_FULLY_LOADED while it is loading.
+  CompletableFuture<QueryCoordService.ShardList> shards(
+      CallContext context, String database, String collection);
+
+  /// Returns the size in bytes of the persisted segments of every partition.
+  CompletableFuture<DataCoordService.StoredSizes> storedSizes(CallContext context);
+}

@@ -1,0 +1,13 @@
+package io.elanus.role.proxy.api;
+
+import org.jspecify.annotations.Nullable;
+
+/// A change of a user's password or description.
+///
+/// Immutable.
+///
+/// @param present the user name and the current password
+/// @param newPassword null to keep the password
+/// @param description null to keep the description
+public record UserUpdate(
+    Credentials present, @Nullable String newPassword, @Nullable String description) {}
