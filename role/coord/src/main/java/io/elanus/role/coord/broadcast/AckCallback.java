@@ -34,7 +34,23 @@ public interface AckCallback<M extends Message.Broadcast> {
 
     /// Nothing to change.
     public static Effect none() {
-      return new Effect(Txn.builder(), () -> CompletableFuture.completedFuture(null));
+      return of(Txn.builder(), () -> {});
+    }
+
+    /// Returns a single-transaction effect whose in-memory update is synchronous.
+    public static Effect of(Txn.Builder changes, Runnable afterDurable) {
+      return of(Txn.builder(), changes, afterDurable);
+    }
+
+    /// Returns an effect with bulk changes whose in-memory update is synchronous.
+    public static Effect of(Txn.Builder bulkChanges, Txn.Builder changes, Runnable afterDurable) {
+      return new Effect(
+          bulkChanges,
+          changes,
+          () -> {
+            afterDurable.run();
+            return CompletableFuture.completedFuture(null);
+          });
     }
   }
 }

@@ -36,4 +36,10 @@ public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Cop
     }
     return largest;
   }
+
+  /// Returns `timestamp`, or [#controlTick] if it is zero. Messages carry a zero creation time for
+  /// new entities because the TimeTick is not known until the append.
+  public HybridTs orControlTick(HybridTs timestamp) {
+    return timestamp.equals(HybridTs.ZERO) ? controlTick() : timestamp;
+  }
 }

@@ -81,7 +81,7 @@ public final class RootCoord {
   public void register(AckCallbacks registry, Loop loop, RestoreJobs restores) {
     ProxyInvalidator proxies =
         new ProxyInvalidator(deps.nodes().proxies(), deps.runtime().threads(), loop);
-    new CatalogCallbacks(catalog, placer, proxies, listeners, restores).register(registry);
+    CatalogCallbacks.register(registry, catalog, placer, proxies, listeners, restores);
     startedServing
         .thenCompose(_ -> proxies.invalidateEverything())
         .thenRun(() -> proxyCachesInvalidated.complete(null));

@@ -1,0 +1,186 @@
+package io.elanus.role.coord.catalog;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.broadcast.AckCallback.Effect;
+import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.role.coord.context.RestoreJobs;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.Message.CreateCollection.Restore;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Applies collection broadcasts to the catalog, including their effects on indexes and grants.
+///
+/// Confined to the broadcaster's event loop.
+final class CollectionCallbacks {
+  private final Catalog catalog;
+  private final CatalogNotifier notifier;
+  private final ChannelPlacer placer;
+  private final RestoreJobs restores;
+  private final RbacCallbacks rbac;
+  private final IndexCallbacks indexCallbacks;
+
+  CollectionCallbacks(
+      Catalog catalog,
+      CatalogNotifier notifier,
+      ChannelPlacer placer,
+      RestoreJobs restores,
+      RbacCallbacks rbac,
+      IndexCallbacks indexCallbacks) {
+    this.catalog = catalog;
+    this.notifier = notifier;
+    this.placer = placer;
+    this.restores = restores;
+    this.rbac = rbac;
+    this.indexCallbacks = indexCallbacks;
+  }
+
+  void register(AckCallbacks registry) {
+    registry
+        .on(Message.CreateCollection.class, this::createCollection)
+        .on(Message.DropCollection.class, (m, _) -> dropCollection(m.collectionId()))
+        .on(Message.AlterCollection.class, this::alterCollection)
+        .on(Message.TruncateCollection.class, this::truncateCollection);
+  }
+
+  private Effect createCollection(Message.CreateCollection message, AckedBroadcast acked) {
+    CollectionMeta draft = message.collection();
+    List<PartitionMeta> partitions = new ArrayList<>(draft.partitions().size());
+    for (PartitionMeta partition : draft.partitions()) {
+      partitions.add(PartitionCallbacks.withCreatedTs(partition, acked));
+    }
+    CollectionMeta meta =
+        draft.withPartitions(partitions).withTimes(acked.controlTick(), acked.largestTick());
+    List<ChannelCheckpoint> channels = new ArrayList<>(meta.shards());
+    for (AckedBroadcast.Copy copy : acked.copies()) {
+      if (!copy.vchannel().isControlChannel()) {
+        channels.add(new ChannelCheckpoint(copy.vchannel(), copy.position(), copy.tick()));
+      }
+    }
+    Catalog.StartPositions starts = new Catalog.StartPositions(meta.id(), channels);
+    Txn.Builder txn =
+        Txn.builder()
+            .put(CatalogKeys.collection(meta.id()), WireJson.write(meta))
+            .put(CatalogKeys.startPositions(meta.id()), WireJson.write(starts));
+    Restore restore = message.restore();
+    List<IndexMeta> indexes =
+        restore == null
+            ? List.of()
+            : restore.indexes().stream()
+                .map(index -> IndexCallbacks.withCreatedTs(index, acked))
+                .toList();
+    indexes.forEach(
+        index -> txn.put(CatalogKeys.index(meta.id(), index.id()), WireJson.write(index)));
+    Supplier<CompletableFuture<Void>> startRestore =
+        restore == null
+            ? () -> CompletableFuture.completedFuture(null)
+            : restores.begin(meta, restore, txn);
+    return new Effect(
+        txn,
+        () -> {
+          if (catalog.collection(meta.id()) == null) {
+            placer.add(meta);
+          }
+          catalog.putStartPositions(starts);
+          catalog.putCollection(meta);
+          indexes.forEach(catalog::putIndex);
+          notifier.notifyListeners(listener -> listener.collectionCreated(meta));
+          return notifier.invalidate(meta).thenCompose(_ -> startRestore.get());
+        });
+  }
+
+  private Effect dropCollection(CollectionId id) {
+    CollectionMeta meta = catalog.collection(id);
+    if (meta == null) {
+      return Effect.none();
+    }
+    Txn.Builder txn =
+        Txn.builder()
+            .delete(CatalogKeys.collection(id))
+            .delete(CatalogKeys.startPositions(id))
+            .delete(CatalogKeys.load(id))
+            .deletePrefix(CatalogKeys.indexes(id))
+            .deletePrefix(CatalogKeys.snapshots(id));
+    Message.AlterAccess grants = catalog.rbac().revokeGrants(meta);
+    return new Effect(
+        rbac.writesOf(grants),
+        txn,
+        () -> {
+          if (catalog.collection(id) != null) {
+            placer.remove(meta);
+            catalog.removeCollection(id);
+          }
+          notifier.notifyListeners(listener -> listener.collectionDropped(meta));
+          CompletableFuture<Void> rbacApplied = rbac.apply(grants);
+          return notifier.invalidate(meta).thenCompose(_ -> rbacApplied);
+        });
+  }
+
+  private Effect alterCollection(Message.AlterCollection message, AckedBroadcast acked) {
+    CollectionMeta before = catalog.collection(message.after().id());
+    if (before == null) {
+      return Effect.none();
+    }
+    HybridTs updateTs = message.schemaChanged() ? acked.largestTick() : before.updateTs();
+    CollectionMeta after = message.after().withTimes(before.createdTs(), updateTs);
+    boolean isRenamed =
+        !after.name().equals(message.nameBefore()) || !after.owner().equals(before.owner());
+    Txn.Builder txn = Txn.builder().put(CatalogKeys.collection(after.id()), WireJson.write(after));
+    IndexMeta added =
+        message.index() == null ? null : IndexCallbacks.withCreatedTs(message.index(), acked);
+    if (added != null) {
+      txn.put(CatalogKeys.index(after.id(), added.id()), WireJson.write(added));
+    }
+    Runnable removeIndexes =
+        indexCallbacks.stageIndexRemoval(
+            index -> after.schema().field(index.fieldId()) == null, after.id(), txn);
+    Message.AlterAccess grants = catalog.rbac().moveGrants(before, after);
+    return new Effect(
+        rbac.writesOf(grants),
+        txn,
+        () -> {
+          catalog.putCollection(after);
+          removeIndexes.run();
+          notifier.notifyListeners(listener -> listener.collectionAltered(after));
+          if (added != null) {
+            catalog.putIndex(added);
+            notifier.notifyListeners(listener -> listener.indexCreated(added));
+          }
+          CompletableFuture<Void> rbacApplied = rbac.apply(grants);
+          CompletableFuture<Void> invalidated = notifier.invalidate(after);
+          return !isRenamed
+              ? invalidated
+              : invalidated
+                  .thenCompose(_ ->
+                      notifier.invalidate(
+                          before.owner().databaseName(), List.of(message.nameBefore()), after.id()))
+                  .thenCompose(_ -> rbacApplied);
+        });
+  }
+
+  /// The WAL consumers have already dropped the rows. Advancing `updateTs` makes later reads
+  /// observe the truncation at every consistency level (rule C-04).
+  private Effect truncateCollection(Message.TruncateCollection message, AckedBroadcast acked) {
+    CollectionMeta before = catalog.collection(message.collectionId());
+    if (before == null) {
+      return Effect.none();
+    }
+    CollectionMeta after = before.withTimes(before.createdTs(), acked.largestTick());
+    return new Effect(
+        Txn.builder().put(CatalogKeys.collection(after.id()), WireJson.write(after)),
+        () -> {
+          catalog.putCollection(after);
+          return notifier.invalidate(after);
+        });
+  }
+}

@@ -1,0 +1,53 @@
+package io.elanus.role.coord.catalog;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.broadcast.AckCallback.Effect;
+import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.LoadMeta;
+
+/// Applies changes of load configurations to the catalog.
+///
+/// Confined to the broadcaster's event loop.
+final class LoadCallbacks {
+  private final Catalog catalog;
+  private final CatalogNotifier notifier;
+
+  LoadCallbacks(Catalog catalog, CatalogNotifier notifier) {
+    this.catalog = catalog;
+    this.notifier = notifier;
+  }
+
+  void register(AckCallbacks registry) {
+    registry
+        .on(Message.AlterLoadConfig.class, (m, acked) -> alterLoad(m.load(), acked))
+        .on(Message.DropLoadConfig.class, (m, _) -> dropLoad(m.collectionId()));
+  }
+
+  private Effect alterLoad(LoadMeta draft, AckedBroadcast acked) {
+    if (catalog.collection(draft.collectionId()) == null) {
+      return Effect.none();
+    }
+    LoadMeta load = draft.withCreatedTs(acked.orControlTick(draft.createdTs()));
+    return new Effect(
+        Txn.builder().put(CatalogKeys.load(load.collectionId()), WireJson.write(load)),
+        () -> {
+          catalog.putLoad(load);
+          notifier.notifyListeners(listener -> listener.loadChanged(load));
+          return notifier.invalidate(load.collectionId());
+        });
+  }
+
+  private Effect dropLoad(CollectionId id) {
+    return new Effect(
+        Txn.builder().delete(CatalogKeys.load(id)),
+        () -> {
+          catalog.removeLoad(id);
+          notifier.notifyListeners(listener -> listener.loadDropped(id));
+          return notifier.invalidate(id);
+        });
+  }
+}

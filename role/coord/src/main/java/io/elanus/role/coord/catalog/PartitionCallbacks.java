@@ -1,0 +1,98 @@
+package io.elanus.role.coord.catalog;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.engine.storage.meta.Txn;
+import io.elanus.role.coord.broadcast.AckCallback.Effect;
+import io.elanus.role.coord.broadcast.AckCallbacks;
+import io.elanus.role.coord.broadcast.AckedBroadcast;
+import io.elanus.wire.codec.WireJson;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.LoadMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Applies partition broadcasts to the catalog.
+///
+/// Confined to the broadcaster's event loop.
+final class PartitionCallbacks {
+  private final Catalog catalog;
+  private final CatalogNotifier notifier;
+
+  PartitionCallbacks(Catalog catalog, CatalogNotifier notifier) {
+    this.catalog = catalog;
+    this.notifier = notifier;
+  }
+
+  void register(AckCallbacks registry) {
+    registry
+        .on(Message.CreatePartition.class, this::createPartition)
+        .on(
+            Message.DropPartition.class,
+            (m, _) -> dropPartition(m.collectionId(), m.partitionId()));
+  }
+
+  private Effect createPartition(Message.CreatePartition message, AckedBroadcast acked) {
+    CollectionMeta before = catalog.collection(message.collectionId());
+    if (before == null) {
+      return Effect.none();
+    }
+    PartitionMeta partition = withCreatedTs(message.partition(), acked);
+    List<PartitionMeta> partitions = new ArrayList<>(before.partitions());
+    partitions.removeIf(other -> other.id().equals(partition.id()));
+    partitions.add(partition);
+    CollectionMeta after = before.withPartitions(partitions);
+    LoadMeta load = addToLoad(catalog.load(after.id()), partition.id());
+    Txn.Builder txn = Txn.builder().put(CatalogKeys.collection(after.id()), WireJson.write(after));
+    if (load != null) {
+      txn.put(CatalogKeys.load(after.id()), WireJson.write(load));
+    }
+    return new Effect(
+        txn,
+        () -> {
+          catalog.putCollection(after);
+          if (load != null) {
+            catalog.putLoad(load);
+            notifier.notifyListeners(listener -> listener.loadChanged(load));
+          }
+          return notifier.invalidate(after);
+        });
+  }
+
+  static PartitionMeta withCreatedTs(PartitionMeta partition, AckedBroadcast acked) {
+    return new PartitionMeta(
+        partition.id(), partition.name(), acked.orControlTick(partition.createdTs()));
+  }
+
+  /// Returns `load` with the new partition if the whole collection is loaded, or null if the load
+  /// does not change.
+  private static @Nullable LoadMeta addToLoad(@Nullable LoadMeta load, PartitionId added) {
+    if (load == null || !load.wholeCollection() || load.partitions().contains(added)) {
+      return null;
+    }
+    List<PartitionId> partitions = new ArrayList<>(load.partitions());
+    partitions.add(added);
+    return load.withPartitions(true, partitions);
+  }
+
+  private Effect dropPartition(CollectionId id, PartitionId partitionId) {
+    CollectionMeta before = catalog.collection(id);
+    PartitionMeta partition = before == null ? null : before.partition(partitionId);
+    if (before == null || partition == null) {
+      return Effect.none();
+    }
+    List<PartitionMeta> partitions = new ArrayList<>(before.partitions());
+    partitions.remove(partition);
+    CollectionMeta after = before.withPartitions(partitions);
+    return new Effect(
+        Txn.builder().put(CatalogKeys.collection(id), WireJson.write(after)),
+        () -> {
+          catalog.putCollection(after);
+          notifier.notifyListeners(listener -> listener.partitionDropped(after, partition));
+          return notifier.invalidate(after);
+        });
+  }
+}
