@@ -31,6 +31,7 @@
     <module>engine/storage</module>
     <module>engine/log</module>
     <module>engine/model</module>
+    <module>common/inference</module>
     <module>adapter/etcd</module>
     <module>adapter/kafka</module>
     <module>adapter/s3</module>

@@ -31,6 +31,7 @@
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-ingest</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-model</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-inference</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-expr</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-index</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId><version>${project.version}</version></dependency>

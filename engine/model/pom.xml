@@ -10,11 +10,11 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>elanus-engine-model</artifactId>
-  <name>Elanus engine: models of texts</name>
+  <name>Elanus engine: ONNX text models</name>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <!-- Native code for five platforms, 70 MB: the distribution has it, a program that embeds a server adds it when it wants it. -->
+    <!-- 70 MB of native code for five platforms. The distribution includes it; embedding applications opt in. -->
     <dependency><groupId>com.microsoft.onnxruntime</groupId><artifactId>onnxruntime</artifactId><optional>true</optional></dependency>
     <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><optional>true</optional></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>

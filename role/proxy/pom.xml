@@ -18,13 +18,11 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-text</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-expr</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-index</artifactId></dependency>
-    <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-model</artifactId></dependency>
+    <dependency><groupId>io.elanus</groupId><artifactId>elanus-common-inference</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.github.ben-manes.caffeine</groupId><artifactId>caffeine</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-core</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>com.microsoft.onnxruntime</groupId><artifactId>onnxruntime</artifactId><scope>test</scope></dependency>
-    <dependency><groupId>ai.djl.huggingface</groupId><artifactId>tokenizers</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

@@ -37,6 +37,7 @@ class ModuleGraphTest {
           Map.entry("engine/storage", "io.elanus.engine.storage"),
           Map.entry("engine/log", "io.elanus.engine.log"),
           Map.entry("engine/segment", "io.elanus.engine.segment"),
+          Map.entry("common/inference", "io.elanus.common.inference"),
           Map.entry("adapter/etcd", "io.elanus.adapter.etcd"),
           Map.entry("adapter/kafka", "io.elanus.adapter.kafka"),
           Map.entry("adapter/s3", "io.elanus.adapter.s3"),
@@ -58,6 +59,8 @@ class ModuleGraphTest {
           Map.entry("engine/expr", Set.of("base", "engine/text")),
           Map.entry("engine/index", Set.of("base")),
           Map.entry("engine/model", Set.of("base")),
+          Map.entry(
+              "common/inference", Set.of("base", "wire/core", "common/ingest", "engine/model")),
           Map.entry("engine/storage", Set.of("base")),
           Map.entry("engine/log", Set.of("base", "engine/storage")),
           Map.entry(
@@ -82,7 +85,7 @@ class ModuleGraphTest {
                   "engine/segment")),
           Map.entry(
               "role/proxy",
-              roleDependencies("engine/text", "engine/expr", "engine/index", "engine/model")),
+              roleDependencies("engine/text", "engine/expr", "engine/index", "common/inference")),
           Map.entry(
               "server",
               Set.of(
@@ -91,6 +94,7 @@ class ModuleGraphTest {
                   "engine/text",
                   "engine/storage",
                   "engine/log",
+                  "common/inference",
                   "role/coord",
                   "role/streaming",
                   "role/query",
