@@ -11,7 +11,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current [WorkScope].
+/// Builds a heap-backed [Column] row by row. Its buffers are reserved in the current
+/// [io.elanus.base.work.WorkScope].
 ///
 /// Confined to the caller.
 public final class ColumnBuilder {
@@ -126,8 +127,8 @@ public final class ColumnBuilder {
     endRow(true);
   }
 
-  /// Appends a value to an [integer-backed][DataType#isIntegerBacked] column. The value must fit
-  /// the type.
+  /// Appends a value to an [integer-backed][io.elanus.base.schema.DataType#isIntegerBacked] column.
+  /// The value must fit the type.
   public void addInteger(long value) {
     ensureCapacity(width);
     switch (width) {

@@ -27,7 +27,7 @@ public final class RestAuthenticator {
   /// @return the user name, or an empty string if authentication is disabled. Fails with
   ///   NEED_AUTHENTICATE if the credentials are missing or wrong.
   public CompletableFuture<String> authenticate(HttpCall call) {
-    if (!authenticator.isLoginRequired()) {
+    if (!authenticator.isAuthenticationRequired()) {
       return CompletableFuture.completedFuture("");
     }
     Credentials credentials = parseHeader(call.header("authorization"));
@@ -38,7 +38,7 @@ public final class RestAuthenticator {
         new Peer(
             call.headers().getOrDefault(HttpCall.CLIENT, ""), call.header(HttpCall.CONNECTION));
     return authenticator
-        .logIn(call.context(), credentials, peer)
+        .authenticate(call.context(), credentials, peer)
         .thenApply(authenticated -> {
           if (!authenticated) {
             throw DbException.of(ErrorCode.NEED_AUTHENTICATE);
@@ -58,11 +58,11 @@ public final class RestAuthenticator {
       return null;
     }
     if (!header.startsWith("Basic ")) {
-      return Credentials.of(header.startsWith("Bearer ") ? header.substring(7) : header);
+      return Credentials.parse(header.startsWith("Bearer ") ? header.substring(7) : header);
     }
     try {
       byte[] token = Base64.getDecoder().decode(header.substring(6).strip());
-      return Credentials.of(new String(token, StandardCharsets.UTF_8));
+      return Credentials.parse(new String(token, StandardCharsets.UTF_8));
     } catch (IllegalArgumentException e) {
       return null;
     }

@@ -96,7 +96,7 @@ public final class RestHandler implements HttpHandler {
     this.accessLog = accessLog;
     this.offloadExecutor = offloadExecutor;
     this.proxy = proxy;
-    this.authenticator = new RestAuthenticator(proxy.access());
+    this.authenticator = new RestAuthenticator(proxy.authenticator());
     new CollectionRoutes(proxy).register(routes);
     new IndexRoutes(proxy).register(routes);
     EntityRoutes entities = new EntityRoutes(proxy, new ExplainHandler(clock));
@@ -149,7 +149,7 @@ public final class RestHandler implements HttpHandler {
   /// Returns the route's handler, wrapped so that the context carries the user and the operation
   /// for the proxy to authorize.
   private RouteHandler withCaller(String path, RouteHandler route) {
-    if (!proxy.access().isLoginRequired()) {
+    if (!proxy.authenticator().isAuthenticationRequired()) {
       return route;
     }
     Operation operation = RouteOperations.of(path);

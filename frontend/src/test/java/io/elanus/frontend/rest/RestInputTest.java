@@ -114,7 +114,7 @@ class RestInputTest {
         RestSearchParams.readQueries(json("[[1,2],[3,4]]"), schema, "s[v]");
 
     assertThat(lists.type()).isEqualTo(DataType.ARRAY_OF_VECTOR);
-    assertThat(lists.listed()).isEqualTo(DataType.INT8_VECTOR);
+    assertThat(lists.elementType()).isEqualTo(DataType.INT8_VECTOR);
     assertThat(lists.values()).containsExactly(new byte[] {1, 2, 3, 4}, new byte[] {5, -6});
     assertThat(single.type()).isEqualTo(DataType.INT8_VECTOR);
     assertThat(single.values()).containsExactly(new byte[] {1, 2}, new byte[] {3, 4});

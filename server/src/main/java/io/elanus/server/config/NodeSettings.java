@@ -3,6 +3,7 @@ package io.elanus.server.config;
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
 import io.elanus.base.memory.MemoryBudget;
+import io.elanus.common.inference.ModelConfig;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.frontend.accesslog.AccessLogConfig;
 import io.elanus.role.coord.Coordinator;
@@ -13,9 +14,8 @@ import io.elanus.role.coord.load.LoadConfig;
 import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.role.data.DataConfig;
 import io.elanus.role.proxy.access.AccessConfig;
-import io.elanus.role.proxy.model.ModelConfig;
+import io.elanus.role.proxy.context.ProxyConfig;
 import io.elanus.role.proxy.quota.QuotaConfig;
-import io.elanus.role.proxy.task.ProxyConfig;
 import io.elanus.role.query.QueryConfig;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.load.LoadDefaults;
@@ -80,7 +80,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
     records.add(InternalAuthConfig.class);
     records.add(ProxyConfig.Schema.class);
     records.add(ProxyConfig.Requests.class);
-    records.add(ProxyConfig.Times.class);
+    records.add(ProxyConfig.Timing.class);
     records.add(ProxyConfig.Rest.class);
     records.add(AccessConfig.class);
     records.addAll(QuotaConfig.RECORDS);
@@ -122,7 +122,7 @@ public record NodeSettings(Frontend frontend, Coord coord, Workers workers, Memo
             new ProxyConfig(
                 ConfigBinder.bind(ProxyConfig.Schema.class, settings),
                 ConfigBinder.bind(ProxyConfig.Requests.class, settings),
-                ConfigBinder.bind(ProxyConfig.Times.class, settings),
+                ConfigBinder.bind(ProxyConfig.Timing.class, settings),
                 ConfigBinder.bind(ProxyConfig.Rest.class, settings),
                 ConfigBinder.bind(AccessConfig.class, settings),
                 QuotaConfig.bind(settings),

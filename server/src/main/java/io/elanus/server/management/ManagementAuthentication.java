@@ -42,7 +42,7 @@ public final class ManagementAuthentication implements HttpHandler {
 
   @Override
   public CompletableFuture<HttpReply> handle(HttpCall call) {
-    if (!authenticator.isLoginRequired() || OPEN_PATHS.contains(call.path())) {
+    if (!authenticator.isAuthenticationRequired() || OPEN_PATHS.contains(call.path())) {
       return next.handle(call);
     }
     return login
@@ -50,7 +50,7 @@ public final class ManagementAuthentication implements HttpHandler {
         .thenCompose(user ->
             call.path().equals("/explain")
                 ? CompletableFuture.completedFuture(true)
-                : authenticator.seesEverything(call.context(), user))
+                : authenticator.canSeeAllCollections(call.context(), user))
         .handle((permitted, failure) -> {
           if (failure != null) {
             return CompletableFuture.completedFuture(rejection(WireStatus.classify(failure)));

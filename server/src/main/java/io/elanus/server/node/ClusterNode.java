@@ -8,7 +8,7 @@ import io.elanus.base.time.SystemClock;
 import io.elanus.base.trace.Tracer;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.task.ProxyNode;
+import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.SessionGuard;
@@ -142,7 +142,7 @@ public final class ClusterNode implements AutoCloseable {
             threads.clock(),
             process.coordinatorOrNull(),
             process::isLeader),
-        proxy == null ? runtime.register(process.newAuthenticator()) : proxy.access());
+        proxy == null ? runtime.register(process.newAuthenticator()) : proxy.authenticator());
   }
 
   /// Skips the warm-up on a leader, where it would only compete with real work.

@@ -9,14 +9,14 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
+import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
 import io.elanus.role.proxy.access.PollingAuthenticator;
-import io.elanus.role.proxy.model.Models;
-import io.elanus.role.proxy.task.ProxyNode;
-import io.elanus.role.proxy.task.ProxyServices;
+import io.elanus.role.proxy.context.ProxyServices;
+import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.delegator.DelegatorDeps;
 import io.elanus.role.query.delegator.Delegators;
@@ -140,7 +140,8 @@ public final class ClusterProcess implements AutoCloseable {
     if (roles.contains(Role.QUERY_NODE) || roles.contains(Role.STREAMING_NODE)) {
       createQueryAndStreamingNodes();
     }
-    Models models = register(Models.of(settings.frontend().proxy().models(), threads));
+    InferenceRuntime models =
+        register(InferenceRuntime.create(settings.frontend().proxy().models(), threads));
     if (roles.contains(Role.DATA_NODE)) {
       DataNode node =
           register(
@@ -253,7 +254,7 @@ public final class ClusterProcess implements AutoCloseable {
     serve(DelegatorService.class, delegators);
   }
 
-  private ProxyNode createProxy(Models models) {
+  private ProxyNode createProxy(InferenceRuntime models) {
     ProxyNode node =
         register(
             new ProxyNode(
@@ -264,7 +265,7 @@ public final class ClusterProcess implements AutoCloseable {
                     leader.client(QueryCoordService.class),
                     router,
                     members.links(Role.STREAMING_NODE, DelegatorService.class)),
-                new ProxyNode.Surroundings(
+                new ProxyNode.Environment(
                     host.threads(), host.rng(), host.metrics(), models, host.memory()),
                 settings.frontend().proxy()));
     serve(ProxyCacheService.class, node);

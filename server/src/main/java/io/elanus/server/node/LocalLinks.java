@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// [NodeLinks] for services in this process, which are called directly.
+/// [io.elanus.wire.service.NodeLinks] for services in this process, which are called directly.
 ///
 /// Thread-safe.
 public final class LocalLinks<S> implements NodeLinks<S> {

@@ -230,9 +230,9 @@ final class ServerRuntime implements AutoCloseable {
                 threads().clock(),
                 rng,
                 tracer,
-                settings.frontend().proxy().times().defaultTimeout()),
+                settings.frontend().proxy().timing().defaultTimeout()),
             new AccessLogInterceptor(accessLog, threads().clock()),
-            new AuthenticationInterceptor(proxy.access()),
+            new AuthenticationInterceptor(proxy.authenticator()),
             new CallerInterceptor(proxy));
     RestHandler restCalls =
         new RestHandler(
@@ -261,7 +261,7 @@ final class ServerRuntime implements AutoCloseable {
                   List.of(milvus, health.getHealthService().bindService()),
                   guarded(clients, restCalls),
                   admission(large),
-                  settings.frontend().proxy().times().defaultTimeout()));
+                  settings.frontend().proxy().timing().defaultTimeout()));
       port = server.port();
     } catch (IOException e) {
       throw clients.bindFailure(e);

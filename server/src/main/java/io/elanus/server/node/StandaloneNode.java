@@ -115,7 +115,7 @@ public final class StandaloneNode implements AutoCloseable {
             threads.clock(),
             roles.coordinator(),
             () -> true),
-        roles.proxy().access());
+        roles.proxy().authenticator());
   }
 
   private static void await(StandaloneRoles roles) throws StartupException {

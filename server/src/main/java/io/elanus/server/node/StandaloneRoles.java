@@ -7,14 +7,14 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.random.Rng;
 import io.elanus.base.trace.Tracer;
 import io.elanus.base.work.FairPool;
+import io.elanus.common.inference.InferenceRuntime;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.engine.text.file.FileResourceCache;
 import io.elanus.role.coord.Coordinator;
 import io.elanus.role.coord.context.CoordinatorDeps;
 import io.elanus.role.data.DataNode;
-import io.elanus.role.proxy.model.Models;
-import io.elanus.role.proxy.task.ProxyNode;
-import io.elanus.role.proxy.task.ProxyServices;
+import io.elanus.role.proxy.context.ProxyServices;
+import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.role.query.QueryMetrics;
 import io.elanus.role.query.delegator.DelegatorDeps;
 import io.elanus.role.query.delegator.Delegators;
@@ -61,7 +61,7 @@ public final class StandaloneRoles implements AutoCloseable {
   private final WalFailureDetector walFailures;
   private final Delegators delegators;
   private final List<QueryNode> queryNodes = new ArrayList<>();
-  private final Models models;
+  private final InferenceRuntime models;
   private final DataNode dataNode;
   private final ProxyNode proxy;
   private final FileResourceCache.Registration fileReading;
@@ -115,7 +115,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 host.memory()));
     delegatorLinks.add(NODE, delegators);
 
-    models = Models.of(settings.frontend().proxy().models(), threads);
+    models = InferenceRuntime.create(settings.frontend().proxy().models(), threads);
     dataNode = dataNode(threads, engines.objects(), settings, models, host.memory());
     dataLinks.add(NODE, dataNode);
 
@@ -128,7 +128,7 @@ public final class StandaloneRoles implements AutoCloseable {
                 coordinator.queryCoord(),
                 streaming,
                 delegatorLinks),
-            new ProxyNode.Surroundings(threads, host.rng(), host.metrics(), models, host.memory()),
+            new ProxyNode.Environment(threads, host.rng(), host.metrics(), models, host.memory()),
             settings.frontend().proxy());
     proxyLinks.add(NODE, proxy);
   }
@@ -151,7 +151,7 @@ public final class StandaloneRoles implements AutoCloseable {
       Threads threads,
       ObjectStore objects,
       NodeSettings settings,
-      Models models,
+      InferenceRuntime models,
       MemoryBudget memory) {
     return new DataNode(
         threads, objects, settings.workers().data(), models.embeddings()::completeImported, memory);

@@ -21,8 +21,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.jsontype.NamedType;
 import tools.jackson.databind.module.SimpleModule;
 
-/// Serializes the bodies of internal RPC. Extends [WireJson] with WAL messages, written as base64
-/// of their binary encoding, and sealed types, tagged with the subtype's simple name in `kind`.
+/// Serializes the bodies of internal RPC. Extends [io.elanus.wire.codec.WireJson] with WAL
+/// messages, written as base64 of their binary encoding, and sealed types, tagged with the
+/// subtype's simple name in `kind`.
 ///
 /// Thread-safe.
 final class InternalJson {

@@ -227,7 +227,7 @@ class DdlRaceIT {
         });
     Map<String, List<String>> found = new TreeMap<>();
     for (CollectionView view :
-        server.proxy().collections(server.context(), DB).get().collections()) {
+        server.proxy().listCollections(server.context(), DB).get().collections()) {
       List<String> attributes = new ArrayList<>();
       attributes.add(
           view.meta().options().properties().getOrDefault(CatalogModel.PROPERTY, "unset"));

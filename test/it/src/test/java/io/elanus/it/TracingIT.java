@@ -33,7 +33,7 @@ class TracingIT {
 
   @Test
   void everyStepOfARequestIsSeenAndASlowReadNamesItsWait() throws Exception {
-    ListAppender<ILoggingEvent> slowLog = logOf("io.elanus.role.proxy.task.ProxyMetrics");
+    ListAppender<ILoggingEvent> slowLog = logOf("io.elanus.role.proxy.node.ProxyMetrics");
     RecordedTraces traces = new RecordedTraces();
     try (StandaloneNode node = StandaloneNode.startInMemory(SETTINGS, traces);
         Sdk.Closing client = Sdk.open("http://127.0.0.1:" + node.port())) {

@@ -129,7 +129,7 @@ final class NameHistory {
     Boolean expected = known.get(name);
     return client
         .proxy()
-        .collection(client.context(), FindCollection.byName(Client.DATABASE, name))
+        .describeCollection(client.context(), FindCollection.byName(Client.DATABASE, name))
         .handle((_, failure) -> {
           DbException error = failure == null ? null : WireStatus.classify(failure);
           if (error != null && error.code() != ErrorCode.COLLECTION_NOT_FOUND) {
@@ -162,7 +162,7 @@ final class NameHistory {
   private CompletableFuture<?> clear(Client client, String name) {
     return client
         .proxy()
-        .collection(client.context(), FindCollection.byName(Client.DATABASE, name))
+        .describeCollection(client.context(), FindCollection.byName(Client.DATABASE, name))
         .handle((_, failure) -> failure)
         .thenCompose(failure -> {
           if (failure == null) {

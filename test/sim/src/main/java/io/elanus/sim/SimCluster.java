@@ -9,7 +9,7 @@ import io.elanus.engine.storage.meta.MetaStore;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.task.ProxyNode;
+import io.elanus.role.proxy.node.ProxyNode;
 import io.elanus.server.cluster.Role;
 import io.elanus.server.cluster.Session;
 import io.elanus.server.cluster.SessionGuard;

@@ -35,7 +35,8 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The [MetaStore] of a cluster: etcd, version 3.4 or later, through jetcd.
+/// The [io.elanus.engine.storage.meta.MetaStore] of a cluster: etcd, version 3.4 or later, through
+/// jetcd.
 ///
 /// Transactions go through a [TxnPipeline], which keeps their order. Each request has a time limit;
 /// a transaction whose answer was lost fails with IO_FAILED, is never sent again by this class, and

@@ -41,8 +41,8 @@ import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/// The [ObjectStore] of a cluster: a bucket of S3, or of a service that speaks its protocol and
-/// knows conditional writes.
+/// The [io.elanus.engine.storage.object.ObjectStore] of a cluster: a bucket of S3, or of a service
+/// that speaks its protocol and knows conditional writes.
 ///
 /// Content that is produced piece by piece goes through a temporary file; large files go in parts,
 /// which are given up when one fails. [#map] copies the object into a file that is deleted as soon

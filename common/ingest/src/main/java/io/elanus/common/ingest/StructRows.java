@@ -11,7 +11,8 @@ import io.elanus.base.schema.StructSchema;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Arrays of structs, which are stored as a column a member (see [StructSchema]).
+/// Arrays of structs, which are stored as a column a member (see
+/// [io.elanus.base.schema.StructSchema]).
 ///
 /// Thread-safe: stateless.
 public final class StructRows {

@@ -27,7 +27,8 @@ public final class VectorValues {
 
   private VectorValues() {}
 
-  /// Refuses numbers that are not finite, and sparse vectors that are not as [Column] says.
+  /// Refuses numbers that are not finite, and sparse vectors that are not as
+  /// [io.elanus.base.column.Column] says.
   public static void check(Column column) {
     switch (column.type()) {
       case FLOAT_VECTOR -> ColumnValidator.checkFinite(column.data());

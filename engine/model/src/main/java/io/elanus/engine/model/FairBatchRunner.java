@@ -16,23 +16,23 @@ import java.util.function.Function;
 ///
 /// Thread-safe.
 final class FairBatchRunner<T> {
-  private static final int PART = 8;
+  private static final int BATCH_SIZE = 8;
 
   private final WorkPool pool;
   private final List<String> texts;
   private final Function<List<String>, List<T>> work;
   private final AtomicReferenceArray<List<T>> results;
   private final AtomicInteger next = new AtomicInteger();
-  private final AtomicInteger left;
+  private final AtomicInteger remaining;
   private final CompletableFuture<List<T>> done = new CompletableFuture<>();
 
   FairBatchRunner(WorkPool pool, List<String> texts, Function<List<String>, List<T>> work) {
     this.pool = pool;
     this.texts = texts;
     this.work = work;
-    int parts = (texts.size() + PART - 1) / PART;
-    this.results = new AtomicReferenceArray<>(parts);
-    this.left = new AtomicInteger(parts);
+    int batchCount = (texts.size() + BATCH_SIZE - 1) / BATCH_SIZE;
+    this.results = new AtomicReferenceArray<>(batchCount);
+    this.remaining = new AtomicInteger(batchCount);
   }
 
   /// The results of all texts, in their order, or the first failure.
@@ -42,44 +42,45 @@ final class FairBatchRunner<T> {
     }
     int lanes = Math.min(pool.threads(), results.length());
     for (int i = 0; i < lanes; i++) {
-      queue();
+      schedule();
     }
     return done;
   }
 
   /// Ends the request, unless it has ended; what runs is thrown away.
-  void fail(Throwable why) {
-    done.completeExceptionally(why);
+  void fail(Throwable cause) {
+    done.completeExceptionally(cause);
   }
 
-  private void queue() {
+  private void schedule() {
     try {
-      pool.execute(this::turn);
+      pool.execute(this::runNextBatch);
     } catch (RejectedExecutionException e) {
       fail(DbException.of(ErrorCode.TOO_MANY_REQUESTS).causedBy(e));
     }
   }
 
-  private void turn() {
-    int part = next.getAndIncrement();
-    if (part >= results.length() || done.isDone()) {
+  private void runNextBatch() {
+    int batch = next.getAndIncrement();
+    if (batch >= results.length() || done.isDone()) {
       return;
     }
     try {
-      int from = part * PART;
-      results.set(part, work.apply(texts.subList(from, Math.min(texts.size(), from + PART))));
+      int from = batch * BATCH_SIZE;
+      results.set(
+          batch, work.apply(texts.subList(from, Math.min(texts.size(), from + BATCH_SIZE))));
     } catch (RuntimeException | Error e) {
       fail(e);
       return;
     }
-    if (left.decrementAndGet() == 0) {
+    if (remaining.decrementAndGet() == 0) {
       List<T> all = new ArrayList<>(texts.size());
       for (int i = 0; i < results.length(); i++) {
         all.addAll(results.get(i));
       }
       done.complete(all);
     } else {
-      queue();
+      schedule();
     }
   }
 }

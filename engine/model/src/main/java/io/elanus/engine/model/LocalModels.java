@@ -21,34 +21,34 @@ import org.slf4j.LoggerFactory;
 ///
 /// Thread-safe.
 public final class LocalModels implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(LocalModels.class);
-  private static final int QUEUE = 4096;
+  private static final Logger log = LoggerFactory.getLogger(LocalModels.class);
+  private static final int QUEUE_CAPACITY = 4096;
 
-  private final String folder;
+  private final String rootDirectory;
   private final Clock clock;
   private final WorkPool pool;
   private final ConcurrentMap<Path, Transformer> loaded = new ConcurrentHashMap<>();
-  private final Set<FairBatchRunner<?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<FairBatchRunner<?>> inFlight = ConcurrentHashMap.newKeySet();
   private volatile boolean isClosing;
 
   /// `directory` is empty when there are no models; `threads` 0 takes half the cores.
   public LocalModels(String directory, int threads, Threads source) {
-    this.folder = directory;
+    this.rootDirectory = directory;
     this.clock = source.clock();
     int half = Math.max(1, Runtime.getRuntime().availableProcessors() / 2);
-    this.pool = source.pool("models", threads > 0 ? threads : half, QUEUE);
+    this.pool = source.pool("models", threads > 0 ? threads : half, QUEUE_CAPACITY);
   }
 
   /// A vector for each text. Error 1100 for a model that isn't there or can't be run.
   public CompletableFuture<List<float[]>> embed(
       String model, List<String> texts, Deadline deadline) {
-    return run(model, texts, deadline, (loaded, some) -> loaded.embed(some));
+    return run(model, texts, deadline, (loaded, batch) -> loaded.embed(batch));
   }
 
   /// How well each text answers the query, from 0 to 1.
   public CompletableFuture<List<Float>> scores(
       String model, String query, List<String> texts, Deadline deadline) {
-    return run(model, texts, deadline, (loaded, some) -> loaded.scores(query, some));
+    return run(model, texts, deadline, (loaded, batch) -> loaded.scores(query, batch));
   }
 
   private <T> CompletableFuture<List<T>> run(
@@ -56,41 +56,41 @@ public final class LocalModels implements AutoCloseable {
       List<String> texts,
       Deadline deadline,
       BiFunction<Transformer, List<String>, List<T>> work) {
-    if (folder.isEmpty()) {
+    if (rootDirectory.isEmpty()) {
       throw DbException.invalid(
           "the server has no models of its own: the setting elanus.model.folder names no folder");
     }
-    FairBatchRunner<T> turns =
+    FairBatchRunner<T> runner =
         new FairBatchRunner<>(
             pool,
             texts,
-            some -> {
+            batch -> {
               if (isClosing) {
-                throw stops();
+                throw shuttingDown();
               }
               if (deadline.hasPassed(clock)) {
                 throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
               }
-              return work.apply(model(model), some);
+              return work.apply(model(model), batch);
             });
-    open.add(turns);
-    return turns.start().whenComplete((_, _) -> open.remove(turns));
+    inFlight.add(runner);
+    return runner.start().whenComplete((_, _) -> inFlight.remove(runner));
   }
 
-  private static DbException stops() {
+  private static DbException shuttingDown() {
     return DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "the server stops");
   }
 
   private Transformer model(String name) {
     try {
       return loaded.computeIfAbsent(
-          ModelFolder.find(Path.of(folder), name),
+          ModelDirectory.find(Path.of(rootDirectory), name),
           path -> {
-            long began = clock.nanoTime();
-            Transformer model = Transformer.load(name, ModelFolder.read(path, name));
-            LOG.atInfo()
+            long startNanos = clock.nanoTime();
+            Transformer model = Transformer.load(name, ModelDirectory.read(path, name));
+            log.atInfo()
                 .addKeyValue("model", path)
-                .addKeyValue("ms", (clock.nanoTime() - began) / 1_000_000)
+                .addKeyValue("ms", (clock.nanoTime() - startNanos) / 1_000_000)
                 .log("model loaded");
             return model;
           });
@@ -109,7 +109,7 @@ public final class LocalModels implements AutoCloseable {
   public void close() {
     isClosing = true;
     pool.close();
-    open.forEach(turns -> turns.fail(stops()));
+    inFlight.forEach(runner -> runner.fail(shuttingDown()));
     for (Transformer model : loaded.values()) { // A method reference would need the libraries.
       model.close();
     }

@@ -39,7 +39,7 @@ final class Transformer implements AutoCloseable {
   }
 
   private final String name;
-  private final ModelFolder files;
+  private final ModelDirectory files;
   private final OrtEnvironment environment;
   private final OrtSession session;
   private final HuggingFaceTokenizer tokenizer;
@@ -48,7 +48,7 @@ final class Transformer implements AutoCloseable {
   private boolean isClosed;
 
   private Transformer(
-      String name, ModelFolder files, OrtSession session, HuggingFaceTokenizer tokenizer) {
+      String name, ModelDirectory files, OrtSession session, HuggingFaceTokenizer tokenizer) {
     this.name = name;
     this.files = files;
     this.environment = OrtEnvironment.getEnvironment();
@@ -58,7 +58,7 @@ final class Transformer implements AutoCloseable {
   }
 
   /// Error 1100 when the files are no model that can be run here.
-  static Transformer load(String name, ModelFolder files) {
+  static Transformer load(String name, ModelDirectory files) {
     HuggingFaceTokenizer tokenizer = tokenizer(name, files);
     try (SessionOptions options = new SessionOptions()) {
       options.setIntraOpNumThreads(1); // The caller's.
@@ -82,7 +82,7 @@ final class Transformer implements AutoCloseable {
     }
   }
 
-  private static HuggingFaceTokenizer tokenizer(String name, ModelFolder files) {
+  private static HuggingFaceTokenizer tokenizer(String name, ModelDirectory files) {
     try {
       return HuggingFaceTokenizer.builder()
           .optTokenizerPath(files.tokenizer())
@@ -110,11 +110,11 @@ final class Transformer implements AutoCloseable {
           } else {
             values.get(row * vector.length, vector);
           }
-          return files.normalizes() ? normalized(vector) : vector;
+          return files.normalizes() ? normalize(vector) : vector;
         });
   }
 
-  private static float[] normalized(float[] vector) {
+  private static float[] normalize(float[] vector) {
     double square = 0;
     for (float value : vector) {
       square += (double) value * value;
@@ -141,7 +141,7 @@ final class Transformer implements AutoCloseable {
   }
 
   /// A text at its place in the request.
-  private record Text(int place, Encoding tokens) {
+  private record Text(int index, Encoding tokens) {
     int length() {
       return Math.max(1, tokens.getIds().length);
     }
@@ -170,10 +170,10 @@ final class Transformer implements AutoCloseable {
       while (from < encoded.size()) {
         int to = from + 1;
         while (to < encoded.size()
-            && (to + 1 - from) * encoded.get(to).length() <= ModelFolder.MOST_TOKENS) {
+            && (to + 1 - from) * encoded.get(to).length() <= ModelDirectory.MAX_BATCH_TOKENS) {
           to++;
         }
-        runTogether(encoded.subList(from, to), output, reader, results);
+        runBatch(encoded.subList(from, to), output, reader, results);
         from = to;
       }
       return List.copyOf(results.values());
@@ -186,7 +186,7 @@ final class Transformer implements AutoCloseable {
     }
   }
 
-  private <T> void runTogether(
+  private <T> void runBatch(
       List<Text> texts, String output, Reader<T> reader, Map<Integer, T> results)
       throws OrtException {
     int length = texts.getLast().length();
@@ -217,7 +217,7 @@ final class Transformer implements AutoCloseable {
         for (int i = 0; i < texts.size(); i++) {
           Text text = texts.get(i);
           results.put(
-              text.place(), reader.read(values, tensor.getInfo().getShape(), i, text.length()));
+              text.index(), reader.read(values, tensor.getInfo().getShape(), i, text.length()));
         }
       }
     }

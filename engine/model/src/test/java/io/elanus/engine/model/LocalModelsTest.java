@@ -28,14 +28,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalModelsTest {
-  private final SystemThreads threads = new SystemThreads("test", (where, fault) -> {});
-  @TempDir private Path folder;
+  private final SystemThreads threads = new SystemThreads("test", (where, failure) -> {});
+  @TempDir private Path directory;
   private Path embedder;
   private LocalModels models;
 
   @BeforeEach
   void start() throws IOException {
-    Path root = Files.createDirectory(folder.resolve("models"));
+    Path root = Files.createDirectory(directory.resolve("models"));
     embedder = TinyModels.copy("embedder", root);
     TinyModels.copy("reranker", root);
     models = new LocalModels(root.toString(), 2, threads);
@@ -51,12 +51,12 @@ class LocalModelsTest {
     return models.embed(model, texts, Deadline.NONE).join();
   }
 
-  private void refused(String model, String message) {
+  private void assertRejected(String model, String message) {
     assertThatThrownBy(() -> embed(model, List.of("a"))).hasMessageContaining(message);
   }
 
   @Test
-  void textsBecomeTheNormalizedMeanOfTheirTokens() {
+  void defaultsToNormalizedMeanPooling() {
     List<float[]> vectors = embed("embedder", List.of("a", "b b b", "a b", "c"));
 
     assertThat(vectors.get(0)).containsExactly(1, 0);
@@ -66,7 +66,7 @@ class LocalModelsTest {
   }
 
   @Test
-  void vectorsStandInTheOrderOfTheirTexts() {
+  void preservesInputOrder() {
     List<String> texts = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
       texts.add(i % 3 == 0 ? "a ".repeat(i) + "a" : "b");
@@ -81,7 +81,7 @@ class LocalModelsTest {
   }
 
   @Test
-  void filesOfSentenceTransformersSayHowToPool() throws IOException {
+  void readsSentenceTransformersPoolingConfig() throws IOException {
     Files.writeString(
         embedder.resolve("modules.json"),
         """
@@ -95,16 +95,16 @@ class LocalModelsTest {
 
     assertThat(embed("embedder", List.of("b a a")).getFirst()).containsExactly(0, 4);
 
-    ModelFolder read = ModelFolder.read(embedder, "embedder");
+    ModelDirectory read = ModelDirectory.read(embedder, "embedder");
     assertThat(read.maxTokens()).isEqualTo(2);
     assertThat(read.normalizes()).isFalse();
     Files.writeString(pooling, "{\"pooling_mode_weightedmean_tokens\": true}");
-    assertThatThrownBy(() -> ModelFolder.read(embedder, "embedder"))
+    assertThatThrownBy(() -> ModelDirectory.read(embedder, "embedder"))
         .hasMessageContaining("a pooling that is not supported: pooling_mode_weightedmean_tokens");
   }
 
   @Test
-  void textsAreCutAtTheModelsLimit() throws IOException {
+  void truncatesAtMaxSequenceLength() throws IOException {
     Files.writeString(embedder.resolve("sentence_bert_config.json"), "{\"max_seq_length\": 2}");
 
     assertThat(embed("embedder", List.of("b b a a a a a")).getFirst()).containsExactly(0, 1);
@@ -123,53 +123,53 @@ class LocalModelsTest {
   }
 
   @Test
-  void namesDontLeaveTheFolder() throws IOException {
-    TinyModels.copy("embedder", folder.resolve("secret"));
+  void rejectsPathTraversal() throws IOException {
+    TinyModels.copy("embedder", directory.resolve("secret"));
     Files.createSymbolicLink(
-        embedder.resolveSibling("link"), folder.resolve("secret").resolve("embedder"));
+        embedder.resolveSibling("link"), directory.resolve("secret").resolve("embedder"));
 
     String message = "] is not in the server's folder of models";
-    refused("../secret/embedder", message);
-    refused(folder.resolve("secret/embedder").toString(), message);
-    refused("link", message);
-    refused("missing", message);
-    refused("", message);
-    refused("\0", message);
+    assertRejected("../secret/embedder", message);
+    assertRejected(directory.resolve("secret/embedder").toString(), message);
+    assertRejected("link", message);
+    assertRejected("missing", message);
+    assertRejected("", message);
+    assertRejected("\0", message);
     assertThat(embed("../models/embedder", List.of("a"))).hasSize(1);
   }
 
   @Test
-  void whatIsNoModelIsToldAndTriedAgainOnceItIsMended() throws IOException {
+  void doesNotCacheLoadFailures() throws IOException {
     Path onnx = embedder.resolve("model.onnx");
     byte[] model = Files.readAllBytes(onnx);
 
     Files.writeString(onnx, "version https://git-lfs.github.com/spec/v1");
-    refused("embedder", "model [embedder] can't be loaded");
+    assertRejected("embedder", "model [embedder] can't be loaded");
     Files.delete(onnx);
-    refused("embedder", "model [embedder] has no model.onnx or onnx/model.onnx");
+    assertRejected("embedder", "model [embedder] has no model.onnx or onnx/model.onnx");
     Files.write(Files.createDirectory(embedder.resolve("onnx")).resolve("model.onnx"), model);
     assertThat(embed("embedder", List.of("a"))).hasSize(1);
   }
 
   @Test
-  void aDamagedTokenizerIsTold() throws IOException {
+  void reportsCorruptTokenizer() throws IOException {
     Files.writeString(embedder.resolve("tokenizer.json"), "{}");
 
-    refused("embedder", "tokenizer of model [embedder] can't be loaded");
+    assertRejected("embedder", "tokenizer of model [embedder] can't be loaded");
   }
 
   @Test
-  void nothingRunsOnceTheRequestIsOver() {
-    Deadline over = Deadline.after(threads.clock(), Duration.ZERO);
+  void skipsInferenceAfterDeadline() {
+    Deadline expired = Deadline.after(threads.clock(), Duration.ZERO);
 
-    assertThatThrownBy(() -> models.embed("embedder", List.of("a"), over).join())
+    assertThatThrownBy(() -> models.embed("embedder", List.of("a"), expired).join())
         .cause()
         .extracting(failure -> ((DbException) failure).code())
         .isEqualTo(ErrorCode.DEADLINE_EXCEEDED);
   }
 
   @Test
-  void closingEndsWhatRunsAndWhatWaits() {
+  void closeFailsPendingRequests() {
     embed("embedder", List.of("a")); // Loads it.
     CompletableFuture<List<float[]>> vectors =
         models.embed("embedder", Collections.nCopies(100_000, "a b c"), Deadline.NONE);
@@ -180,7 +180,7 @@ class LocalModelsTest {
   }
 
   @Test
-  void withoutAFolderThereAreNoModels() {
+  void rejectsRequestsWithoutModelDirectory() {
     try (LocalModels none = new LocalModels("", 1, threads)) {
       assertThatThrownBy(() -> none.embed("embedder", List.of("a"), Deadline.NONE))
           .hasMessageContaining("the setting elanus.model.folder names no folder");
@@ -189,7 +189,7 @@ class LocalModelsTest {
 
   /// Version 1.29 of the runtime does on Linux, and reads the process's command line for it.
   @Test
-  void theRuntimeReportsToNobody() throws IOException {
+  void nativeLibrariesSendNoTelemetry() throws IOException {
     try (InputStream library =
         OrtEnvironment.class.getResourceAsStream("native/linux-x64/libonnxruntime.so")) {
       String bytes =

@@ -304,7 +304,7 @@ public final class SealedSegment implements Segment {
   }
 
   /// Makes an index of a field, which [#attachIndex] may then swap in. `opener` gets
-  /// [Column#vectors], or the lists if it has these.
+  /// [io.elanus.base.column.Column#vectors], or the lists if it has these.
   public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> opener) {
     Column vectors = columnOrFail(field).vectors();
     VectorIndex index = opener.apply(vectors);

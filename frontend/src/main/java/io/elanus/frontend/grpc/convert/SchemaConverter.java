@@ -13,8 +13,8 @@ import io.elanus.base.schema.FunctionSchema;
 import io.elanus.base.schema.FunctionType;
 import io.elanus.base.schema.StructSchema;
 import io.elanus.base.time.TimestampText;
-import io.elanus.role.proxy.check.SchemaRules;
-import io.elanus.role.proxy.check.StructRules;
+import io.elanus.role.proxy.validation.SchemaValidator;
+import io.elanus.role.proxy.validation.StructFieldValidator;
 import io.elanus.wire.proto.schema.StructArrayFieldSchema;
 import io.elanus.wire.proto.schema.ValueField;
 import java.nio.charset.StandardCharsets;
@@ -88,9 +88,9 @@ public final class SchemaConverter {
     }
     var key = fields.stream().filter(field -> field.getIsPrimaryKey()).findFirst();
     if (key.isEmpty()) {
-      throw SchemaRules.withoutKey();
+      throw SchemaValidator.missingPrimaryKey();
     }
-    SchemaRules.checkKeyType(key.get().getDataTypeValue());
+    SchemaValidator.checkKeyType(key.get().getDataTypeValue());
     if (fields.stream().anyMatch(field -> field.getDataTypeValue() == 0)) {
       throw DbException.invalid("data type None is not valid");
     }
@@ -112,7 +112,7 @@ public final class SchemaConverter {
     boolean isNullable = !flag.isEmpty() && flag.getLast() != 0;
     StructSchema struct = readStruct(proto);
     return proto.getFieldsList().stream()
-        .map(member -> StructRules.fieldOf(struct, readField(member), isNullable))
+        .map(member -> StructFieldValidator.fieldOf(struct, readField(member), isNullable))
         .toList();
   }
 

@@ -82,7 +82,7 @@ public final class SearchAggregationConverter {
     bucket.key().forEach(value -> out.addKey(writeKey(value)));
     bucket.metrics().forEach((name, value) -> out.putMetrics(name, writeMetric(value)));
     bucket.hits().forEach(hit -> out.addHits(writeHit(hit)));
-    bucket.inner().forEach(inner -> out.addSubGroups(writeBucket(inner)));
+    bucket.subBuckets().forEach(inner -> out.addSubGroups(writeBucket(inner)));
     return out.build();
   }
 

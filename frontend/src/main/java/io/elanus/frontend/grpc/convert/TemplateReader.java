@@ -33,8 +33,8 @@ public final class TemplateReader {
   private static TemplateArgument read(String name, TemplateValue value) {
     return switch (value.getValCase()) {
       case BOOL_VAL -> new TemplateArgument.Bool(value.getBoolVal());
-      case INT64_VAL -> new TemplateArgument.Whole(value.getInt64Val());
-      case FLOAT_VAL -> new TemplateArgument.Real(value.getFloatVal());
+      case INT64_VAL -> new TemplateArgument.Int64(value.getInt64Val());
+      case FLOAT_VAL -> new TemplateArgument.Float64(value.getFloatVal());
       case STRING_VAL -> new TemplateArgument.Text(value.getStringVal());
       case ARRAY_VAL -> readArray(name, value.getArrayVal());
       case VAL_NOT_SET -> throw DbException.invalid("template value {" + name + "} is empty");
@@ -47,12 +47,12 @@ public final class TemplateReader {
       case BOOL_DATA ->
           array.getBoolData().getDataList().forEach(v -> values.add(new TemplateArgument.Bool(v)));
       case LONG_DATA ->
-          array.getLongData().getDataList().forEach(v -> values.add(new TemplateArgument.Whole(v)));
+          array.getLongData().getDataList().forEach(v -> values.add(new TemplateArgument.Int64(v)));
       case DOUBLE_DATA ->
           array
               .getDoubleData()
               .getDataList()
-              .forEach(v -> values.add(new TemplateArgument.Real(v)));
+              .forEach(v -> values.add(new TemplateArgument.Float64(v)));
       case STRING_DATA ->
           array
               .getStringData()
@@ -67,7 +67,7 @@ public final class TemplateReader {
               .forEach(v -> values.add(readJson(name, v.toStringUtf8())));
       case DATA_NOT_SET -> {}
     }
-    return new TemplateArgument.Many(values);
+    return new TemplateArgument.ListOf(values);
   }
 
   /// Parses an element of a mixed-type array, which clients send as JSON.
@@ -85,10 +85,10 @@ public final class TemplateReader {
       case STRING -> new TemplateArgument.Text(value.stringValue());
       case NUMBER ->
           value.isIntegralNumber() && value.canConvertToLong()
-              ? new TemplateArgument.Whole(value.longValue())
-              : new TemplateArgument.Real(JsonText.toDouble(value));
+              ? new TemplateArgument.Int64(value.longValue())
+              : new TemplateArgument.Float64(JsonText.toDouble(value));
       case ARRAY ->
-          new TemplateArgument.Many(
+          new TemplateArgument.ListOf(
               value.valueStream().map(element -> readJson(name, element)).toList());
       default -> throw unsupported(name, value.toString());
     };

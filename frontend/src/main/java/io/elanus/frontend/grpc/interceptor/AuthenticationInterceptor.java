@@ -63,13 +63,13 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
   }
 
   private static @Nullable Credentials decodeToken(String token) {
-    return Credentials.of(new String(Base64.getDecoder().decode(token), StandardCharsets.UTF_8));
+    return Credentials.parse(new String(Base64.getDecoder().decode(token), StandardCharsets.UTF_8));
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (!access.isLoginRequired()) {
+    if (!access.isAuthenticationRequired()) {
       return next.startCall(call, headers);
     }
     String token = headers.get(AUTHORIZATION);
@@ -90,7 +90,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     CallContext callContext = CallContextInterceptor.current();
     CompletableFuture<ServerCall.Listener<Q>> listener =
         access
-            .logIn(callContext, credentials, peer(call))
+            .authenticate(callContext, credentials, peer(call))
             .handle((authenticated, failure) -> {
               if (failure != null) {
                 // Retriable, because the password has not been checked.

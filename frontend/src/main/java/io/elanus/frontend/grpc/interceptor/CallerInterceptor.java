@@ -28,7 +28,7 @@ public final class CallerInterceptor implements ServerInterceptor {
 
   public CallerInterceptor(ProxyApi proxy) {
     this.proxy = proxy;
-    this.enabled = proxy.access().isLoginRequired();
+    this.enabled = proxy.authenticator().isAuthenticationRequired();
   }
 
   @Override

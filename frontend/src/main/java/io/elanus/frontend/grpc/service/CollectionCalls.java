@@ -12,7 +12,7 @@ import io.elanus.frontend.grpc.convert.SchemaConverter;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.check.Names;
+import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.PartitionMeta;
@@ -159,8 +159,8 @@ final class CollectionCalls {
     GrpcResponses.respond(
         observer,
         () -> {
-          Names.partition(partition, true);
-          return proxy.collection(context, find);
+          NameValidator.checkPartition(partition, true);
+          return proxy.describeCollection(context, find);
         },
         view -> bool(view.meta().partition(partition) != null),
         status -> BoolResponse.newBuilder().setStatus(status).build());
@@ -176,13 +176,13 @@ final class CollectionCalls {
         () ->
             name.isEmpty() && request.getCollectionID() != 0
                 ? findById(context, request.getCollectionID())
-                : proxy.collection(context, FindCollection.byName(database, name)),
+                : proxy.describeCollection(context, FindCollection.byName(database, name)),
         CollectionCalls::toDescription,
         status -> describeFailure(status, database, name));
   }
 
   private CompletableFuture<CollectionView> findById(CallContext context, long id) {
-    return proxy.collection(context, FindCollection.byId(new CollectionId(id)));
+    return proxy.describeCollection(context, FindCollection.byId(new CollectionId(id)));
   }
 
   /// Older clients recognize a missing collection by this exact message and the legacy code 1.
@@ -247,7 +247,11 @@ final class CollectionCalls {
             FindCollection find = FindCollection.byName(database, name);
             results.add(
                 describeOrFailure(
-                    context, descriptions, proxy.collection(context, find), database, name));
+                    context,
+                    descriptions,
+                    proxy.describeCollection(context, find),
+                    database,
+                    name));
           }
           for (long id : request.getCollectionIDList()) {
             results.add(describeOrFailure(context, descriptions, findById(context, id), "", ""));
@@ -289,7 +293,7 @@ final class CollectionCalls {
         observer,
         () ->
             proxy
-                .collections(context, database)
+                .listCollections(context, database)
                 .thenCompose(list ->
                     inMemory
                         ? withLoadStatus(context, list.collections(), names)
@@ -357,7 +361,7 @@ final class CollectionCalls {
         () ->
             (name.isEmpty() && request.getCollectionID() != 0
                     ? findById(context, request.getCollectionID())
-                    : proxy.collection(context, FindCollection.byName(database, name)))
+                    : proxy.describeCollection(context, FindCollection.byName(database, name)))
                 .thenCompose(view -> listPartitions(context, view.meta(), inMemory)),
         partitions -> toPartitionList(partitions, new HashSet<>(request.getPartitionNamesList())),
         status -> ShowPartitionsResponse.newBuilder().setStatus(status).build());
@@ -404,7 +408,7 @@ final class CollectionCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.alias(context, database, request.getAlias()),
+        () -> proxy.describeAlias(context, database, request.getAlias()),
         view ->
             DescribeAliasResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -422,7 +426,7 @@ final class CollectionCalls {
     GrpcResponses.respond(
         observer,
         () ->
-            proxy.aliases(
+            proxy.listAliases(
                 context,
                 new CatalogService.ListAliases(database, collection.isEmpty() ? null : collection)),
         list -> {
@@ -441,7 +445,7 @@ final class CollectionCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.databases(context),
+        () -> proxy.listDatabases(context),
         list -> {
           ListDatabasesResponse.Builder out =
               ListDatabasesResponse.newBuilder().setStatus(WireStatus.success());
@@ -461,7 +465,7 @@ final class CollectionCalls {
     String name = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.database(context, name),
+        () -> proxy.describeDatabase(context, name),
         database ->
             DescribeDatabaseResponse.newBuilder()
                 .setStatus(WireStatus.success())

@@ -349,7 +349,7 @@ final class DataCalls {
             .setNumQueries(reply.counts().length)
             .setTopK(reply.fields().topK())
             .setIds(FieldDataWriter.writeIds(reply.keys()))
-            .setAllSearchCount(reply.effort().searchedRows())
+            .setAllSearchCount(reply.stats().searchedRows())
             .addAllOutputFields(reply.fields().outputNames())
             .setPrimaryFieldName(reply.fields().primaryField());
     for (float score : reply.scores()) {

@@ -39,7 +39,7 @@ final class FileResourceCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.fileResources(context),
+        () -> proxy.listFileResources(context),
         found -> {
           ListFileResourcesResponse.Builder out =
               ListFileResourcesResponse.newBuilder().setStatus(WireStatus.success());

@@ -109,9 +109,9 @@ final class FlushCalls {
 
   private CompletableFuture<List<CollectionMeta>> allCollections(CallContext context) {
     return proxy
-        .databases(context)
+        .listDatabases(context)
         .thenCompose(list ->
-            mapAsync(list.databases(), database -> proxy.collections(context, database.name())))
+            mapAsync(list.databases(), database -> proxy.listCollections(context, database.name())))
         .thenApply(lists ->
             lists.stream()
                 .flatMap(list -> list.collections().stream())

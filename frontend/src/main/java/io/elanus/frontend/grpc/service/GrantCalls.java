@@ -91,7 +91,7 @@ final class GrantCalls {
     GrpcResponses.respond(
         observer,
         () ->
-            proxy.grants(
+            proxy.listGrants(
                 context,
                 entity.getRole().getName(),
                 new GrantMeta.Scope(

@@ -73,7 +73,7 @@ final class ImportCalls {
     long limit = request.getLimit() > 0 ? request.getLimit() : Long.MAX_VALUE;
     GrpcResponses.respond(
         observer,
-        () -> proxy.imports(context, database, request.getCollectionName()),
+        () -> proxy.listImports(context, database, request.getCollectionName()),
         found ->
             ListImportTasksResponse.newBuilder()
                 .setStatus(WireStatus.success())

@@ -74,9 +74,9 @@ final class IndexCalls {
   private CompletableFuture<CollectionIndexes> findIndexes(
       CallContext context, String database, String collection, String indexName) {
     return proxy
-        .indexes(context, database, collection, indexName)
+        .describeIndexes(context, database, collection, indexName)
         .thenCombine(
-            proxy.collection(context, FindCollection.byName(database, collection)),
+            proxy.describeCollection(context, FindCollection.byName(database, collection)),
             (list, view) -> {
               Map<FieldId, String> names = new TreeMap<>();
               for (FieldSchema field : view.meta().schema().fields()) {
@@ -247,7 +247,7 @@ final class IndexCalls {
         observer,
         () ->
             proxy
-                .collection(context, find)
+                .describeCollection(context, find)
                 .thenCombine(
                     proxy.loadStatus(context, target),
                     (view, load) -> {

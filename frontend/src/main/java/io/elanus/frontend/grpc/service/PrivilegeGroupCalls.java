@@ -60,7 +60,7 @@ final class PrivilegeGroupCalls {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.users(context),
+        () -> proxy.describeRbac(context),
         access -> {
           ListPrivilegeGroupsResponse.Builder response = ListPrivilegeGroupsResponse.newBuilder();
           access.groups().values().forEach(group -> response.addPrivilegeGroups(toInfo(group)));

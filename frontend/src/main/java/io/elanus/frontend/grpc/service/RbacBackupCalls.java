@@ -38,7 +38,7 @@ final class RbacBackupCalls {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.users(context),
+        () -> proxy.describeRbac(context),
         access ->
             BackupRBACMetaResponse.newBuilder()
                 .setStatus(WireStatus.success())

@@ -44,7 +44,7 @@ final class ReplicationCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.replication(context),
+        () -> proxy.describeReplication(context),
         config ->
             GetReplicateConfigurationResponse.newBuilder()
                 .setStatus(WireStatus.success())

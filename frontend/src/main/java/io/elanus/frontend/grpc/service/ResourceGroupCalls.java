@@ -93,7 +93,7 @@ final class ResourceGroupCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.resourceGroups(context, ""),
+        () -> proxy.listResourceGroups(context, ""),
         list -> {
           ListResourceGroupsResponse.Builder out =
               ListResourceGroupsResponse.newBuilder().setStatus(WireStatus.success());
@@ -114,7 +114,7 @@ final class ResourceGroupCalls {
           if (name.isEmpty()) { // An empty name would list all groups.
             throw DbException.withFields(ErrorCode.RESOURCE_GROUP_NOT_FOUND, "rg", name);
           }
-          return proxy.resourceGroups(context, name);
+          return proxy.listResourceGroups(context, name);
         },
         found ->
             DescribeResourceGroupResponse.newBuilder()
@@ -193,9 +193,9 @@ final class ResourceGroupCalls {
         observer,
         () ->
             proxy
-                .shards(context, database, collection)
+                .listShards(context, database, collection)
                 .thenCombine(
-                    proxy.loadedSegments(context, database, collection),
+                    proxy.listLoadedSegments(context, database, collection),
                     (shards, segments) ->
                         checkBalance(request, shards.shards(), segments.segments())));
   }

@@ -92,7 +92,7 @@ final class RoleCalls {
     var context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.users(context),
+        () -> proxy.describeRbac(context),
         access -> {
           SelectRoleResponse.Builder response = SelectRoleResponse.newBuilder();
           for (RoleMeta role :
@@ -130,9 +130,9 @@ final class RoleCalls {
         () ->
             request.hasUser()
                 ? proxy
-                    .user(context, request.getUser().getName())
+                    .findUser(context, request.getUser().getName())
                     .thenApply(user -> user.stream().toList())
-                : proxy.users(context).thenApply(all -> List.copyOf(all.users().values())),
+                : proxy.describeRbac(context).thenApply(all -> List.copyOf(all.users().values())),
         users -> {
           SelectUserResponse.Builder response = SelectUserResponse.newBuilder();
           for (UserMeta user : users) {

@@ -4,8 +4,8 @@ import io.elanus.base.error.DbException;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.check.Names;
-import io.elanus.role.proxy.check.SnapshotRules;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.role.proxy.validation.SnapshotRequestValidator;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.newer.CreateSnapshotRequest;
@@ -90,7 +90,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.snapshots(context, database, request.getCollectionName(), ""),
+        () -> proxy.listSnapshots(context, database, request.getCollectionName(), ""),
         found ->
             ListSnapshotsResponse.newBuilder()
                 .setStatus(WireStatus.success())
@@ -107,8 +107,9 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     GrpcResponses.respond(
         observer,
         () -> {
-          Names.access(request.getName(), Names.SNAPSHOT);
-          return proxy.snapshots(context, database, request.getCollectionName(), request.getName());
+          NameValidator.checkIdentifier(request.getName(), NameValidator.SNAPSHOT);
+          return proxy.listSnapshots(
+              context, database, request.getCollectionName(), request.getName());
         },
         found -> toDescription(found.snapshots().getFirst()),
         status -> DescribeSnapshotResponse.newBuilder().setStatus(status).build());
@@ -187,7 +188,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     GrpcResponses.respond(
         observer,
         () -> {
-          SnapshotRules.refuseExternal(request.getExternalSpec());
+          SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
           return proxy.exportSnapshot(
               context, target, request.getName(), request.getTargetS3Path());
         },
@@ -212,7 +213,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     GrpcResponses.respond(
         observer,
         () -> {
-          SnapshotRules.refuseExternal(request.getExternalSpec());
+          SnapshotRequestValidator.rejectExternalSpec(request.getExternalSpec());
           return proxy.ddl(context, ddl);
         },
         reply ->
@@ -247,7 +248,7 @@ final class SnapshotCalls extends SnapshotsGrpc.SnapshotsImplBase {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.restores(context, database, request.getCollectionName()),
+        () -> proxy.listRestores(context, database, request.getCollectionName()),
         found ->
             ListRestoreSnapshotJobsResponse.newBuilder()
                 .setStatus(WireStatus.success())

@@ -148,7 +148,7 @@ final class SystemCalls {
         observer,
         () -> {
           checkMetricType(request.getRequest());
-          return proxy.resourceGroups(context, "").thenApply(this::systemInfo);
+          return proxy.listResourceGroups(context, "").thenApply(this::systemInfo);
         },
         text ->
             GetMetricsResponse.newBuilder()
@@ -276,7 +276,8 @@ final class SystemCalls {
         ? CompletableFuture.completedFuture(null)
         : CompletableFuture.allOf(
             names.stream()
-                .map(name -> proxy.collection(context, FindCollection.byName(database, name)))
+                .map(name ->
+                    proxy.describeCollection(context, FindCollection.byName(database, name)))
                 .toArray(CompletableFuture[]::new));
   }
 
@@ -339,7 +340,7 @@ final class SystemCalls {
     return name.isEmpty()
         ? CompletableFuture.completedFuture(new CollectionId(0))
         : proxy
-            .collection(context, FindCollection.byName(database, name))
+            .describeCollection(context, FindCollection.byName(database, name))
             .thenApply(view -> view.meta().id());
   }
 
@@ -350,7 +351,7 @@ final class SystemCalls {
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> proxy.segments(context, database, request.getCollectionName()),
+        () -> proxy.listSegments(context, database, request.getCollectionName()),
         list -> {
           GetPersistentSegmentInfoResponse.Builder out =
               GetPersistentSegmentInfoResponse.newBuilder().setStatus(WireStatus.success());
@@ -378,9 +379,9 @@ final class SystemCalls {
         observer,
         () ->
             proxy
-                .loadedSegments(context, database, name)
+                .listLoadedSegments(context, database, name)
                 .thenCombine(
-                    proxy.collection(context, FindCollection.byName(database, name)),
+                    proxy.describeCollection(context, FindCollection.byName(database, name)),
                     (list, view) -> toQuerySegments(list, view.meta().id())),
         response -> response,
         status -> GetQuerySegmentInfoResponse.newBuilder().setStatus(status).build());
@@ -423,10 +424,10 @@ final class SystemCalls {
         observer,
         () ->
             proxy
-                .collection(context, find)
+                .describeCollection(context, find)
                 .thenCompose(view ->
                     proxy
-                        .shards(context, view.meta().owner().databaseName(), view.meta().name())
+                        .listShards(context, view.meta().owner().databaseName(), view.meta().name())
                         .thenApply(shards ->
                             replicas(view.meta().id(), shards, view.meta().partitions()))),
         response -> response,
@@ -480,7 +481,7 @@ final class SystemCalls {
         () ->
             request.getCollectionName().isEmpty()
                 ? proxy
-                    .collection(
+                    .describeCollection(
                         context, FindCollection.byId(new CollectionId(request.getCollectionID())))
                     .thenCompose(view ->
                         proxy.compact(

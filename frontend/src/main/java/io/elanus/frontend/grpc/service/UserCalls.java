@@ -77,7 +77,7 @@ final class UserCalls {
     CallContext context = CallContextInterceptor.current();
     GrpcResponses.respond(
         observer,
-        () -> proxy.users(context),
+        () -> proxy.describeRbac(context),
         access ->
             ListCredUsersResponse.newBuilder()
                 .setStatus(WireStatus.success())

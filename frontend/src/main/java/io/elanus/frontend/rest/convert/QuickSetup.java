@@ -6,7 +6,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.TypeParamKeys;
-import io.elanus.role.proxy.check.IndexRules;
+import io.elanus.role.proxy.validation.IndexParamsResolver;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -116,6 +116,6 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
       }
       params.put(IndexParamKeys.METRIC_TYPE, metric);
     }
-    return IndexRules.resolve(vector, params).userParams();
+    return IndexParamsResolver.resolve(vector, params).userParams();
   }
 }

@@ -15,7 +15,7 @@ import io.elanus.base.schema.TypeParamKeys;
 import io.elanus.base.time.TimestampText;
 import io.elanus.common.ingest.JsonText;
 import io.elanus.common.ingest.RestValues;
-import io.elanus.role.proxy.check.StructRules;
+import io.elanus.role.proxy.validation.StructFieldValidator;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,7 +85,7 @@ public final class RestSchemas {
       Map<String, String> params = new TreeMap<>(struct.typeParams());
       params.keySet().retainAll(Set.of(TypeParamKeys.MAX_CAPACITY));
       params.putAll(member.clientParams());
-      fields.add(StructRules.fieldOf(struct, member, isNullable).withTypeParams(params));
+      fields.add(StructFieldValidator.fieldOf(struct, member, isNullable).withTypeParams(params));
     }
     return fields;
   }

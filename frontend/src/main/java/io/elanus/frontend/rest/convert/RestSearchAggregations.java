@@ -189,7 +189,7 @@ public final class RestSearchAggregations {
         hit.fields()
             .forEach(field -> row.set(field.name(), writeValue(field.value(), int64AsNumber)));
       }
-      node.set("subGroups", writeBuckets(bucket.inner(), primary, int64AsNumber));
+      node.set("subGroups", writeBuckets(bucket.subBuckets(), primary, int64AsNumber));
       out.add(node);
     }
     return NODES.arrayNode().addAll(out);

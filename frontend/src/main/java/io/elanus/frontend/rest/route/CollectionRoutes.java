@@ -212,7 +212,7 @@ public final class CollectionRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .collections(call.context(), call.database())
+        .listCollections(call.context(), call.database())
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.collections().forEach(view -> names.add(view.meta().name()));
@@ -264,7 +264,7 @@ public final class CollectionRoutes {
 
   private CompletableFuture<ObjectNode> flush(RestCall call) {
     return proxy
-        .store(call.context(), call.database(), name(call))
+        .flushAndWait(call.context(), call.database(), name(call))
         .thenApply(_ -> RestJson.empty());
   }
 
@@ -302,7 +302,7 @@ public final class CollectionRoutes {
     CatalogService.FindCollection find =
         CatalogService.FindCollection.byName(call.database(), name(call));
     return proxy
-        .collection(call.context(), find)
+        .describeCollection(call.context(), find)
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
           CollectionTarget target =
@@ -311,7 +311,7 @@ public final class CollectionRoutes {
               proxy.loadStatus(call.context(), target);
           CompletableFuture<DataCoordService.IndexList> indexes =
               proxy
-                  .indexes(call.context(), meta.owner().databaseName(), meta.name(), "")
+                  .describeIndexes(call.context(), meta.owner().databaseName(), meta.name(), "")
                   .exceptionally(CollectionRoutes::noneIfMissing);
           return load.thenCombine(
               indexes, (state, list) -> RestJson.data(toJson(view, state, list)));

@@ -11,7 +11,7 @@ import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.frontend.rest.convert.RestSchemas;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.check.SafetyOptions;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DdlRequest;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ final class CreateCollectionHandler {
     int partitions = 0;
     Map<String, String> properties =
         new TreeMap<>(RestCall.getProperties(call.body(), "properties"));
-    SafetyOptions.check(RestCall.getProperties(call.body(), "params"));
+    UnsupportedOptionValidator.check(RestCall.getProperties(call.body(), "params"));
     if (params != null) {
       shards = intParam(params, "shardsNum", 1);
       partitions = intParam(params, "partitionsNum", 0);

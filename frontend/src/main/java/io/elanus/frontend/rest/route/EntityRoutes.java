@@ -82,7 +82,7 @@ public final class EntityRoutes {
 
   private CompletableFuture<CollectionMeta> meta(RestCall call) {
     return proxy
-        .collection(
+        .describeCollection(
             call.context(),
             CatalogService.FindCollection.byName(
                 call.database(), call.requireString("collectionName")))
@@ -511,10 +511,10 @@ public final class EntityRoutes {
       return new TemplateArgument.Bool(node.booleanValue());
     }
     if (node.isIntegralNumber()) {
-      return new TemplateArgument.Whole(RestCall.getLong("exprParams " + name, node));
+      return new TemplateArgument.Int64(RestCall.getLong("exprParams " + name, node));
     }
     if (node.isNumber()) {
-      return new TemplateArgument.Real(node.doubleValue());
+      return new TemplateArgument.Float64(node.doubleValue());
     }
     if (node.isString()) {
       return new TemplateArgument.Text(node.stringValue());
@@ -522,7 +522,7 @@ public final class EntityRoutes {
     if (node.isArray()) {
       List<TemplateArgument> values = new ArrayList<>();
       node.forEach(value -> values.add(template(name, value)));
-      return new TemplateArgument.Many(values);
+      return new TemplateArgument.ListOf(values);
     }
     throw DbException.invalid(
         "exprParams " + name + " should be a boolean, number, string or array, got " + node);

@@ -41,7 +41,7 @@ public final class FileResourceRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .fileResources(call.context())
+        .listFileResources(call.context())
         .thenApply(found -> {
           ArrayNode resources = NODES.arrayNode();
           found

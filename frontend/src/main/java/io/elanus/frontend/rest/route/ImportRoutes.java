@@ -113,7 +113,7 @@ public final class ImportRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .imports(call.context(), call.database(), strictString(call, "collectionName"))
+        .listImports(call.context(), call.database(), strictString(call, "collectionName"))
         .thenApply(found -> {
           ObjectNode data = NODES.objectNode();
           ArrayNode records = data.putArray("records");

@@ -10,7 +10,7 @@ import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.check.Names;
+import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CatalogService;
@@ -50,7 +50,7 @@ public final class IndexRoutes {
 
   private CompletableFuture<CollectionMeta> meta(RestCall call) {
     return proxy
-        .collection(
+        .describeCollection(
             call.context(), CatalogService.FindCollection.byName(call.database(), collection(call)))
         .thenApply(CatalogService.CollectionView::meta);
   }
@@ -104,7 +104,7 @@ public final class IndexRoutes {
 
   private CompletableFuture<ObjectNode> hasPartition(RestCall call) {
     String name = call.requireString("partitionName");
-    Names.partition(name, true);
+    NameValidator.checkPartition(name, true);
     return meta(call)
         .thenApply(meta -> {
           ObjectNode has = NODES.objectNode();
@@ -163,7 +163,7 @@ public final class IndexRoutes {
 
   private CompletableFuture<ObjectNode> listIndexes(RestCall call) {
     return proxy
-        .indexes(call.context(), call.database(), collection(call), "")
+        .describeIndexes(call.context(), call.database(), collection(call), "")
         .handle((found, failure) -> {
           if (failure != null && !RouteHandlers.hasCode(failure, ErrorCode.INDEX_NOT_FOUND)) {
             throw RouteHandlers.rethrown(failure);
@@ -179,7 +179,7 @@ public final class IndexRoutes {
   private CompletableFuture<ObjectNode> describeIndex(RestCall call) {
     String name = call.requireString("indexName");
     CompletableFuture<DataCoordService.IndexList> found =
-        proxy.indexes(call.context(), call.database(), collection(call), name);
+        proxy.describeIndexes(call.context(), call.database(), collection(call), name);
     return found.thenCombine(
         meta(call),
         (list, meta) -> {
@@ -273,7 +273,7 @@ public final class IndexRoutes {
     CatalogService.ListAliases request =
         new CatalogService.ListAliases(call.database(), collection.isEmpty() ? null : collection);
     return proxy
-        .aliases(call.context(), request)
+        .listAliases(call.context(), request)
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.aliases().forEach(view -> names.add(view.alias().alias()));
@@ -283,7 +283,7 @@ public final class IndexRoutes {
 
   private CompletableFuture<ObjectNode> describeAlias(RestCall call) {
     return proxy
-        .alias(call.context(), call.database(), call.requireString("aliasName"))
+        .describeAlias(call.context(), call.database(), call.requireString("aliasName"))
         .thenApply(view -> {
           ObjectNode out = NODES.objectNode();
           out.put("aliasName", view.alias().alias());
@@ -326,7 +326,7 @@ public final class IndexRoutes {
 
   private CompletableFuture<ObjectNode> listDatabases(RestCall call) {
     return proxy
-        .databases(call.context())
+        .listDatabases(call.context())
         .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
           found.databases().forEach(database -> names.add(database.name()));
@@ -337,7 +337,7 @@ public final class IndexRoutes {
   private CompletableFuture<ObjectNode> describeDatabase(RestCall call) {
     String name = call.requireString("dbName");
     return proxy
-        .database(call.context(), name)
+        .describeDatabase(call.context(), name)
         .thenApply(database -> RestJson.data(databaseNode(database)));
   }
 

@@ -98,7 +98,7 @@ public final class RoleRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .users(call.context())
+        .describeRbac(call.context())
         .thenApply(access -> {
           ArrayNode names = RestJson.NODES.arrayNode();
           access.roles().keySet().forEach(names::add);
@@ -109,9 +109,9 @@ public final class RoleRoutes {
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     String role = role(call);
     return proxy
-        .grants(call.context(), role, new GrantMeta.Scope(call.database(), "", ""))
+        .listGrants(call.context(), role, new GrantMeta.Scope(call.database(), "", ""))
         .thenCombine(
-            proxy.role(call.context(), role),
+            proxy.findRole(call.context(), role),
             (grants, found) -> {
               ArrayNode list = RestJson.NODES.arrayNode();
               for (GrantMeta grant : grants) {
@@ -129,7 +129,7 @@ public final class RoleRoutes {
 
   private CompletableFuture<ObjectNode> listGroups(RestCall call) {
     return proxy
-        .users(call.context())
+        .describeRbac(call.context())
         .thenApply(access -> {
           ObjectNode data = RestJson.NODES.objectNode();
           ArrayNode list = data.putArray("privilegeGroups");

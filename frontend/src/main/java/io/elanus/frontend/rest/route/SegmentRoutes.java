@@ -32,10 +32,10 @@ public final class SegmentRoutes {
     List<String> segmentIds = call.getStrings("segmentIDs");
     CollectionId id = new CollectionId(call.getLong("collectionID", 0));
     return proxy
-        .collection(call.context(), FindCollection.byId(id))
+        .describeCollection(call.context(), FindCollection.byId(id))
         .thenCompose(view -> {
           CollectionMeta meta = view.meta();
-          return proxy.segments(call.context(), meta.owner().databaseName(), meta.name());
+          return proxy.listSegments(call.context(), meta.owner().databaseName(), meta.name());
         })
         .thenApply(found -> {
           ObjectNode data = RestJson.NODES.objectNode();

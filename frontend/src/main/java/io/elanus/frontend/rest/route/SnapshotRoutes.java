@@ -6,7 +6,7 @@ import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.check.SnapshotRules;
+import io.elanus.role.proxy.validation.SnapshotRequestValidator;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.DdlRequest;
@@ -39,7 +39,7 @@ public final class SnapshotRoutes {
         new CollectionTarget(call.database(), call.requireString("collectionName"), List.of());
     String name = call.requireString("snapshotName");
     String directory = call.requireString("targetS3Path");
-    SnapshotRules.refuseExternal(call.getString("externalSpec", ""));
+    SnapshotRequestValidator.rejectExternalSpec(call.getString("externalSpec", ""));
     return proxy
         .exportSnapshot(call.context(), target, name, directory)
         .thenApply(exported ->
@@ -49,7 +49,7 @@ public final class SnapshotRoutes {
   private CompletableFuture<ObjectNode> restore(RestCall call) {
     String target = call.requireString("targetCollectionName");
     String uri = call.requireString("snapshotMetadataURI");
-    SnapshotRules.refuseExternal(call.getString("externalSpec", ""));
+    SnapshotRequestValidator.rejectExternalSpec(call.getString("externalSpec", ""));
     return proxy
         .ddl(call.context(), new DdlRequest.RestoreExternalSnapshot(uri, call.database(), target))
         .thenApply(reply -> RestJson.data(NODES.objectNode().put("jobId", reply.jobId())));
@@ -63,7 +63,7 @@ public final class SnapshotRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .restores(call.context(), call.database(), call.getString("collectionName", ""))
+        .listRestores(call.context(), call.database(), call.getString("collectionName", ""))
         .thenApply(found -> {
           ObjectNode data = NODES.objectNode();
           ArrayNode records = data.putArray("records");

@@ -32,7 +32,7 @@ public final class UserRoutes {
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
     return proxy
-        .users(call.context())
+        .describeRbac(call.context())
         .thenApply(access -> {
           ArrayNode names = RestJson.NODES.arrayNode();
           access.users().keySet().forEach(names::add);
@@ -44,7 +44,7 @@ public final class UserRoutes {
   private CompletableFuture<ObjectNode> describe(RestCall call) {
     String name = call.requireString("userName");
     return proxy
-        .user(call.context(), name)
+        .findUser(call.context(), name)
         .thenApply(found -> {
           UserMeta user = found.orElse(null);
           ArrayNode roles = RestJson.NODES.arrayNode();

@@ -31,18 +31,18 @@ class AuthenticationInterceptorTest {
   private final Authenticator access =
       new Authenticator() {
         @Override
-        public boolean isLoginRequired() {
+        public boolean isAuthenticationRequired() {
           return true;
         }
 
         @Override
-        public CompletableFuture<Boolean> logIn(
+        public CompletableFuture<Boolean> authenticate(
             CallContext context, Credentials credentials, Peer peer) {
           return authentication;
         }
 
         @Override
-        public CompletableFuture<Boolean> seesEverything(CallContext context, String user) {
+        public CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user) {
           throw new AssertionError();
         }
       };

@@ -27,8 +27,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Runs index builds, compactions and imports, each kind on a pool of its own. A build has a thread
-/// of its own and shares helper threads with the others. Every task runs in a [Workspace], and
-/// stops when its call is cancelled.
+/// of its own and shares helper threads with the others. Every task runs in a
+/// [io.elanus.base.memory.Workspace], and stops when its call is cancelled.
 ///
 /// Errors of all calls: 4 when the queue is full, 10001 when the deadline passed before a thread
 /// was free, 604 or 1009 for an object that is missing or damaged, 701 for an index that is not

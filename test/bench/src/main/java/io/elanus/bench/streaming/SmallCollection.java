@@ -121,9 +121,9 @@ final class SmallCollection {
 
   private boolean isIndexed() {
     IndexStatus index =
-        one.proxy().indexes(one.context(), DB, name, "").join().indexes().getFirst();
+        one.proxy().describeIndexes(one.context(), DB, name, "").join().indexes().getFirst();
     long loaded =
-        one.proxy().loadedSegments(one.context(), DB, name).join().segments().stream()
+        one.proxy().listLoadedSegments(one.context(), DB, name).join().segments().stream()
             .mapToLong(LoadedSegment::rows)
             .sum();
     return index.pendingRows() == 0 && loaded == index.totalRows();

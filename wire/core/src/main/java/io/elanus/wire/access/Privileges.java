@@ -39,7 +39,7 @@ public final class Privileges {
   private static final String GROUP_PREFIX = "PrivilegeGroup";
 
   /// What newer clients know besides.
-  private static final List<String> NEWER =
+  private static final List<String> ADDED_AFTER_2_6 =
       words(
           """
           CreateSnapshot DropSnapshot ListSnapshots DescribeSnapshot RestoreSnapshot
@@ -49,7 +49,7 @@ public final class Privileges {
 
   private static final Set<String> NAMES = names();
 
-  private static final Set<String> OF_COLLECTIONS =
+  private static final Set<String> COLLECTION_SCOPED =
       new TreeSet<>(
           words(
               """
@@ -59,7 +59,7 @@ public final class Privileges {
               ReadWrite GetImportProgress ListImport AddCollectionField CreateSnapshot DropSnapshot
               ListSnapshots DescribeSnapshot RestoreSnapshot AlterCollectionSchema\
               """));
-  private static final Set<String> OF_USERS = new TreeSet<>(words("UpdateUser SelectUser"));
+  private static final Set<String> USER_SCOPED = new TreeSet<>(words("UpdateUser SelectUser"));
 
   private static final List<String> COLLECTION_READS =
       words(
@@ -69,7 +69,7 @@ public final class Privileges {
           GetImportProgress ListImport ListSnapshots DescribeSnapshot\
           """);
   private static final List<String> COLLECTION_WRITES =
-      more(
+      extend(
           COLLECTION_READS,
           """
           Load Release Insert Delete Upsert Import Flush Compaction LoadBalance CreateIndex
@@ -77,12 +77,12 @@ public final class Privileges {
           CreateSnapshot DropSnapshot\
           """);
   private static final List<String> COLLECTION_ADMIN =
-      more(COLLECTION_WRITES, "CreateAlias DropAlias RestoreSnapshot");
+      extend(COLLECTION_WRITES, "CreateAlias DropAlias RestoreSnapshot");
 
   private static final List<String> DATABASE_READS = words("ShowCollections DescribeDatabase");
-  private static final List<String> DATABASE_WRITES = more(DATABASE_READS, "AlterDatabase");
+  private static final List<String> DATABASE_WRITES = extend(DATABASE_READS, "AlterDatabase");
   private static final List<String> DATABASE_ADMIN =
-      more(DATABASE_WRITES, "CreateCollection DropCollection");
+      extend(DATABASE_WRITES, "CreateCollection DropCollection");
 
   private static final List<String> CLUSTER_READS =
       words(
@@ -91,14 +91,14 @@ public final class Privileges {
           ListPrivilegeGroups GetReplicateConfiguration ListFileResources\
           """);
   private static final List<String> CLUSTER_WRITES =
-      more(
+      extend(
           CLUSTER_READS,
           """
           FlushAll TransferNode TransferReplica UpdateResourceGroups AddFileResource
           RemoveFileResource PinSnapshotData UnpinSnapshotData\
           """);
   private static final List<String> CLUSTER_ADMIN =
-      more(
+      extend(
           CLUSTER_WRITES,
           """
           BackupRBAC RestoreRBAC CreateDatabase DropDatabase CreateOwnership DropOwnership
@@ -120,23 +120,23 @@ public final class Privileges {
           new PrivilegeGroupMeta("CollectionReadWrite", COLLECTION_WRITES),
           new PrivilegeGroupMeta("CollectionAdmin", COLLECTION_ADMIN));
 
-  private static final List<String> OLD_READS =
+  private static final List<String> LEGACY_READS =
       words(
           """
           Query Search IndexDetail GetFlushState GetLoadState GetLoadingProgress HasPartition
           ShowPartitions ShowCollections ListAliases ListDatabases DescribeCollection
           DescribeDatabase DescribeAlias GetStatistics\
           """);
-  private static final List<String> OLD_WRITES =
-      more(
-          OLD_READS,
+  private static final List<String> LEGACY_WRITES =
+      extend(
+          LEGACY_READS,
           """
           CreateIndex DropIndex CreatePartition DropPartition Load Release Insert Delete Upsert
           Import Flush Compaction LoadBalance RenameCollection CreateAlias DropAlias\
           """);
-  private static final List<String> OLD_ADMIN =
-      more(
-          OLD_WRITES,
+  private static final List<String> LEGACY_ADMIN =
+      extend(
+          LEGACY_WRITES,
           """
           CreateCollection DropCollection CreateOwnership DropOwnership SelectOwnership
           ManageOwnership SelectUser UpdateUser BackupRBAC RestoreRBAC CreateResourceGroup
@@ -151,14 +151,14 @@ public final class Privileges {
     return List.of(text.split("\\s+"));
   }
 
-  private static List<String> more(List<String> than, String text) {
-    List<String> all = new ArrayList<>(than);
+  private static List<String> extend(List<String> base, String text) {
+    List<String> all = new ArrayList<>(base);
     all.addAll(words(text));
     return List.copyOf(all);
   }
 
   private static Set<String> names() {
-    Set<String> names = new TreeSet<>(NEWER);
+    Set<String> names = new TreeSet<>(ADDED_AFTER_2_6);
     for (ObjectPrivilege privilege : ObjectPrivilege.values()) {
       if (privilege != ObjectPrivilege.UNRECOGNIZED) {
         names.add(name(privilege));
@@ -184,9 +184,9 @@ public final class Privileges {
 
   /// The type of the objects that a privilege is about; `Global` for names that aren't known.
   public static String typeOf(String privilege) {
-    return OF_COLLECTIONS.contains(privilege)
+    return COLLECTION_SCOPED.contains(privilege)
         ? COLLECTION
-        : OF_USERS.contains(privilege) ? USER : GLOBAL;
+        : USER_SCOPED.contains(privilege) ? USER : GLOBAL;
   }
 
   /// Null for what is of no level.
@@ -208,13 +208,13 @@ public final class Privileges {
   /// Returns whether a grant of the privilege on one collection applies to just that collection.
   /// Other privileges apply to a whole database or to the cluster.
   public static boolean isPerCollection(String privilege) {
-    return OF_COLLECTIONS.contains(privilege)
+    return COLLECTION_SCOPED.contains(privilege)
         || COLLECTION_ADMIN.contains(privilege)
         || privilege.equals(RENAME_COLLECTION);
   }
 
   /// What is granted along with a privilege.
-  public static List<String> related(String privilege) {
+  public static List<String> impliedBy(String privilege) {
     return switch (privilege) {
       case "Load" -> List.of("GetLoadState", "GetLoadingProgress");
       case "Flush" -> List.of("GetFlushState");
@@ -224,11 +224,11 @@ public final class Privileges {
 
   /// Members of the groups `ReadOnly`, `ReadWrite` and `Admin` of the first version, which hold
   /// privileges of all levels; null for every other name.
-  public static @Nullable List<String> oldGroup(String name) {
+  public static @Nullable List<String> legacyGroup(String name) {
     return switch (name) {
-      case "ReadOnly" -> OLD_READS;
-      case "ReadWrite" -> OLD_WRITES;
-      case "Admin" -> OLD_ADMIN;
+      case "ReadOnly" -> LEGACY_READS;
+      case "ReadWrite" -> LEGACY_WRITES;
+      case "Admin" -> LEGACY_ADMIN;
       default -> null;
     };
   }

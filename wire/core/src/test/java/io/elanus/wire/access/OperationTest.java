@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class OperationTest {
   @Test
-  void privilegesComeFromTheContract() {
+  void mapsMethodsToPrivileges() {
     assertThat(Operation.of("HybridSearch").privileges()).containsExactly("Search");
     assertThat(Operation.of("AlterAlias").privileges()).containsExactly("CreateAlias");
     assertThat(Operation.of("AddCollectionStructField").privileges())
@@ -42,7 +42,7 @@ class OperationTest {
   }
 
   @Test
-  void aBuiltInGroupHoldsPrivilegesOfOneLevel() {
+  void builtInGroupsHoldPrivilegesOfOneLevel() {
     for (PrivilegeGroupMeta group : Privileges.BUILT_IN) {
       assertThat(group.privileges())
           .as(group.name())

@@ -30,7 +30,7 @@ public final class CompiledFilter {
     return fields;
   }
 
-  /// Relative price of a row, as of a [FilterNode].
+  /// Relative price of a row, as of a [io.elanus.engine.expr.node.FilterNode].
   int cost() {
     return root.cost();
   }

@@ -37,7 +37,8 @@ public final class FilterCompiler {
 
   private FilterCompiler() {}
 
-  /// Throws [ErrorCode#UNIMPLEMENTED] for kinds of tests that can't be evaluated yet.
+  /// Throws [io.elanus.base.error.ErrorCode#UNIMPLEMENTED] for kinds of tests that can't be
+  /// evaluated yet.
   public static CompiledFilter compile(Expr expr) {
     String unsupported = ExprAnalysis.unsupported(expr);
     if (unsupported != null) {

@@ -18,14 +18,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Tests of ARRAY columns ([ArrayRows] has the layout). An element out of range answers false, to
-/// `!=` as well; a null row is unknown.
+/// Tests of ARRAY columns ([io.elanus.base.column.ArrayRows] has the layout). An element out of
+/// range answers false, to `!=` as well; a null row is unknown.
 ///
 /// Thread-safe: stateless.
 public final class ArrayNodes {
   private ArrayNodes() {}
 
-  /// The node for a test that [Expr.ArrayPredicate] holds.
+  /// The node for a test that [io.elanus.engine.expr.tree.Expr.ArrayPredicate] holds.
   public static FilterNode of(int slot, Expr expr) {
     return switch (expr) {
       case Expr.ArrayLength e ->

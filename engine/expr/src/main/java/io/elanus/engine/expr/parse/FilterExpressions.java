@@ -14,8 +14,9 @@ import java.util.Map;
 /// Filter text to typed tree (expression contract). `templates` are the values of `{name}`
 /// variables.
 ///
-/// All methods throw [DbException] with code 1100 when the filter is refused and with
-/// [ErrorCode#UNIMPLEMENTED] when it is legal but can't be evaluated yet.
+/// All methods throw [io.elanus.base.error.DbException] with code 1100 when the filter is refused
+/// and with [io.elanus.base.error.ErrorCode#UNIMPLEMENTED] when it is legal but can't be evaluated
+/// yet.
 ///
 /// Thread-safe: stateless.
 public final class FilterExpressions {

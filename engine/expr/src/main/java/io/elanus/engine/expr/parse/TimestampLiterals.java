@@ -20,7 +20,7 @@ final class TimestampLiterals {
 
   private TimestampLiterals() {}
 
-  /// As [TimestampText#parseMicros].
+  /// As [io.elanus.base.time.TimestampText#parseMicros].
   static long instantMicros(String text, ZoneId zone) {
     try {
       return TimestampText.parseMicros(text, zone);

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// | 8 | 4 | version; 1, or 2 for kinds from 6 on, 3 for kind 9, 4 for kind 10, 5 for kind 11, 6 over lists |
 /// | 12 | 4 | kind: 1 FLAT, 2 HNSW, 3 IVF_FLAT, 4 HNSW with codes, 5 sparse without guides (postings are built anew), 6 HNSW walked by codes, 7 IVF with codes, 8 DISKANN, 9 IVF with codes in groups, 10 MinHash, 11 sparse |
 /// | 16 | 2 | metric: 1 L2, 2 IP, 3 COSINE, 4 HAMMING, 5 JACCARD, 6 SUBSTRUCTURE, 7 SUPERSTRUCTURE, 8 BM25, 9 MHJACCARD |
-/// | 18 | 2 | over lists of vectors the number of their [DataType], else 0 |
+/// | 18 | 2 | over lists of vectors the number of their [io.elanus.base.schema.DataType], else 0 |
 /// | 20 | 4 | dim, 0 for sparse |
 /// | 24 | 4 | rows; over lists the vectors in all of them |
 /// | 28 | 24 | six int32 of the kind; HNSW: M, efConstruction, upper rows, highest level, entry slot (-1 without upper rows), dimensions a sub-space (0 without codes); IVF_FLAT: nlist, then 0; sparse: terms, postings, length of the guides, then 0; MinHash: bands, bytes of a number, then 0; FLAT: 0 |
@@ -62,7 +62,7 @@ import org.jspecify.annotations.Nullable;
 /// | 23 | vectors in list order | IVF_FLAT | |
 /// | 30 to 36 | terms, starts, rows, values, guide starts, guides, lengths | sparse | see [SparsePostings] |
 /// | 40 | coding | 6 to 9 | eight int32: place of the index type in [#CODED] and of the code in [#CODES_OF], parts, bits, stages, 1 if refined, 0, 0 |
-/// | 41 | trained numbers | 6 to 9 | float32, see [Quantizer] |
+/// | 41 | trained numbers | 6 to 9 | float32, see [io.elanus.engine.index.vector.quantize.Quantizer] |
 /// | 42 | codes | 6 to 9 | see [RowMajorVectors], for kind 9 [FastScanVectors] |
 /// | 50 | entries | MinHash | see [MinHashIndex] |
 ///

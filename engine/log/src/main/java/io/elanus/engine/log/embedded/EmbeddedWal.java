@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// The embedded [WalBackend]: a folder per PChannel with segment files and a mark, written by one
-/// loop with one fsync for everything that waits. The format is
+/// The embedded [io.elanus.engine.log.WalBackend]: a folder per PChannel with segment files and a
+/// mark, written by one loop with one fsync for everything that waits. The format is
 /// docs/internals/format/wal-record.md, [LogSegmentHeader], [RecordFrame] and [DurableMark].
 ///
 /// What is promised after a crash: every answered record is there. An unanswered append may be

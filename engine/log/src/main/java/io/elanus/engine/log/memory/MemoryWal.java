@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// A [WalBackend] on the heap, for tests and throw-away databases: records live until they are
-/// truncated or the backend is gone. Futures complete before the call returns.
+/// A [io.elanus.engine.log.WalBackend] on the heap, for tests and throw-away databases: records
+/// live until they are truncated or the backend is gone. Futures complete before the call returns.
 ///
 /// Thread-safe: each log is guarded by its own `lock`.
 public final class MemoryWal implements WalBackend {

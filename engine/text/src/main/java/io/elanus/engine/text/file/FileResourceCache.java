@@ -47,7 +47,7 @@ public final class FileResourceCache {
   /// Where files are read from.
   @FunctionalInterface
   public interface Source {
-    /// The whole content; a [DbException] when it can't be had here.
+    /// The whole content; a [io.elanus.base.error.DbException] when it can't be had here.
     byte[] read(String path);
   }
 

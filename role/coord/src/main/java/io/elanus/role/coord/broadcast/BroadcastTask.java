@@ -57,7 +57,8 @@ final class BroadcastTask {
     }
   }
 
-  /// One target's copy. `position` is [MessageId#NONE] and `tick` zero until known.
+  /// One target's copy. `position` is [io.elanus.base.id.MessageId#NONE] and `tick` zero until
+  /// known.
   static final class Copy {
     final VChannel vchannel;
     MessageId position = MessageId.NONE;

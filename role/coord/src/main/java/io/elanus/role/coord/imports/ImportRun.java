@@ -50,9 +50,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One import job on its way (states: [ImportPhase]). Each step is durable before the next begins:
-/// after a restart the job goes on behind the last one. What a lost step had written is under ids
-/// that nothing names.
+/// One import job on its way (states: [io.elanus.wire.meta.ImportPhase]). Each step is durable
+/// before the next begins: after a restart the job goes on behind the last one. What a lost step
+/// had written is under ids that nothing names.
 ///
 /// Owned by: the coordinator's data loop.
 final class ImportRun {

@@ -106,7 +106,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     }
     List<GrantMeta> put = new ArrayList<>();
     List<String> dropped = new ArrayList<>();
-    List<String> privileges = new ArrayList<>(Privileges.related(requested.privilege()));
+    List<String> privileges = new ArrayList<>(Privileges.impliedBy(requested.privilege()));
     privileges.addFirst(requested.privilege());
     for (String privilege : privileges) {
       GrantMeta grant =

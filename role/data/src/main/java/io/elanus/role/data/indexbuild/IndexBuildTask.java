@@ -30,7 +30,8 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the index of one segment. The object is stored whole or not at all, and carries checksums
-/// of every section ([VectorIndexFormat], [ScalarIndexFormat]).
+/// of every section ([io.elanus.engine.index.vector.VectorIndexFormat],
+/// [io.elanus.engine.expr.index.ScalarIndexFormat]).
 ///
 /// Confined to the caller, which it blocks.
 public final class IndexBuildTask {

@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: by the one reference.
 final class AccessCache {
-  private static final Duration FILL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
 
   private final CatalogService catalog;
   private final Clock clock;
-  private final AtomicReference<@Nullable CompletableFuture<Policies>> current =
+  private final AtomicReference<@Nullable CompletableFuture<RbacSnapshot>> current =
       new AtomicReference<>();
 
   AccessCache(CatalogService catalog, Clock clock) {
@@ -27,41 +27,42 @@ final class AccessCache {
     this.clock = clock;
   }
 
-  CompletableFuture<Policies> get(CallContext context) {
-    CompletableFuture<Policies> known = current.get();
-    if (known != null) {
-      return known;
+  CompletableFuture<RbacSnapshot> get(CallContext context) {
+    CompletableFuture<RbacSnapshot> cached = current.get();
+    if (cached != null) {
+      return cached;
     }
-    CompletableFuture<Policies> fill = new CompletableFuture<>();
-    if (!current.compareAndSet(null, fill)) {
+    CompletableFuture<RbacSnapshot> pending = new CompletableFuture<>();
+    if (!current.compareAndSet(null, pending)) {
       return get(context);
     }
     // Others join this fill, so it gets time of its own, not what one caller has left.
-    CallContext own = new CallContext(Deadline.after(clock, FILL_TIMEOUT), context.requestId());
-    ask(own)
-        .whenComplete((policies, failure) -> {
+    CallContext loadContext =
+        new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
+    load(loadContext)
+        .whenComplete((snapshot, failure) -> {
           if (failure == null) {
-            fill.complete(policies);
+            pending.complete(snapshot);
           } else {
-            current.compareAndSet(fill, null);
-            fill.completeExceptionally(failure);
+            current.compareAndSet(pending, null);
+            pending.completeExceptionally(failure);
           }
         });
-    return fill;
+    return pending;
   }
 
-  private CompletableFuture<Policies> ask(CallContext context) {
+  private CompletableFuture<RbacSnapshot> load(CallContext context) {
     try {
-      return catalog.access(context, new CatalogService.FindAccess()).thenApply(Policies::new);
+      return catalog.access(context, new CatalogService.FindAccess()).thenApply(RbacSnapshot::new);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
   }
 
-  /// Returns whether no change was announced since [#get] returned `policies`.
+  /// Returns whether no change was announced since [#get] returned `snapshot`.
   @SuppressWarnings("ReferenceEquality") // Each fill has its own future.
-  boolean isCurrent(CompletableFuture<Policies> policies) {
-    return policies == current.get();
+  boolean isCurrent(CompletableFuture<RbacSnapshot> snapshot) {
+    return snapshot == current.get();
   }
 
   void clear() {

@@ -36,20 +36,20 @@ final class Authorizer {
   private static final int MAX_ATTEMPTS = 16;
 
   private final AccessConfig config;
-  private final AccessCache policies;
+  private final AccessCache rbacCache;
   private final CollectionCache collections;
   private final CatalogService catalog;
 
   /// A lookup's result, and the caller's rights that were in force throughout the lookup.
-  record Lookup<T>(EffectivePrivileges rights, T found) {}
+  record Lookup<T>(EffectivePrivileges privileges, T found) {}
 
   Authorizer(
       AccessConfig config,
-      AccessCache policies,
+      AccessCache rbacCache,
       CollectionCache collections,
       CatalogService catalog) {
     this.config = config;
-    this.policies = policies;
+    this.rbacCache = rbacCache;
     this.collections = collections;
     this.catalog = catalog;
   }
@@ -58,11 +58,11 @@ final class Authorizer {
     return caller.user().equals(UserMeta.ROOT) && !config.rootShouldBindRole();
   }
 
-  CompletableFuture<EffectivePrivileges> rights(CallContext context) {
+  CompletableFuture<EffectivePrivileges> privileges(CallContext context) {
     Caller caller = context.caller();
     return isRoot(caller)
         ? CompletableFuture.completedFuture(EffectivePrivileges.ALL)
-        : policies.get(context).thenApply(known -> known.rightsOf(caller.user()));
+        : rbacCache.get(context).thenApply(snapshot -> snapshot.privilegesOf(caller.user()));
   }
 
   /// Runs a catalog lookup, again if grants changed meanwhile. Grants are stored by name and move
@@ -77,13 +77,13 @@ final class Authorizer {
 
   private <T> CompletableFuture<Lookup<T>> lookUp(
       CallContext context, Supplier<CompletableFuture<T>> lookup, int attempt) {
-    CompletableFuture<Policies> before = policies.get(context);
+    CompletableFuture<RbacSnapshot> before = rbacCache.get(context);
     return before
         .thenCompose(_ -> lookup.get())
         .thenCompose(found -> {
-          if (policies.isCurrent(before)) {
-            EffectivePrivileges rights = before.join().rightsOf(context.caller().user());
-            return CompletableFuture.completedFuture(new Lookup<>(rights, found));
+          if (rbacCache.isCurrent(before)) {
+            EffectivePrivileges privileges = before.join().privilegesOf(context.caller().user());
+            return CompletableFuture.completedFuture(new Lookup<>(privileges, found));
           }
           if (attempt == MAX_ATTEMPTS) {
             throw DbException.described(
@@ -97,7 +97,8 @@ final class Authorizer {
   /// Requires `rule` of the caller's rights; a denial names `database`.
   CompletableFuture<Void> require(
       CallContext context, String database, Predicate<EffectivePrivileges> rule) {
-    return rights(context).thenAccept(rights -> check(context, database, rule.test(rights)));
+    return privileges(context)
+        .thenAccept(privileges -> check(context, database, rule.test(privileges)));
   }
 
   static void check(CallContext context, String database, boolean allowed) {
@@ -112,37 +113,40 @@ final class Authorizer {
   }
 
   /// Requires a cluster-wide privilege.
-  CompletableFuture<Void> cluster(CallContext context) {
-    return require(context, ANY, rights -> isClusterWide(context, rights, ANY));
+  CompletableFuture<Void> requireCluster(CallContext context) {
+    return require(context, ANY, privileges -> isClusterWide(context, privileges, ANY));
   }
 
   /// Users may read and update their own account.
-  CompletableFuture<Void> user(CallContext context, String name) {
+  CompletableFuture<Void> requireUser(CallContext context, String name) {
     return require(
         context,
         ANY,
-        rights -> name.equals(context.caller().user()) || isClusterWide(context, rights, name));
+        privileges ->
+            name.equals(context.caller().user()) || isClusterWide(context, privileges, name));
   }
 
   /// Users may read the roles that they have.
-  CompletableFuture<Void> role(CallContext context, String name) {
+  CompletableFuture<Void> requireRole(CallContext context, String name) {
     return require(
-        context, ANY, rights -> rights.hasRole(name) || isClusterWide(context, rights, name));
+        context,
+        ANY,
+        privileges -> privileges.hasRole(name) || isClusterWide(context, privileges, name));
   }
 
   private static boolean isClusterWide(
-      CallContext context, EffectivePrivileges rights, String object) {
+      CallContext context, EffectivePrivileges privileges, String object) {
     String privilege = context.caller().operation().privilege();
-    return rights.isAdmin()
-        || (Privileges.isClusterWide(privilege) && rights.permit(privilege, ANY, object));
+    return privileges.isAdmin()
+        || (Privileges.isClusterWide(privilege) && privileges.permits(privilege, ANY, object));
   }
 
   /// Requires `privilege` on a whole database, and binds its name.
-  CompletableFuture<Void> database(CallContext context, String name, String privilege) {
+  CompletableFuture<Void> requireDatabase(CallContext context, String name, String privilege) {
     Caller caller = context.caller();
     return lookUp(context, () -> catalog.databases(context, new CatalogService.ListDatabases()))
         .thenAccept(lookup -> {
-          if (!lookup.rights().permit(privilege, name, ANY)) {
+          if (!lookup.privileges().permits(privilege, name, ANY)) {
             throw PermissionDenied.error(caller.user(), privilege, name);
           }
           long id =
@@ -157,19 +161,19 @@ final class Authorizer {
 
   /// Authorizes the collection behind a name or alias, and binds the name. A missing collection is
   /// denied like an existing one, so that the error does not reveal which names exist.
-  CompletableFuture<Void> collection(CallContext context, String database, String name) {
+  CompletableFuture<Void> requireCollection(CallContext context, String database, String name) {
     if (context.caller().boundId(database, name) != null) {
       return CompletableFuture.completedFuture(null);
     }
-    return rights(context)
-        .thenCompose(rights ->
-            rights.isAdmin()
+    return privileges(context)
+        .thenCompose(privileges ->
+            privileges.isAdmin()
                 ? CompletableFuture.completedFuture(null)
                 : resolve(context, database, name, false));
   }
 
   /// Authorizes the current target of an alias, if there is one, and binds the alias.
-  CompletableFuture<Void> aliasTarget(CallContext context, String database, String alias) {
+  CompletableFuture<Void> requireAliasTarget(CallContext context, String database, String alias) {
     return resolve(context, database, alias, true);
   }
 
@@ -183,22 +187,22 @@ final class Authorizer {
                 optional(
                     collections.byName(context, database, name).thenApply(CachedCollection::meta)))
         .thenAccept(lookup -> {
-          EffectivePrivileges rights = lookup.rights();
+          EffectivePrivileges privileges = lookup.privileges();
           CollectionMeta meta = lookup.found().orElse(null);
           if (meta == null) {
             check(
                 context,
                 database,
-                rights.allows(operation, database, name)
+                privileges.allows(operation, database, name)
                     || (mayBeAbsent
-                        && rights.mayStart(operation)
-                        && rights.seesDatabase(database)));
+                        && privileges.mayStart(operation)
+                        && privileges.canSeeDatabase(database)));
             caller.bind(new Caller.Name(database, name), Caller.ABSENT);
           } else {
             check(
                 context,
                 database,
-                rights.allows(operation, meta.owner().databaseName(), meta.name()));
+                privileges.allows(operation, meta.owner().databaseName(), meta.name()));
             caller.bind(new Caller.Name(database, name), meta.id().value());
             bindOwnName(caller, meta);
           }
@@ -220,9 +224,9 @@ final class Authorizer {
         .thenApply(lookup -> {
           CollectionMeta meta = lookup.found().orElse(null);
           if (meta == null) {
-            return lookup.rights().discloses(caller.operation(), ANY, ANY);
+            return lookup.privileges().discloses(caller.operation(), ANY, ANY);
           }
-          boolean allowed = discloses(context, lookup.rights(), meta);
+          boolean allowed = discloses(context, lookup.privileges(), meta);
           if (allowed) {
             bindOwnName(caller, meta);
           }
@@ -231,13 +235,15 @@ final class Authorizer {
   }
 
   /// Requires what [#allows] returns. The denial does not reveal the collection's database.
-  CompletableFuture<Void> collectionById(CallContext context, CollectionId id) {
+  CompletableFuture<Void> requireCollectionById(CallContext context, CollectionId id) {
     return allows(context, id)
         .thenAccept(allowed -> check(context, context.caller().database(), allowed));
   }
 
-  static boolean discloses(CallContext context, EffectivePrivileges rights, CollectionMeta meta) {
-    return rights.discloses(context.caller().operation(), meta.owner().databaseName(), meta.name());
+  static boolean discloses(
+      CallContext context, EffectivePrivileges privileges, CollectionMeta meta) {
+    return privileges.discloses(
+        context.caller().operation(), meta.owner().databaseName(), meta.name());
   }
 
   /// Returns the items whose collections the operation may disclose, with one lookup per database.
@@ -246,9 +252,9 @@ final class Authorizer {
       List<T> items,
       Function<T, String> database,
       Function<T, CollectionId> collection) {
-    return rights(context)
-        .thenCompose(rights -> {
-          if (rights.discloses(context.caller().operation(), ANY, ANY)) {
+    return privileges(context)
+        .thenCompose(privileges -> {
+          if (privileges.discloses(context.caller().operation(), ANY, ANY)) {
             return CompletableFuture.completedFuture(items);
           }
           Set<CollectionId> ids = ConcurrentHashMap.newKeySet();
@@ -270,7 +276,7 @@ final class Authorizer {
         .thenAccept(lookup ->
             lookup.found().stream()
                 .flatMap(list -> list.collections().stream())
-                .filter(view -> discloses(context, lookup.rights(), view.meta()))
+                .filter(view -> discloses(context, lookup.privileges(), view.meta()))
                 .forEach(view -> ids.add(view.meta().id())));
   }
 

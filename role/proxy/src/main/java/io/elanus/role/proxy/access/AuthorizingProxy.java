@@ -43,40 +43,41 @@ import java.util.concurrent.CompletableFuture;
 ///
 /// Thread-safe: stateless.
 final class AuthorizingProxy implements ProxyApi {
-  private final ProxyApi proxy;
+  private final ProxyApi delegate;
   private final Authorizer authorizer;
   private final DdlAuthorizer ddl;
 
-  AuthorizingProxy(ProxyApi proxy, Authorizer authorizer) {
-    this.proxy = proxy;
+  AuthorizingProxy(ProxyApi delegate, Authorizer authorizer) {
+    this.delegate = delegate;
     this.authorizer = authorizer;
-    this.ddl = new DdlAuthorizer(authorizer, proxy);
+    this.ddl = new DdlAuthorizer(authorizer, delegate);
   }
 
   @Override
-  public Authenticator access() {
-    return proxy.access();
+  public Authenticator authenticator() {
+    return delegate.authenticator();
   }
 
   @Override
   public CompletableFuture<?> precheck(CallContext context, String database) {
-    return authorizer.require(context, database, rights -> rights.mayStart(operation(context)));
+    return authorizer.require(
+        context, database, privileges -> privileges.mayStart(operation(context)));
   }
 
   @Override
   public CompletableFuture<CatalogService.DdlReply> createUser(
       CallContext context, Credentials user, String description) {
     return authorizer
-        .cluster(context)
-        .thenCompose(_ -> proxy.createUser(context, user, description));
+        .requireCluster(context)
+        .thenCompose(_ -> delegate.createUser(context, user, description));
   }
 
   @Override
   public CompletableFuture<CatalogService.DdlReply> updateUser(
       CallContext context, UserUpdate update) {
     return authorizer
-        .user(context, update.present().user().strip())
-        .thenCompose(_ -> proxy.updateUser(context, update));
+        .requireUser(context, update.current().user().strip())
+        .thenCompose(_ -> delegate.updateUser(context, update));
   }
 
   @Override
@@ -85,13 +86,14 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   @Override
-  public CompletableFuture<CatalogService.CollectionView> collection(
+  public CompletableFuture<CatalogService.CollectionView> describeCollection(
       CallContext context, CatalogService.FindCollection request) {
     CollectionId id = request.id();
     if (id == null) {
       return authorizer
-          .collection(context, request.database(), Objects.requireNonNullElse(request.name(), ""))
-          .thenCompose(_ -> proxy.collection(context, request));
+          .requireCollection(
+              context, request.database(), Objects.requireNonNullElse(request.name(), ""))
+          .thenCompose(_ -> delegate.describeCollection(context, request));
     }
     return authorizer
         .allows(context, id)
@@ -100,40 +102,42 @@ final class AuthorizingProxy implements ProxyApi {
             throw DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", id)
                 .asInput();
           }
-          return proxy.collection(context, request);
+          return delegate.describeCollection(context, request);
         });
   }
 
   @Override
-  public CompletableFuture<CatalogService.CollectionList> collections(
+  public CompletableFuture<CatalogService.CollectionList> listCollections(
       CallContext context, String database) {
     return authorizer
-        .lookUp(context, () -> proxy.collections(context, database))
+        .lookUp(context, () -> delegate.listCollections(context, database))
         .thenApply(lookup ->
             new CatalogService.CollectionList(
                 lookup.found().collections().stream()
-                    .filter(view -> Authorizer.discloses(context, lookup.rights(), view.meta()))
+                    .filter(view -> Authorizer.discloses(context, lookup.privileges(), view.meta()))
                     .toList()));
   }
 
   @Override
-  public CompletableFuture<CatalogService.DatabaseList> databases(CallContext context) {
+  public CompletableFuture<CatalogService.DatabaseList> listDatabases(CallContext context) {
     return authorizer
-        .lookUp(context, () -> proxy.databases(context))
+        .lookUp(context, () -> delegate.listDatabases(context))
         .thenApply(lookup ->
             new CatalogService.DatabaseList(
                 lookup.found().databases().stream()
-                    .filter(database -> allowsDatabase(context, lookup.rights(), database.name()))
+                    .filter(
+                        database -> allowsDatabase(context, lookup.privileges(), database.name()))
                     .toList()));
   }
 
   @Override
-  public CompletableFuture<DatabaseMeta> database(CallContext context, String name) {
+  public CompletableFuture<DatabaseMeta> describeDatabase(CallContext context, String name) {
     return authorizer
-        .require(context, name, rights -> allowsDatabase(context, rights, name))
-        .thenCompose(_ -> authorizer.lookUp(context, () -> proxy.database(context, name)))
+        .require(context, name, privileges -> allowsDatabase(context, privileges, name))
+        .thenCompose(
+            _ -> authorizer.lookUp(context, () -> delegate.describeDatabase(context, name)))
         .thenApply(lookup -> {
-          if (!lookup.rights().seesDatabase(name)) {
+          if (!lookup.privileges().canSeeDatabase(name)) {
             throw DbException.of(
                 ErrorCode.PRIVILEGE_NOT_PERMITTED,
                 "not allowed to access database, db name: " + name);
@@ -144,81 +148,89 @@ final class AuthorizingProxy implements ProxyApi {
 
   @Override
   public CompletableFuture<HybridTs> connect(CallContext context, String database) {
-    return precheck(context, database).thenCompose(_ -> proxy.connect(context, database));
+    return precheck(context, database).thenCompose(_ -> delegate.connect(context, database));
   }
 
   @Override
-  public CompletableFuture<CatalogService.AliasView> alias(
+  public CompletableFuture<CatalogService.AliasView> describeAlias(
       CallContext context, String database, String alias) {
     return authorizer
-        .aliasTarget(context, database, alias)
-        .thenCompose(_ -> proxy.alias(context, database, alias))
+        .requireAliasTarget(context, database, alias)
+        .thenCompose(_ -> delegate.describeAlias(context, database, alias))
         .thenCompose(view ->
-            authorizer.collectionById(context, view.alias().collectionId()).thenApply(_ -> view));
+            authorizer
+                .requireCollectionById(context, view.alias().collectionId())
+                .thenApply(_ -> view));
   }
 
   @Override
-  public CompletableFuture<CatalogService.AliasList> aliases(
+  public CompletableFuture<CatalogService.AliasList> listAliases(
       CallContext context, CatalogService.ListAliases request) {
     String database = request.database();
     String collection = Objects.requireNonNullElse(request.collection(), "");
     Operation operation = operation(context);
-    return ifNamed(context, database, collection)
-        .thenCompose(_ -> authorizer.lookUp(context, () -> proxy.aliases(context, request)))
+    return authorizeIfNamed(context, database, collection)
+        .thenCompose(_ -> authorizer.lookUp(context, () -> delegate.listAliases(context, request)))
         .thenApply(lookup -> {
-          EffectivePrivileges rights = lookup.rights();
+          EffectivePrivileges privileges = lookup.privileges();
           return new CatalogService.AliasList(
               lookup.found().aliases().stream()
                   .filter(view ->
                       collection.isEmpty()
-                          ? rights.discloses(operation, database, view.collectionName())
-                          : rights.allows(operation, database, view.collectionName()))
+                          ? privileges.discloses(operation, database, view.collectionName())
+                          : privileges.allows(operation, database, view.collectionName()))
                   .toList());
         });
   }
 
   @Override
-  public CompletableFuture<AccessMeta> users(CallContext context) {
-    return authorizer.cluster(context).thenCompose(_ -> proxy.users(context));
+  public CompletableFuture<AccessMeta> describeRbac(CallContext context) {
+    return authorizer.requireCluster(context).thenCompose(_ -> delegate.describeRbac(context));
   }
 
   @Override
-  public CompletableFuture<Optional<UserMeta>> user(CallContext context, String name) {
-    return authorizer.user(context, name).thenCompose(_ -> proxy.user(context, name));
+  public CompletableFuture<Optional<UserMeta>> findUser(CallContext context, String name) {
+    return authorizer.requireUser(context, name).thenCompose(_ -> delegate.findUser(context, name));
   }
 
   @Override
-  public CompletableFuture<Optional<RoleMeta>> role(CallContext context, String name) {
-    return authorizer.role(context, name).thenCompose(_ -> proxy.role(context, name));
+  public CompletableFuture<Optional<RoleMeta>> findRole(CallContext context, String name) {
+    return authorizer.requireRole(context, name).thenCompose(_ -> delegate.findRole(context, name));
   }
 
   @Override
-  public CompletableFuture<Collection<GrantMeta>> grants(
-      CallContext context, String role, GrantMeta.Scope on) {
-    return authorizer.role(context, role).thenCompose(_ -> proxy.grants(context, role, on));
+  public CompletableFuture<Collection<GrantMeta>> listGrants(
+      CallContext context, String role, GrantMeta.Scope scope) {
+    return authorizer
+        .requireRole(context, role)
+        .thenCompose(_ -> delegate.listGrants(context, role, scope));
   }
 
   @Override
-  public CompletableFuture<ReplicateConfig> replication(CallContext context) {
-    return authorizer.cluster(context).thenCompose(_ -> proxy.replication(context));
+  public CompletableFuture<ReplicateConfig> describeReplication(CallContext context) {
+    return authorizer
+        .requireCluster(context)
+        .thenCompose(_ -> delegate.describeReplication(context));
   }
 
   @Override
-  public CompletableFuture<CatalogService.ResourceGroupList> resourceGroups(
+  public CompletableFuture<CatalogService.ResourceGroupList> listResourceGroups(
       CallContext context, String name) {
-    return authorizer.cluster(context).thenCompose(_ -> proxy.resourceGroups(context, name));
+    return authorizer
+        .requireCluster(context)
+        .thenCompose(_ -> delegate.listResourceGroups(context, name));
   }
 
   @Override
-  public CompletableFuture<CatalogService.FileResourceList> fileResources(CallContext context) {
-    return authorizer.cluster(context).thenCompose(_ -> proxy.fileResources(context));
+  public CompletableFuture<CatalogService.FileResourceList> listFileResources(CallContext context) {
+    return authorizer.requireCluster(context).thenCompose(_ -> delegate.listFileResources(context));
   }
 
   @Override
-  public CompletableFuture<CatalogService.ImportList> imports(
+  public CompletableFuture<CatalogService.ImportList> listImports(
       CallContext context, String database, String collection) {
-    return ifNamed(context, database, collection)
-        .thenCompose(_ -> proxy.imports(context, database, collection))
+    return authorizeIfNamed(context, database, collection)
+        .thenCompose(_ -> delegate.listImports(context, database, collection))
         .thenCompose(list ->
             authorizer.filter(
                 context, list.imports(), _ -> database, job -> job.target().collectionId()))
@@ -227,33 +239,35 @@ final class AuthorizingProxy implements ProxyApi {
 
   @Override
   public CompletableFuture<ImportStatus> importStatus(CallContext context, long jobId) {
-    return proxy
+    return delegate
         .importStatus(context, jobId)
         .thenCompose(job ->
-            authorizer.collectionById(context, job.target().collectionId()).thenApply(_ -> job));
+            authorizer
+                .requireCollectionById(context, job.target().collectionId())
+                .thenApply(_ -> job));
   }
 
   @Override
-  public CompletableFuture<CatalogService.SnapshotList> snapshots(
+  public CompletableFuture<CatalogService.SnapshotList> listSnapshots(
       CallContext context, String database, String collection, String name) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.snapshots(context, database, collection, name));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.listSnapshots(context, database, collection, name));
   }
 
   @Override
   public CompletableFuture<CatalogService.SnapshotExported> exportSnapshot(
       CallContext context, CollectionTarget target, String name, String directory) {
     return authorizer
-        .collection(context, target.database(), target.collection())
-        .thenCompose(_ -> proxy.exportSnapshot(context, target, name, directory));
+        .requireCollection(context, target.database(), target.collection())
+        .thenCompose(_ -> delegate.exportSnapshot(context, target, name, directory));
   }
 
   @Override
-  public CompletableFuture<CatalogService.RestoreList> restores(
+  public CompletableFuture<CatalogService.RestoreList> listRestores(
       CallContext context, String database, String collection) {
-    return ifNamed(context, database, collection)
-        .thenCompose(_ -> proxy.restores(context, database, collection))
+    return authorizeIfNamed(context, database, collection)
+        .thenCompose(_ -> delegate.listRestores(context, database, collection))
         .thenCompose(list ->
             authorizer.filter(
                 context,
@@ -266,51 +280,52 @@ final class AuthorizingProxy implements ProxyApi {
   @Override
   public CompletableFuture<CatalogService.RestoreStatus> restoreStatus(
       CallContext context, long jobId) {
-    return proxy
+    return delegate
         .restoreStatus(context, jobId)
         .thenCompose(restore ->
             authorizer
-                .collectionById(context, restore.job().target().collectionId())
+                .requireCollectionById(context, restore.job().target().collectionId())
                 .thenApply(_ -> restore));
   }
 
   @Override
-  public CompletableFuture<DataCoordService.IndexList> indexes(
+  public CompletableFuture<DataCoordService.IndexList> describeIndexes(
       CallContext context, String database, String collection, String indexName) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.indexes(context, database, collection, indexName));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.describeIndexes(context, database, collection, indexName));
   }
 
   @Override
   public CompletableFuture<QueryCoordService.LoadStatus> loadStatus(
       CallContext context, CollectionTarget target) {
     return authorizer
-        .collection(context, target.database(), target.collection())
-        .thenCompose(_ -> proxy.loadStatus(context, target));
+        .requireCollection(context, target.database(), target.collection())
+        .thenCompose(_ -> delegate.loadStatus(context, target));
   }
 
   @Override
   public CompletableFuture<DataCoordService.RowCount> countRows(
       CallContext context, CollectionTarget target) {
     return authorizer
-        .collection(context, target.database(), target.collection())
-        .thenCompose(_ -> proxy.countRows(context, target));
+        .requireCollection(context, target.database(), target.collection())
+        .thenCompose(_ -> delegate.countRows(context, target));
   }
 
   @Override
   public CompletableFuture<DataCoordService.FlushReply> flush(
       CallContext context, String database, String collection) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.flush(context, database, collection));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.flush(context, database, collection));
   }
 
   @Override
-  public CompletableFuture<Void> store(CallContext context, String database, String collection) {
+  public CompletableFuture<Void> flushAndWait(
+      CallContext context, String database, String collection) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.store(context, database, collection));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.flushAndWait(context, database, collection));
   }
 
   @Override
@@ -323,59 +338,59 @@ final class AuthorizingProxy implements ProxyApi {
             ? authorizer.require(
                 context,
                 database,
-                rights -> rights.allows(operation(context), database, GrantMeta.ANY))
-            : authorizer.collectionById(context, request.collectionId());
-    return authorized.thenCompose(_ -> proxy.flushState(context, request));
+                privileges -> privileges.allows(operation(context), database, GrantMeta.ANY))
+            : authorizer.requireCollectionById(context, request.collectionId());
+    return authorized.thenCompose(_ -> delegate.flushState(context, request));
   }
 
   @Override
-  public CompletableFuture<DataCoordService.SegmentList> segments(
+  public CompletableFuture<DataCoordService.SegmentList> listSegments(
       CallContext context, String database, String collection) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.segments(context, database, collection));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.listSegments(context, database, collection));
   }
 
   @Override
-  public CompletableFuture<QueryCoordService.LoadedSegmentList> loadedSegments(
+  public CompletableFuture<QueryCoordService.LoadedSegmentList> listLoadedSegments(
       CallContext context, String database, String collection) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.loadedSegments(context, database, collection));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.listLoadedSegments(context, database, collection));
   }
 
   @Override
-  public CompletableFuture<QueryCoordService.ShardList> shards(
+  public CompletableFuture<QueryCoordService.ShardList> listShards(
       CallContext context, String database, String collection) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.shards(context, database, collection));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.listShards(context, database, collection));
   }
 
   @Override
   public CompletableFuture<DataCoordService.CompactionStarted> compact(
       CallContext context, String database, String collection, boolean major) {
     return authorizer
-        .collection(context, database, collection)
-        .thenCompose(_ -> proxy.compact(context, database, collection, major));
+        .requireCollection(context, database, collection)
+        .thenCompose(_ -> delegate.compact(context, database, collection, major));
   }
 
   @Override
   public CompletableFuture<DataCoordService.CompactionStatus> compactionStatus(
       CallContext context, long compactionId) {
-    return proxy
+    return delegate
         .compactionStatus(context, compactionId)
         .thenCompose(status -> {
           CollectionId id = status.collectionId();
           return id == null
               ? CompletableFuture.completedFuture(status)
-              : authorizer.collectionById(context, id).thenApply(_ -> status);
+              : authorizer.requireCollectionById(context, id).thenApply(_ -> status);
         });
   }
 
   @Override
   public CompletableFuture<DataCoordService.StoredSizes> storedSizes(CallContext context) {
-    return proxy
+    return delegate
         .storedSizes(context)
         .thenCompose(all ->
             authorizer.filter(
@@ -389,57 +404,57 @@ final class AuthorizingProxy implements ProxyApi {
   @Override
   public CompletableFuture<HybridTs> allocTimestamp(CallContext context) {
     return precheck(context, context.caller().database())
-        .thenCompose(_ -> proxy.allocTimestamp(context));
+        .thenCompose(_ -> delegate.allocTimestamp(context));
   }
 
   @Override
   public CompletableFuture<WriteReply> insert(CallContext context, WriteRequest.Insert request) {
     return authorizer
-        .collection(context, request.database(), request.collection())
-        .thenCompose(_ -> proxy.insert(context, request));
+        .requireCollection(context, request.database(), request.collection())
+        .thenCompose(_ -> delegate.insert(context, request));
   }
 
   @Override
   public CompletableFuture<WriteReply> upsert(CallContext context, WriteRequest.Upsert request) {
     return authorizer
-        .collection(context, request.database(), request.collection())
-        .thenCompose(_ -> proxy.upsert(context, request));
+        .requireCollection(context, request.database(), request.collection())
+        .thenCompose(_ -> delegate.upsert(context, request));
   }
 
   @Override
   public CompletableFuture<WriteReply> delete(CallContext context, WriteRequest.Delete request) {
     return authorizer
-        .collection(context, request.database(), request.collection())
-        .thenCompose(_ -> proxy.delete(context, request));
+        .requireCollection(context, request.database(), request.collection())
+        .thenCompose(_ -> delegate.delete(context, request));
   }
 
   @Override
   public CompletableFuture<SearchReply> search(CallContext context, SearchRequest request) {
     return authorizer
-        .collection(context, request.target().database(), request.target().collection())
-        .thenCompose(_ -> proxy.search(context, request));
+        .requireCollection(context, request.target().database(), request.target().collection())
+        .thenCompose(_ -> delegate.search(context, request));
   }
 
   @Override
   public CompletableFuture<SearchReply> hybridSearch(
       CallContext context, HybridSearchRequest request) {
     return authorizer
-        .collection(context, request.target().database(), request.target().collection())
-        .thenCompose(_ -> proxy.hybridSearch(context, request));
+        .requireCollection(context, request.target().database(), request.target().collection())
+        .thenCompose(_ -> delegate.hybridSearch(context, request));
   }
 
   @Override
   public CompletableFuture<QueryReply> query(CallContext context, QueryRequest request) {
     return authorizer
-        .collection(context, request.target().database(), request.target().collection())
-        .thenCompose(_ -> proxy.query(context, request));
+        .requireCollection(context, request.target().database(), request.target().collection())
+        .thenCompose(_ -> delegate.query(context, request));
   }
 
   @Override
   public CompletableFuture<List<List<Token>>> runAnalyzer(
       CallContext context, AnalyzerRequest request) {
-    return ifNamed(context, request.database(), request.collection())
-        .thenCompose(_ -> proxy.runAnalyzer(context, request));
+    return authorizeIfNamed(context, request.database(), request.collection())
+        .thenCompose(_ -> delegate.runAnalyzer(context, request));
   }
 
   private static Operation operation(CallContext context) {
@@ -447,16 +462,17 @@ final class AuthorizingProxy implements ProxyApi {
   }
 
   /// Authorizes an optional collection.
-  private CompletableFuture<?> ifNamed(CallContext context, String database, String collection) {
+  private CompletableFuture<?> authorizeIfNamed(
+      CallContext context, String database, String collection) {
     return collection.isEmpty()
         ? precheck(context, database)
-        : authorizer.collection(context, database, collection);
+        : authorizer.requireCollection(context, database, collection);
   }
 
   /// Any grant in a database suffices: SDKs describe a database to switch to it.
   private static boolean allowsDatabase(
-      CallContext context, EffectivePrivileges rights, String database) {
-    return rights.seesDatabase(database)
-        || rights.discloses(operation(context), database, GrantMeta.ANY);
+      CallContext context, EffectivePrivileges privileges, String database) {
+    return privileges.canSeeDatabase(database)
+        || privileges.discloses(operation(context), database, GrantMeta.ANY);
   }
 }

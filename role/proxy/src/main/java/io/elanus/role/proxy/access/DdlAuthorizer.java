@@ -22,9 +22,9 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
 
   CompletableFuture<DdlReply> run(CallContext context, DdlRequest request) {
     return authorizer
-        .rights(context)
-        .thenCompose(
-            rights -> rights.isAdmin() ? proxy.ddl(context, request) : run(context, request, 1));
+        .privileges(context)
+        .thenCompose(privileges ->
+            privileges.isAdmin() ? proxy.ddl(context, request) : run(context, request, 1));
   }
 
   private CompletableFuture<DdlReply> run(CallContext original, DdlRequest request, int attempt) {
@@ -52,21 +52,28 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   /// [DdlDescriptor].
   private CompletableFuture<Void> authorize(CallContext context, DdlRequest request) {
     return switch (request) {
-      case DdlRequest.AlterDatabase r -> authorizer.database(context, r.name(), "AlterDatabase");
-      case DdlRequest.CreateCollection r -> createIn(context, r.database());
-      case DdlRequest.RenameCollection r -> rename(context, r);
-      case DdlRequest.CreateAlias r -> pointAlias(context, r.database(), r.alias(), r.collection());
-      case DdlRequest.AlterAlias r -> pointAlias(context, r.database(), r.alias(), r.collection());
-      case DdlRequest.DropAlias r -> authorizer.aliasTarget(context, r.database(), r.alias());
+      case DdlRequest.AlterDatabase r ->
+          authorizer.requireDatabase(context, r.name(), "AlterDatabase");
+      case DdlRequest.CreateCollection r -> requireCreateIn(context, r.database());
+      case DdlRequest.RenameCollection r -> authorizeRename(context, r);
+      case DdlRequest.CreateAlias r ->
+          authorizeAlias(context, r.database(), r.alias(), r.collection());
+      case DdlRequest.AlterAlias r ->
+          authorizeAlias(context, r.database(), r.alias(), r.collection());
+      case DdlRequest.DropAlias r ->
+          authorizer.requireAliasTarget(context, r.database(), r.alias());
       case DdlRequest.RestoreSnapshot r ->
-          collection(context, r.database(), r.collection())
-              .thenCompose(_ -> createIn(context, r.targetDatabase()));
+          requireCollection(context, r.database(), r.collection())
+              .thenCompose(_ -> requireCreateIn(context, r.targetDatabase()));
       case DdlRequest.RestoreExternalSnapshot r ->
-          authorizer.cluster(context).thenCompose(_ -> createIn(context, r.targetDatabase()));
+          authorizer
+              .requireCluster(context)
+              .thenCompose(_ -> requireCreateIn(context, r.targetDatabase()));
       case DdlRequest.EndImport r ->
           proxy
               .importStatus(context, r.jobId())
-              .thenCompose(job -> authorizer.collectionById(context, job.target().collectionId()));
+              .thenCompose(
+                  job -> authorizer.requireCollectionById(context, job.target().collectionId()));
       default -> authorizeTarget(context, DdlDescriptor.of(request));
     };
   }
@@ -74,31 +81,34 @@ record DdlAuthorizer(Authorizer authorizer, ProxyApi proxy) {
   private CompletableFuture<Void> authorizeTarget(CallContext context, DdlDescriptor target) {
     String name = target.collection();
     return name == null
-        ? authorizer.cluster(context)
-        : collection(context, target.database(), name);
+        ? authorizer.requireCluster(context)
+        : requireCollection(context, target.database(), name);
   }
 
-  private CompletableFuture<Void> collection(CallContext context, String database, String name) {
-    return authorizer.collection(context, database, name);
+  private CompletableFuture<Void> requireCollection(
+      CallContext context, String database, String name) {
+    return authorizer.requireCollection(context, database, name);
   }
 
-  private CompletableFuture<Void> createIn(CallContext context, String database) {
-    return authorizer.database(context, database, CREATE_COLLECTION);
+  private CompletableFuture<Void> requireCreateIn(CallContext context, String database) {
+    return authorizer.requireDatabase(context, database, CREATE_COLLECTION);
   }
 
-  private CompletableFuture<Void> pointAlias(
+  private CompletableFuture<Void> authorizeAlias(
       CallContext context, String database, String alias, String target) {
-    return collection(context, database, target)
-        .thenCompose(_ -> authorizer.aliasTarget(context, database, alias));
+    return requireCollection(context, database, target)
+        .thenCompose(_ -> authorizer.requireAliasTarget(context, database, alias));
   }
 
   /// Moving a collection to another database requires the privilege in all databases.
-  private CompletableFuture<Void> rename(CallContext context, DdlRequest.RenameCollection request) {
+  private CompletableFuture<Void> authorizeRename(
+      CallContext context, DdlRequest.RenameCollection request) {
     return request.newDatabase().isEmpty() || request.newDatabase().equals(request.database())
-        ? collection(context, request.database(), request.name())
+        ? requireCollection(context, request.database(), request.name())
         : authorizer.require(
             context,
             GrantMeta.ANY,
-            rights -> rights.permit(Privileges.RENAME_COLLECTION, GrantMeta.ANY, GrantMeta.ANY));
+            privileges ->
+                privileges.permits(Privileges.RENAME_COLLECTION, GrantMeta.ANY, GrantMeta.ANY));
   }
 }

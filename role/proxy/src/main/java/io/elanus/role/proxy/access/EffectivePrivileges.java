@@ -26,17 +26,17 @@ final class EffectivePrivileges {
 
   static final EffectivePrivileges NONE = new EffectivePrivileges(Set.of());
 
-  private record Right(String privilege, String database, String object) {}
+  private record Permission(String privilege, String database, String object) {}
 
   private final Set<String> roles;
-  private final Set<Right> rights = new HashSet<>();
+  private final Set<Permission> permissions = new HashSet<>();
 
   /// Without the default grants of `public`, which do not let anybody discover collections.
-  private final Set<Right> explicit = new HashSet<>();
+  private final Set<Permission> explicit = new HashSet<>();
 
   private final Set<String> heldAnywhere = new HashSet<>();
-  private final Set<String> databases = new HashSet<>();
-  private final Set<Right> seen = new HashSet<>();
+  private final Set<String> visibleDatabases = new HashSet<>();
+  private final Set<Permission> visibleCollections = new HashSet<>();
 
   private EffectivePrivileges(Set<String> roles) {
     this.roles = roles;
@@ -45,24 +45,24 @@ final class EffectivePrivileges {
   static EffectivePrivileges of(UserMeta user, AccessMeta access) {
     Set<String> roles = new TreeSet<>(user.roles());
     roles.add(RoleMeta.PUBLIC);
-    EffectivePrivileges rights = new EffectivePrivileges(roles);
+    EffectivePrivileges result = new EffectivePrivileges(roles);
     List<GrantMeta> defaults = new ArrayList<>();
     for (String role : roles) {
       for (GrantMeta grant : access.grantsOf(role)) {
         if (isPublicDefault(grant)) {
           defaults.add(grant);
         } else {
-          rights.add(grant, access);
+          result.add(grant, access);
         }
         if (!role.equals(RoleMeta.PUBLIC)) {
-          rights.see(grant, access);
+          result.addVisibility(grant, access);
         }
       }
     }
-    rights.explicit.addAll(rights.rights);
-    defaults.forEach(grant -> rights.add(grant, access));
-    rights.rights.forEach(right -> rights.heldAnywhere.add(right.privilege()));
-    return rights;
+    result.explicit.addAll(result.permissions);
+    defaults.forEach(grant -> result.add(grant, access));
+    result.permissions.forEach(permission -> result.heldAnywhere.add(permission.privilege()));
+    return result;
   }
 
   private static boolean isPublicDefault(GrantMeta grant) {
@@ -84,65 +84,70 @@ final class EffectivePrivileges {
   /// exception: a grant that names none lies there, and clients mean the whole server by it.
   private void add(GrantMeta grant, AccessMeta access) {
     String name = grant.privilege();
-    GrantMeta.Scope on = grant.scope();
+    GrantMeta.Scope scope = grant.scope();
     if (name.equals(Privileges.ALL)) {
-      boolean isWhole = on.database().equals(DatabaseMeta.DEFAULT_NAME) && on.object().equals(ANY);
-      for (String each : Privileges.known()) {
-        boolean isEverywhere = isWhole && Privileges.isClusterWide(each);
-        rights.add(new Right(each, isEverywhere ? ANY : on.database(), on.object()));
+      boolean isWhole =
+          scope.database().equals(DatabaseMeta.DEFAULT_NAME) && scope.object().equals(ANY);
+      for (String privilege : Privileges.known()) {
+        boolean isEverywhere = isWhole && Privileges.isClusterWide(privilege);
+        permissions.add(
+            new Permission(privilege, isEverywhere ? ANY : scope.database(), scope.object()));
       }
     } else if (name.equals(ANY)) {
       // Users are in no database.
-      String database = on.objectType().equals(Privileges.USER) ? ANY : on.database();
-      for (String each : Privileges.known()) {
-        if (Privileges.typeOf(each).equals(on.objectType())) {
-          rights.add(new Right(each, database, on.object()));
+      String database = scope.objectType().equals(Privileges.USER) ? ANY : scope.database();
+      for (String privilege : Privileges.known()) {
+        if (Privileges.typeOf(privilege).equals(scope.objectType())) {
+          permissions.add(new Permission(privilege, database, scope.object()));
         }
       }
-    } else if (access.group(name) == null && Privileges.oldGroup(name) == null) {
-      rights.add(
-          new Right(name, Privileges.isClusterWide(name) ? ANY : on.database(), on.object()));
+    } else if (access.group(name) == null && Privileges.legacyGroup(name) == null) {
+      permissions.add(
+          new Permission(
+              name, Privileges.isClusterWide(name) ? ANY : scope.database(), scope.object()));
     } else {
-      addMember(name, on, access, new TreeSet<>());
+      addMember(name, scope, access, new TreeSet<>());
     }
   }
 
-  /// `groups` are those that this one is a member of: groups may contain each other. What a group
-  /// on a collection holds for databases counts in the collection's.
-  private void addMember(String name, GrantMeta.Scope on, AccessMeta access, Set<String> groups) {
+  /// `visitedGroups` are those that this one is a member of: groups may contain each other. What a
+  /// group on a collection holds for databases counts in the collection's.
+  private void addMember(
+      String name, GrantMeta.Scope scope, AccessMeta access, Set<String> visitedGroups) {
     PrivilegeGroupMeta group = access.group(name);
-    List<String> old = Privileges.oldGroup(name);
+    List<String> legacyMembers = Privileges.legacyGroup(name);
     if (group != null) {
-      if (groups.add(name)) {
-        group.privileges().forEach(member -> addMember(member, on, access, groups));
+      if (visitedGroups.add(name)) {
+        group.privileges().forEach(member -> addMember(member, scope, access, visitedGroups));
       }
-    } else if (old != null) {
-      old.forEach(member -> addMember(member, on, access, groups));
+    } else if (legacyMembers != null) {
+      legacyMembers.forEach(member -> addMember(member, scope, access, visitedGroups));
     } else {
       boolean isGlobal =
           Privileges.typeOf(name).equals(Privileges.GLOBAL) && !Privileges.isPerCollection(name);
-      rights.add(new Right(name, on.database(), isGlobal ? ANY : on.object()));
+      permissions.add(new Permission(name, scope.database(), isGlobal ? ANY : scope.object()));
     }
   }
 
   /// A collection is seen by who has a grant on it, or one for everything in its database.
-  private void see(GrantMeta grant, AccessMeta access) {
-    GrantMeta.Scope on = grant.scope();
+  private void addVisibility(GrantMeta grant, AccessMeta access) {
+    GrantMeta.Scope scope = grant.scope();
     String privilege = grant.privilege();
-    databases.add(on.database());
+    visibleDatabases.add(scope.database());
     if (privilege.equals(Privileges.ALL)) {
-      seen.add(new Right("", on.database(), ANY));
-    } else if (on.objectType().equals(Privileges.COLLECTION)
+      visibleCollections.add(new Permission("", scope.database(), ANY));
+    } else if (scope.objectType().equals(Privileges.COLLECTION)
         || access.groups().containsKey(privilege)
         || (access.group(privilege) != null && privilege.startsWith(Privileges.COLLECTION))) {
-      seen.add(new Right("", on.database(), on.object()));
+      visibleCollections.add(new Permission("", scope.database(), scope.object()));
     }
   }
 
-  boolean permit(String privilege, String database, String object) {
+  boolean permits(String privilege, String database, String object) {
     // The database of a cluster-wide call is only where its client happens to be connected.
     return isAdmin()
-        || has(rights, privilege, Privileges.isClusterWide(privilege) ? ANY : database, object);
+        || has(
+            permissions, privilege, Privileges.isClusterWide(privilege) ? ANY : database, object);
   }
 
   /// Returns false if the operation is denied whatever its objects are.
@@ -162,42 +167,44 @@ final class EffectivePrivileges {
   ///
   /// @param collection its own name, never an alias; `*` for the whole database
   boolean allows(Operation operation, String database, String collection) {
-    return holds(rights, operation, database, collection)
+    return holds(permissions, operation, database, collection)
         || (operation.policy() == Operation.Policy.ANY_GRANT
-            && seesCollection(database, collection));
+            && canSeeCollection(database, collection));
   }
 
   /// Returns whether the operation may disclose a collection that the client did not name: in a
   /// listing, or for a guessable id.
   boolean discloses(Operation operation, String database, String collection) {
-    return seesCollection(database, collection)
+    return canSeeCollection(database, collection)
         ? allows(operation, database, collection)
         : holds(explicit, operation, database, collection);
   }
 
-  private boolean holds(Set<Right> in, Operation operation, String database, String collection) {
+  private boolean holds(
+      Set<Permission> granted, Operation operation, String database, String collection) {
     for (String privilege : operation.privileges()) {
       if (Privileges.isPerCollection(privilege)
-          ? has(in, privilege, database, collection)
-          : has(in, privilege, Privileges.isClusterWide(privilege) ? ANY : database, ANY)) {
+          ? has(granted, privilege, database, collection)
+          : has(granted, privilege, Privileges.isClusterWide(privilege) ? ANY : database, ANY)) {
         return true;
       }
     }
     return isAdmin();
   }
 
-  private static boolean has(Set<Right> in, String privilege, String database, String object) {
-    return in.contains(new Right(privilege, database, object))
-        || in.contains(new Right(privilege, database, ANY))
-        || in.contains(new Right(privilege, ANY, ANY))
-        || in.contains(new Right(privilege, ANY, object));
+  private static boolean has(
+      Set<Permission> granted, String privilege, String database, String object) {
+    return granted.contains(new Permission(privilege, database, object))
+        || granted.contains(new Permission(privilege, database, ANY))
+        || granted.contains(new Permission(privilege, ANY, ANY))
+        || granted.contains(new Permission(privilege, ANY, object));
   }
 
-  boolean seesDatabase(String name) {
-    return isAdmin() || databases.contains(ANY) || databases.contains(name);
+  boolean canSeeDatabase(String name) {
+    return isAdmin() || visibleDatabases.contains(ANY) || visibleDatabases.contains(name);
   }
 
-  boolean seesCollection(String database, String name) {
-    return isAdmin() || has(seen, "", database, name);
+  boolean canSeeCollection(String database, String name) {
+    return isAdmin() || has(visibleCollections, "", database, name);
   }
 }

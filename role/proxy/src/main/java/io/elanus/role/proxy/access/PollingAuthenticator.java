@@ -22,7 +22,7 @@ public final class PollingAuthenticator implements Authenticator, AutoCloseable 
 
   private final AccessConfig config;
   private final AccessCache users;
-  private final Passwords passwords;
+  private final PasswordVerifier passwords;
   private final Clock clock;
 
   @GuardedBy("this")
@@ -33,27 +33,29 @@ public final class PollingAuthenticator implements Authenticator, AutoCloseable 
     this.config = config;
     this.clock = threads.clock();
     this.users = new AccessCache(catalog, clock);
-    this.passwords = new Passwords(threads, metrics);
+    this.passwords = new PasswordVerifier(threads, metrics);
     this.expiry = Deadline.after(clock, Duration.ZERO);
   }
 
   @Override
-  public boolean isLoginRequired() {
+  public boolean isAuthenticationRequired() {
     return config.authorizationEnabled();
   }
 
   @Override
-  public CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer) {
-    return policies(context)
-        .thenCompose(policies -> passwords.verify(given, policies.user(given.user()), peer));
+  public CompletableFuture<Boolean> authenticate(
+      CallContext context, Credentials credentials, Peer peer) {
+    return snapshot(context)
+        .thenCompose(
+            snapshot -> passwords.verify(credentials, snapshot.user(credentials.user()), peer));
   }
 
   @Override
-  public CompletableFuture<Boolean> seesEverything(CallContext context, String user) {
-    return policies(context).thenApply(policies -> policies.seesEverything(user, config));
+  public CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user) {
+    return snapshot(context).thenApply(snapshot -> snapshot.canSeeAllCollections(user, config));
   }
 
-  private synchronized CompletableFuture<Policies> policies(CallContext context) {
+  private synchronized CompletableFuture<RbacSnapshot> snapshot(CallContext context) {
     if (expiry.hasPassed(clock)) {
       users.clear();
       expiry = Deadline.after(clock, MAX_AGE);

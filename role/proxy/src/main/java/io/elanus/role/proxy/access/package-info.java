@@ -1,4 +1,4 @@
-/// Authentication and authorization. [UserAccess] verifies passwords and wraps the proxy in
+/// Authentication and authorization. [AccessManager] verifies passwords and wraps the proxy in
 /// `AuthorizingProxy`, through which every client request passes. `Authorizer` resolves names,
 /// decides by the user's `EffectivePrivileges`, and binds the authorized ids to the request.
 @NullMarked

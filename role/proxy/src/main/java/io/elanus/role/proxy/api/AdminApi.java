@@ -37,49 +37,49 @@ public interface AdminApi {
   CompletableFuture<CatalogService.DdlReply> updateUser(CallContext context, UserUpdate update);
 
   /// Returns all users, roles, grants and privilege groups. The result includes password hashes.
-  CompletableFuture<AccessMeta> users(CallContext context);
+  CompletableFuture<AccessMeta> describeRbac(CallContext context);
 
   /// Returns a user, or an empty result if it does not exist. Callers may always read their own
   /// account.
-  default CompletableFuture<Optional<UserMeta>> user(CallContext context, String name) {
-    return users(context).thenApply(access -> Optional.ofNullable(access.users().get(name)));
+  default CompletableFuture<Optional<UserMeta>> findUser(CallContext context, String name) {
+    return describeRbac(context).thenApply(access -> Optional.ofNullable(access.users().get(name)));
   }
 
   /// Returns a role, or an empty result if it does not exist. Callers may always read their own
   /// roles.
-  default CompletableFuture<Optional<RoleMeta>> role(CallContext context, String name) {
-    return users(context).thenApply(access -> Optional.ofNullable(access.roles().get(name)));
+  default CompletableFuture<Optional<RoleMeta>> findRole(CallContext context, String name) {
+    return describeRbac(context).thenApply(access -> Optional.ofNullable(access.roles().get(name)));
   }
 
   /// Returns the grants of a role. Fails with PARAMETER_INVALID if the role does not exist.
   ///
-  /// @param on restricts the result to a database (`*` for all, empty for the default) and, unless
-  ///   the object type is empty, to one object
-  CompletableFuture<Collection<GrantMeta>> grants(
-      CallContext context, String role, GrantMeta.Scope on);
+  /// @param scope restricts the result to a database (`*` for all, empty for the default) and,
+  ///   unless the object type is empty, to one object
+  CompletableFuture<Collection<GrantMeta>> listGrants(
+      CallContext context, String role, GrantMeta.Scope scope);
 
   /// Returns resource groups with their nodes and replicas, ordered by name.
   ///
   /// @param name the group to describe; empty for all. An unknown name fails with
   ///   RESOURCE_GROUP_NOT_FOUND.
-  CompletableFuture<CatalogService.ResourceGroupList> resourceGroups(
+  CompletableFuture<CatalogService.ResourceGroupList> listResourceGroups(
       CallContext context, String name);
 
   /// Returns the cross-cluster replication topology without its access tokens.
-  CompletableFuture<ReplicateConfig> replication(CallContext context);
+  CompletableFuture<ReplicateConfig> describeReplication(CallContext context);
 
   /// Returns the persisted segments of a collection.
-  CompletableFuture<DataCoordService.SegmentList> segments(
+  CompletableFuture<DataCoordService.SegmentList> listSegments(
       CallContext context, String database, String collection);
 
   /// Returns the loaded segments of a collection and their QueryNodes. Fails with
   /// COLLECTION_NOT_LOADED.
-  CompletableFuture<QueryCoordService.LoadedSegmentList> loadedSegments(
+  CompletableFuture<QueryCoordService.LoadedSegmentList> listLoadedSegments(
       CallContext context, String database, String collection);
 
   /// Returns the shard leaders and replicas of a collection. Fails with COLLECTION_NOT_LOADED, or
   /// with COLLECTION_NOT_FULLY_LOADED while it is loading.
-  CompletableFuture<QueryCoordService.ShardList> shards(
+  CompletableFuture<QueryCoordService.ShardList> listShards(
       CallContext context, String database, String collection);
 
   /// Returns the size in bytes of the persisted segments of every partition.

@@ -20,40 +20,40 @@ public enum ArrayOp {
 
   /// What an upsert asks for, a pair of field and operation each time, as the contract names it;
   /// `REPLACE` is what it does anyway. Refuses a field that is named twice, or not at all.
-  public static Map<String, ArrayOp> byField(List<Map.Entry<String, String>> asked) {
+  public static Map<String, ArrayOp> byField(List<Map.Entry<String, String>> requested) {
     Map<String, ArrayOp> ops = new TreeMap<>();
-    Set<String> named = new HashSet<>();
-    for (Map.Entry<String, String> one : asked) {
-      String field = one.getKey();
+    Set<String> seenFields = new HashSet<>();
+    for (Map.Entry<String, String> entry : requested) {
+      String field = entry.getKey();
       if (field.isEmpty()) {
         throw DbException.of(
             ErrorCode.PARAMETER_MISSING, "FieldPartialUpdateOp.field_name is required");
       }
-      if (!named.add(field)) {
+      if (!seenFields.add(field)) {
         throw DbException.invalid("duplicate partial-update op for field \"" + field + "\"");
       }
-      switch (one.getValue()) {
+      switch (entry.getValue()) {
         case "REPLACE" -> {}
         case "ARRAY_APPEND" -> ops.put(field, APPEND);
         case "ARRAY_REMOVE" -> ops.put(field, REMOVE);
-        default -> throw DbException.invalid("unsupported partial update op: " + one.getValue());
+        default -> throw DbException.invalid("unsupported partial update op: " + entry.getValue());
       }
     }
     return ops;
   }
 
   /// The new array, of [ArrayRows]' bytes as both others.
-  public byte[] apply(DataType element, byte[] stored, byte[] given) {
+  public byte[] apply(DataType element, byte[] stored, byte[] operand) {
     ArrayRows.Writer out = new ArrayRows.Writer(element);
-    List<ByteBuffer> others = ArrayRows.elements(element, given);
-    Set<ByteBuffer> gone = this == REMOVE ? new HashSet<>(others) : Set.of();
-    for (ByteBuffer one : ArrayRows.elements(element, stored)) {
-      if (!gone.contains(one)) {
-        out.add(one);
+    List<ByteBuffer> operands = ArrayRows.elements(element, operand);
+    Set<ByteBuffer> removed = this == REMOVE ? new HashSet<>(operands) : Set.of();
+    for (ByteBuffer entry : ArrayRows.elements(element, stored)) {
+      if (!removed.contains(entry)) {
+        out.add(entry);
       }
     }
     if (this == APPEND) {
-      others.forEach(out::add);
+      operands.forEach(out::add);
     }
     return out.finish();
   }

@@ -9,12 +9,12 @@ import java.util.concurrent.CompletableFuture;
 /// Thread-safe. No method blocks the calling thread.
 public interface Authenticator {
   /// Whether clients must authenticate. If not, their credentials are ignored.
-  boolean isLoginRequired();
+  boolean isAuthenticationRequired();
 
   /// Returns whether the password is the user's; immediately if it was verified before. Fails with
   /// the retriable error 8 after too many failed attempts for the user or from `peer`.
-  CompletableFuture<Boolean> logIn(CallContext context, Credentials given, Peer peer);
+  CompletableFuture<Boolean> authenticate(CallContext context, Credentials credentials, Peer peer);
 
   /// Returns whether `user` may see every collection of every database.
-  CompletableFuture<Boolean> seesEverything(CallContext context, String user);
+  CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user);
 }

@@ -11,7 +11,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 public record Bucket(
-    List<Value> key, long count, Map<String, Object> metrics, List<Hit> hits, List<Bucket> inner) {
+    List<Value> key,
+    long count,
+    Map<String, Object> metrics,
+    List<Hit> hits,
+    List<Bucket> subBuckets) {
 
   public record Value(FieldId field, String name, @Nullable Object value) {}
 

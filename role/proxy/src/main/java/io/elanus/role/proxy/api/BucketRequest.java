@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 
 /// What a search wants instead of its hits: them in buckets of equal fields, at most `size`, in
 /// `order`, with `metrics` by their names and the best `hits` of each; and the hits of each bucket
-/// in buckets of `inner` again. `searchSize`, 0 for `size`, is how many buckets are looked at.
-/// Unchecked.
+/// in buckets of `subAggregation` again. `searchSize`, 0 for `size`, is how many buckets are looked
+/// at. Unchecked.
 ///
 /// Immutable.
 public record BucketRequest(
@@ -17,7 +17,7 @@ public record BucketRequest(
     Map<String, Metric> metrics,
     List<Order> order,
     @Nullable Hits hits,
-    @Nullable BucketRequest inner) {
+    @Nullable BucketRequest subAggregation) {
 
   /// `function` of `field`, which may be `_score` or, for counts, `*`.
   public record Metric(String function, String field) {}

@@ -28,11 +28,11 @@ public interface CatalogApi {
   CompletableFuture<CatalogService.DdlReply> ddl(CallContext context, DdlRequest request);
 
   /// Returns all databases with their properties.
-  CompletableFuture<CatalogService.DatabaseList> databases(CallContext context);
+  CompletableFuture<CatalogService.DatabaseList> listDatabases(CallContext context);
 
   /// Returns one database. Fails with DATABASE_NOT_FOUND if it does not exist.
-  default CompletableFuture<DatabaseMeta> database(CallContext context, String name) {
-    return databases(context)
+  default CompletableFuture<DatabaseMeta> describeDatabase(CallContext context, String name) {
+    return listDatabases(context)
         .thenApply(list ->
             list.databases().stream()
                 .filter(database -> database.name().equals(name))
@@ -42,20 +42,20 @@ public interface CatalogApi {
   }
 
   /// Returns the collections of a database, ordered by name.
-  CompletableFuture<CatalogService.CollectionList> collections(
+  CompletableFuture<CatalogService.CollectionList> listCollections(
       CallContext context, String database);
 
   /// Returns the schema, partitions, properties and aliases of a collection from the proxy's cache.
   ///
   /// @param request a database and a name or alias, or a collection id
-  CompletableFuture<CatalogService.CollectionView> collection(
+  CompletableFuture<CatalogService.CollectionView> describeCollection(
       CallContext context, CatalogService.FindCollection request);
 
   /// Returns whether a collection or alias exists. A collection that the caller may not see is
   /// reported as absent. Fails with DATABASE_NOT_FOUND if the database does not exist.
   default CompletableFuture<Boolean> hasCollection(
       CallContext context, String database, String name) {
-    return collection(context, CatalogService.FindCollection.byName(database, name))
+    return describeCollection(context, CatalogService.FindCollection.byName(database, name))
         .thenApply(_ -> true)
         .exceptionally(failure -> {
           DbException error = WireStatus.classify(failure);
@@ -69,19 +69,19 @@ public interface CatalogApi {
 
   /// Returns the aliases of one collection, or of the whole database if the request names no
   /// collection.
-  CompletableFuture<CatalogService.AliasList> aliases(
+  CompletableFuture<CatalogService.AliasList> listAliases(
       CallContext context, CatalogService.ListAliases request);
 
   /// Returns an alias and the name of its collection. Fails with ALIAS_NOT_FOUND if it does not
   /// exist.
-  CompletableFuture<CatalogService.AliasView> alias(
+  CompletableFuture<CatalogService.AliasView> describeAlias(
       CallContext context, String database, String alias);
 
   /// Returns index definitions with their build progress.
   ///
   /// @param indexName the index to describe; empty for all indexes of the collection
   /// @return at least one index. Fails with INDEX_NOT_FOUND if none matches.
-  CompletableFuture<DataCoordService.IndexList> indexes(
+  CompletableFuture<DataCoordService.IndexList> describeIndexes(
       CallContext context, String database, String collection, String indexName);
 
   /// Returns the number of rows in flushed segments. Deleted rows count until they are compacted
@@ -94,9 +94,9 @@ public interface CatalogApi {
   ///
   /// @param name the snapshot to describe; empty for all. An unknown name fails with
   ///   SNAPSHOT_NOT_FOUND.
-  CompletableFuture<CatalogService.SnapshotList> snapshots(
+  CompletableFuture<CatalogService.SnapshotList> listSnapshots(
       CallContext context, String database, String collection, String name);
 
   /// Returns the file resources that analyzers can use, ordered by name.
-  CompletableFuture<CatalogService.FileResourceList> fileResources(CallContext context);
+  CompletableFuture<CatalogService.FileResourceList> listFileResources(CallContext context);
 }

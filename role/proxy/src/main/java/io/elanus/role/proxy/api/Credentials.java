@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public record Credentials(String user, String password) {
   /// From `user:password`; null when there is no colon: then it is an API key, of which none is
   /// known here.
-  public static @Nullable Credentials of(String token) {
+  public static @Nullable Credentials parse(String token) {
     int colon = token.indexOf(':');
     return colon < 0
         ? null

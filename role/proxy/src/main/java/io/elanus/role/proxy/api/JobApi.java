@@ -28,7 +28,7 @@ public interface JobApi {
   /// Seals all growing segments of a collection and waits until they are in the object store. Fails
   /// with DEADLINE_EXCEEDED if the deadline passes first; the flush then continues in the
   /// background.
-  CompletableFuture<Void> store(CallContext context, String database, String collection);
+  CompletableFuture<Void> flushAndWait(CallContext context, String database, String collection);
 
   /// Returns whether the listed segments are persisted and all channel checkpoints have passed the
   /// flush timestamp.
@@ -50,7 +50,7 @@ public interface JobApi {
   /// Returns import jobs, ordered by id.
   ///
   /// @param collection the target collection; empty for all collections of the database
-  CompletableFuture<CatalogService.ImportList> imports(
+  CompletableFuture<CatalogService.ImportList> listImports(
       CallContext context, String database, String collection);
 
   /// Returns the progress of an import job.
@@ -70,7 +70,7 @@ public interface JobApi {
   /// Returns snapshot restore jobs, ordered by id.
   ///
   /// @param collection the target collection; empty for the jobs of all databases
-  CompletableFuture<CatalogService.RestoreList> restores(
+  CompletableFuture<CatalogService.RestoreList> listRestores(
       CallContext context, String database, String collection);
 
   /// Returns the progress of a snapshot restore job.

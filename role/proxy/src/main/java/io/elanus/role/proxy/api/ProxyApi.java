@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 public interface ProxyApi extends DataApi, CatalogApi, JobApi, AdminApi {
   /// Returns the authenticator with which a frontend verifies credentials before it calls any other
   /// method.
-  Authenticator access();
+  Authenticator authenticator();
 
   /// Rejects a caller who may not run its operation on any object, so that a frontend can skip
   /// converting the request. Success does not authorize anything.
@@ -40,6 +40,6 @@ public interface ProxyApi extends DataApi, CatalogApi, JobApi, AdminApi {
   ///
   /// @return a newly allocated timestamp, which serves as the identifier of the connection
   default CompletableFuture<HybridTs> connect(CallContext context, String database) {
-    return database(context, database).thenCompose(_ -> allocTimestamp(context));
+    return describeDatabase(context, database).thenCompose(_ -> allocTimestamp(context));
   }
 }

@@ -6,8 +6,8 @@ import io.elanus.wire.service.ReadReply;
 import java.util.List;
 
 /// Rows as columns, ordered by primary key; for `count(*)` one INT64 column of one row. `sessionTs`
-/// is the read timestamp of an iterator's first page, zero otherwise; `waited` is the longest wait
-/// of a shard.
+/// is the read timestamp of an iterator's first page, zero otherwise; `longestWait` is the longest
+/// wait of a shard.
 ///
 /// Immutable.
 public record QueryReply(
@@ -16,4 +16,4 @@ public record QueryReply(
     List<String> outputNames,
     String primaryField,
     HybridTs sessionTs,
-    ReadReply.Wait waited) {}
+    ReadReply.Wait longestWait) {}

@@ -19,12 +19,12 @@ public record SearchReply(
     PrimaryKeys keys,
     float[] scores,
     Fields fields,
-    Effort effort,
+    Stats stats,
     Paging paging) {
 
   /// The same hits, divided among the queries in another way.
   public SearchReply withCounts(int[] newCounts) {
-    return new SearchReply(collection, newCounts, keys, scores, fields, effort, paging);
+    return new SearchReply(collection, newCounts, keys, scores, fields, stats, paging);
   }
 
   /// Output columns, the names the client asked for, the primary key's name, the most hits that one
@@ -45,7 +45,7 @@ public record SearchReply(
   public record Highlight(String field, List<List<String>> fragments) {}
 
   /// Visible rows in what was searched, and the longest wait of a shard.
-  public record Effort(long searchedRows, ReadReply.Wait waited) {}
+  public record Stats(long searchedRows, ReadReply.Wait longestWait) {}
 
   /// `token` and `lastBound` only for iterator v2.
   public record Paging(HybridTs sessionTs, @Nullable String token, float lastBound) {}

@@ -35,13 +35,13 @@ public record SearchRequest(
   }
 
   /// The query vectors: `type` as the placeholder says (FLOAT_VECTOR, VARCHAR for texts ...), one
-  /// blob a query; `listed` is the vectors' type when it is ARRAY_OF_VECTOR. `claimedCount` is the
-  /// request's `nq`, 0 when it said none.
+  /// blob a query; `elementType` is the vectors' type when it is ARRAY_OF_VECTOR. `declaredCount`
+  /// is the request's `nq`, 0 when it said none.
   public record Queries(
-      DataType type, @Nullable DataType listed, List<byte[]> values, long claimedCount) {
+      DataType type, @Nullable DataType elementType, List<byte[]> values, long declaredCount) {
     /// Queries that are no lists.
-    public Queries(DataType type, List<byte[]> values, long claimedCount) {
-      this(type, null, values, claimedCount);
+    public Queries(DataType type, List<byte[]> values, long declaredCount) {
+      this(type, null, values, declaredCount);
     }
 
     /// For searches by keys.

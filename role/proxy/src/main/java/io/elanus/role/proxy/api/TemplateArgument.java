@@ -8,11 +8,11 @@ import java.util.List;
 public sealed interface TemplateArgument {
   record Bool(boolean value) implements TemplateArgument {}
 
-  record Whole(long value) implements TemplateArgument {}
+  record Int64(long value) implements TemplateArgument {}
 
-  record Real(double value) implements TemplateArgument {}
+  record Float64(double value) implements TemplateArgument {}
 
   record Text(String value) implements TemplateArgument {}
 
-  record Many(List<TemplateArgument> values) implements TemplateArgument {}
+  record ListOf(List<TemplateArgument> values) implements TemplateArgument {}
 }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Immutable.
 ///
-/// @param present the user name and the current password
+/// @param current the user name and the current password
 /// @param newPassword null to keep the password
 /// @param description null to keep the description
 public record UserUpdate(
-    Credentials present, @Nullable String newPassword, @Nullable String description) {}
+    Credentials current, @Nullable String newPassword, @Nullable String description) {}

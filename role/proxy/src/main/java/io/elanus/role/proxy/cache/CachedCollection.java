@@ -9,7 +9,7 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.RowPartitioner;
 import io.elanus.engine.text.function.TextFunctions;
-import io.elanus.role.proxy.plan.FilterPlans;
+import io.elanus.role.proxy.plan.FilterPlanCache;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.CatalogService;
@@ -27,7 +27,7 @@ public final class CachedCollection {
   private final List<FieldSchema> vectorFields;
   private final List<PartitionMeta> hashedPartitions;
   private final RowPartitioner groups;
-  private final FilterPlans filters;
+  private final FilterPlanCache filters;
   private final TextFunctions functions;
   private final boolean readsFiles;
 
@@ -40,7 +40,7 @@ public final class CachedCollection {
     this.partitionKey = RowPartitioner.partitionKey(schema);
     this.hashedPartitions = partitionKey == null ? List.of() : meta().hashedPartitions();
     this.groups = new RowPartitioner(view.meta());
-    this.filters = new FilterPlans(schema, view.meta().zone());
+    this.filters = new FilterPlanCache(schema, view.meta().zone());
     this.functions = new TextFunctions(schema);
     this.readsFiles = schema.fields().stream().anyMatch(field -> !field.files().isEmpty());
   }
@@ -83,7 +83,7 @@ public final class CachedCollection {
     return groups;
   }
 
-  public FilterPlans filters() {
+  public FilterPlanCache filters() {
     return filters;
   }
 
@@ -92,11 +92,11 @@ public final class CachedCollection {
   }
 
   /// Whether texts may block: their analyzers load dictionaries or files.
-  public boolean analysesTexts() {
+  public boolean mayBlockOnAnalyzers() {
     return readsFiles || !functions.isEmpty();
   }
 
-  public boolean isProperty(String key, String value) {
+  public boolean hasProperty(String key, String value) {
     return value.equalsIgnoreCase(meta().options().properties().get(key));
   }
 

@@ -20,7 +20,7 @@ import java.util.concurrent.ConcurrentMap;
 ///
 /// Thread-safe: by the concurrent maps.
 public final class CollectionCache {
-  private static final Duration FILL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
 
   private final CatalogService catalog;
   private final Clock clock;
@@ -36,7 +36,7 @@ public final class CollectionCache {
   public interface Stats {
     Stats NONE = hit -> {};
 
-    void looked(boolean hit);
+    void recordLookup(boolean hit);
   }
 
   public CollectionCache(CatalogService catalog, Clock clock, Stats stats) {
@@ -64,38 +64,39 @@ public final class CollectionCache {
       K key,
       CallContext context,
       CatalogService.FindCollection request) {
-    CompletableFuture<CachedCollection> known = entries.get(key);
-    stats.looked(known != null);
-    if (known != null) {
-      return known;
+    CompletableFuture<CachedCollection> cached = entries.get(key);
+    stats.recordLookup(cached != null);
+    if (cached != null) {
+      return cached;
     }
-    CompletableFuture<CachedCollection> fill = new CompletableFuture<>();
-    CompletableFuture<CachedCollection> raced = entries.putIfAbsent(key, fill);
+    CompletableFuture<CachedCollection> pending = new CompletableFuture<>();
+    CompletableFuture<CachedCollection> raced = entries.putIfAbsent(key, pending);
     if (raced != null) {
       return raced;
     }
     // Others may join this fill, so it gets time of its own, not what one caller has left.
-    CallContext own = new CallContext(Deadline.after(clock, FILL_TIMEOUT), context.requestId());
-    CompletableFuture<CatalogService.CollectionView> answer;
+    CallContext loadContext =
+        new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
+    CompletableFuture<CatalogService.CollectionView> response;
     try {
-      answer = catalog.collection(own, request);
+      response = catalog.collection(loadContext, request);
     } catch (RuntimeException e) {
-      answer = CompletableFuture.failedFuture(e);
+      response = CompletableFuture.failedFuture(e);
     }
-    answer.whenComplete((view, failure) -> {
+    response.whenComplete((view, failure) -> {
       if (failure != null) {
-        entries.remove(key, fill);
-        fill.completeExceptionally(failure);
+        entries.remove(key, pending);
+        pending.completeExceptionally(failure);
         return;
       }
       try {
-        fill.complete(new CachedCollection(view));
+        pending.complete(new CachedCollection(view));
       } catch (RuntimeException e) {
-        entries.remove(key, fill);
-        fill.completeExceptionally(e);
+        entries.remove(key, pending);
+        pending.completeExceptionally(e);
       }
     });
-    return fill;
+    return pending;
   }
 
   /// Forgets a collection under all its names: `names` of `database`, and any other name under
@@ -105,8 +106,8 @@ public final class CollectionCache {
       byName.remove(new Name(database, name));
     }
     byId.remove(id);
-    byName.entrySet().removeIf(entry -> isOf(entry.getValue(), id));
-    byId.entrySet().removeIf(entry -> isOf(entry.getValue(), id));
+    byName.entrySet().removeIf(entry -> mayReferTo(entry.getValue(), id));
+    byId.entrySet().removeIf(entry -> mayReferTo(entry.getValue(), id));
   }
 
   /// Forgets all, fills that are under way too.
@@ -115,7 +116,7 @@ public final class CollectionCache {
     byId.clear();
   }
 
-  private static boolean isOf(CompletableFuture<CachedCollection> entry, CollectionId id) {
+  private static boolean mayReferTo(CompletableFuture<CachedCollection> entry, CollectionId id) {
     return !entry.isDone() || entry.isCompletedExceptionally() || entry.join().id().equals(id);
   }
 

@@ -21,12 +21,12 @@ import java.util.concurrent.ConcurrentMap;
 ///
 /// Thread-safe: by the concurrent map.
 public final class RouteCache {
-  private static final Duration FILL_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration LOAD_TIMEOUT = Duration.ofSeconds(10);
 
   private final QueryCoordService query;
   private final DataCoordService data;
   private final Clock clock;
-  private final ConcurrentMap<CollectionId, CompletableFuture<Route>> routes =
+  private final ConcurrentMap<CollectionId, CompletableFuture<CollectionRoute>> routes =
       new ConcurrentHashMap<>();
 
   public RouteCache(QueryCoordService query, DataCoordService data, Clock clock) {
@@ -36,30 +36,31 @@ public final class RouteCache {
   }
 
   /// Fails with 101 when the collection is not loaded, 103 while it is loading.
-  public CompletableFuture<Route> of(CallContext context, CollectionId id) {
-    CompletableFuture<Route> known = routes.get(id);
-    if (known != null) {
-      return known;
+  public CompletableFuture<CollectionRoute> get(CallContext context, CollectionId id) {
+    CompletableFuture<CollectionRoute> cached = routes.get(id);
+    if (cached != null) {
+      return cached;
     }
-    CompletableFuture<Route> fill = new CompletableFuture<>();
-    CompletableFuture<Route> raced = routes.putIfAbsent(id, fill);
+    CompletableFuture<CollectionRoute> pending = new CompletableFuture<>();
+    CompletableFuture<CollectionRoute> raced = routes.putIfAbsent(id, pending);
     if (raced != null) {
       return raced;
     }
-    CallContext own = new CallContext(Deadline.after(clock, FILL_TIMEOUT), context.requestId());
-    ask(own, id)
+    CallContext loadContext =
+        new CallContext(Deadline.after(clock, LOAD_TIMEOUT), context.requestId());
+    load(loadContext, id)
         .whenComplete((route, failure) -> {
           if (failure != null) {
-            routes.remove(id, fill);
-            fill.completeExceptionally(failure);
+            routes.remove(id, pending);
+            pending.completeExceptionally(failure);
           } else {
-            fill.complete(route);
+            pending.complete(route);
           }
         });
-    return fill;
+    return pending;
   }
 
-  private CompletableFuture<Route> ask(CallContext context, CollectionId id) {
+  private CompletableFuture<CollectionRoute> load(CallContext context, CollectionId id) {
     try {
       CompletableFuture<QueryCoordService.ShardList> shards =
           query.shards(context, new QueryCoordService.FindShards(id));
@@ -71,23 +72,23 @@ public final class RouteCache {
     }
   }
 
-  private static Route route(
+  private static CollectionRoute route(
       QueryCoordService.ShardList shards, DataCoordService.IndexList indexes) {
     Map<FieldId, IndexMeta> byField = new TreeMap<>();
     for (DataCoordService.IndexStatus status : indexes.indexes()) {
       byField.putIfAbsent(status.index().fieldId(), status.index());
     }
-    return new Route(shards.shards(), Set.copyOf(shards.loadedPartitions()), byField);
+    return new CollectionRoute(shards.shards(), Set.copyOf(shards.loadedPartitions()), byField);
   }
 
   /// Forgets `stale`, but not a newer one that took its place.
-  public void forget(CollectionId id, Route stale) {
-    CompletableFuture<Route> known = routes.get(id);
-    if (known != null
-        && known.isDone()
-        && !known.isCompletedExceptionally()
-        && known.join().equals(stale)) {
-      routes.remove(id, known);
+  public void invalidateIfSame(CollectionId id, CollectionRoute stale) {
+    CompletableFuture<CollectionRoute> cached = routes.get(id);
+    if (cached != null
+        && cached.isDone()
+        && !cached.isCompletedExceptionally()
+        && cached.join().equals(stale)) {
+      routes.remove(id, cached);
     }
   }
 

@@ -38,72 +38,73 @@ public final class GuaranteeTs {
   }
 
   /// What a read asks for, before the timestamp that it may need is known.
-  private enum Want {
+  private enum Mode {
     NOW,
     BOUNDED,
     EVENTUALLY,
-    GIVEN_AT_LEAST,
-    GIVEN_EXACTLY
+    AT_LEAST_CLIENT_TS,
+    AT_CLIENT_TS
   }
 
-  private static Want want(Consistency asked, ConsistencyLevel collectionLevel, boolean iterator) {
-    long given = asked.guaranteeTimestamp();
+  private static Mode mode(
+      Consistency requested, ConsistencyLevel collectionLevel, boolean iterator) {
+    long clientTs = requested.guaranteeTimestamp();
     if (iterator) {
-      boolean isTimestamp = Long.compareUnsigned(given, MARKER_BOUNDED) > 0;
-      return isTimestamp ? Want.GIVEN_EXACTLY : Want.NOW;
+      boolean isTimestamp = Long.compareUnsigned(clientTs, MARKER_BOUNDED) > 0;
+      return isTimestamp ? Mode.AT_CLIENT_TS : Mode.NOW;
     }
-    if (asked.useDefault()) {
-      return wantOf(collectionLevel, asked);
+    if (requested.useDefault()) {
+      return modeOf(collectionLevel, requested);
     }
-    if (asked.level() != ConsistencyLevel.STRONG) {
-      return wantOf(asked.level(), asked);
+    if (requested.level() != ConsistencyLevel.STRONG) {
+      return modeOf(requested.level(), requested);
     }
-    if (given == MARKER_STRONG) {
-      return Want.NOW;
+    if (clientTs == MARKER_STRONG) {
+      return Mode.NOW;
     }
-    if (given == MARKER_EVENTUALLY) {
-      return Want.EVENTUALLY;
+    if (clientTs == MARKER_EVENTUALLY) {
+      return Mode.EVENTUALLY;
     }
-    return given == MARKER_BOUNDED ? Want.BOUNDED : Want.GIVEN_AT_LEAST;
+    return clientTs == MARKER_BOUNDED ? Mode.BOUNDED : Mode.AT_LEAST_CLIENT_TS;
   }
 
-  private static Want wantOf(ConsistencyLevel level, Consistency asked) {
-    boolean hasTimestamp = asked.guaranteeTimestamp() != 0 || asked.lowerBound() != 0;
+  private static Mode modeOf(ConsistencyLevel level, Consistency requested) {
+    boolean hasTimestamp = requested.guaranteeTimestamp() != 0 || requested.lowerBound() != 0;
     return switch (level) {
-      case STRONG -> Want.NOW;
-      case SESSION -> hasTimestamp ? Want.GIVEN_AT_LEAST : Want.NOW;
-      case BOUNDED -> Want.BOUNDED;
-      case EVENTUALLY -> Want.EVENTUALLY;
-      case CUSTOMIZED -> Want.GIVEN_AT_LEAST;
+      case STRONG -> Mode.NOW;
+      case SESSION -> hasTimestamp ? Mode.AT_LEAST_CLIENT_TS : Mode.NOW;
+      case BOUNDED -> Mode.BOUNDED;
+      case EVENTUALLY -> Mode.EVENTUALLY;
+      case CUSTOMIZED -> Mode.AT_LEAST_CLIENT_TS;
     };
   }
 
   /// Whether [#guarantee] needs a fresh timestamp; when not, none has to be asked for.
-  public static boolean needsNow(
-      Consistency asked, ConsistencyLevel collectionLevel, boolean iterator) {
-    return switch (want(asked, collectionLevel, iterator)) {
+  public static boolean needsFreshTimestamp(
+      Consistency requested, ConsistencyLevel collectionLevel, boolean iterator) {
+    return switch (mode(requested, collectionLevel, iterator)) {
       case NOW, BOUNDED -> true;
-      case EVENTUALLY, GIVEN_AT_LEAST, GIVEN_EXACTLY -> false;
+      case EVENTUALLY, AT_LEAST_CLIENT_TS, AT_CLIENT_TS -> false;
     };
   }
 
-  /// The guarantee of a read. `now` is the request's begin timestamp (any value when [#needsNow]
-  /// said no); `schemaTs` the collection's update timestamp.
+  /// The guarantee of a read. `now` is the request's begin timestamp (any value when
+  /// [#needsFreshTimestamp] said no); `schemaTs` the collection's update timestamp.
   public ReadRequest.Guarantee guarantee(
-      Consistency asked,
+      Consistency requested,
       ConsistencyLevel collectionLevel,
       boolean iterator,
       HybridTs now,
       HybridTs schemaTs) {
-    HybridTs given = new HybridTs(asked.guaranteeTimestamp());
-    HybridTs lowerBound = new HybridTs(asked.lowerBound());
+    HybridTs clientTs = new HybridTs(requested.guaranteeTimestamp());
+    HybridTs lowerBound = new HybridTs(requested.lowerBound());
     HybridTs floor = HybridTs.max(lowerBound, schemaTs);
-    return switch (want(asked, collectionLevel, iterator)) {
+    return switch (mode(requested, collectionLevel, iterator)) {
       case NOW -> at(HybridTs.max(now, lowerBound), schemaTs);
       case BOUNDED -> atLeast(now.minusMs(gracefulTime.toMillis()), floor);
       case EVENTUALLY -> atLeast(new HybridTs(1), floor);
-      case GIVEN_AT_LEAST -> atLeast(given, floor);
-      case GIVEN_EXACTLY -> at(given, schemaTs);
+      case AT_LEAST_CLIENT_TS -> atLeast(clientTs, floor);
+      case AT_CLIENT_TS -> at(clientTs, schemaTs);
     };
   }
 

@@ -10,7 +10,7 @@ public final class KeyFilter {
   private KeyFilter() {}
 
   /// `field in [keys]`.
-  public static String text(FieldSchema field, PrimaryKeys keys) {
+  public static String expression(FieldSchema field, PrimaryKeys keys) {
     StringBuilder out = new StringBuilder(field.name()).append(" in [");
     switch (keys) {
       case PrimaryKeys.Longs(long[] values) -> {
@@ -26,7 +26,7 @@ public final class KeyFilter {
           if (i > 0) {
             out.append(',');
           }
-          Templates.text(out, values[i]);
+          FilterTemplates.appendQuoted(out, values[i]);
         }
       }
     }

@@ -30,19 +30,19 @@ public record OutputPlan(
     return ids;
   }
 
-  /// Resolves `asked`; error 1100 for a field that doesn't exist or can't be fetched.
-  public static OutputPlan of(List<String> asked, CollectionSchema schema) {
+  /// Resolves `requested`; error 1100 for a field that doesn't exist or can't be fetched.
+  public static OutputPlan of(List<String> requested, CollectionSchema schema) {
     Set<String> names = new LinkedHashSet<>();
     Set<String> fetched = new TreeSet<>();
     Set<String> dynamicKeys = new TreeSet<>();
     boolean wholeDynamic = false;
-    for (String untrimmed : asked) {
+    for (String untrimmed : requested) {
       String name = untrimmed.strip();
       FieldSchema named = schema.field(name);
       if (name.equals("*")) {
         for (FieldSchema field : schema.fields()) {
           if (!isHidden(field)) {
-            names.add(shownName(field, schema));
+            names.add(outputName(field, schema));
             fetched.add(field.name());
           }
         }
@@ -50,7 +50,7 @@ public record OutputPlan(
       } else if (named != null && isHidden(named)) {
         throw DbException.invalid("not allowed to retrieve raw data of field " + name);
       } else if (named != null) {
-        names.add(shownName(named, schema));
+        names.add(outputName(named, schema));
         fetched.add(name);
         wholeDynamic |= name.equals(CollectionSchema.DYNAMIC_FIELD);
       } else if (schema.fields().stream().anyMatch(field -> isMember(field, name, schema))) {
@@ -82,7 +82,7 @@ public record OutputPlan(
   }
 
   /// Members of a struct are answered under its name.
-  private static String shownName(FieldSchema field, CollectionSchema schema) {
+  private static String outputName(FieldSchema field, CollectionSchema schema) {
     StructSchema struct = schema.structOf(field);
     return struct == null ? field.name() : struct.name();
   }
@@ -103,7 +103,7 @@ public record OutputPlan(
     String root = bracket < 0 ? name : name.substring(0, bracket);
     if (bracket < 0) {
       if (!isIdentifier(name)) {
-        throw unreadable(name);
+        throw parseError(name);
       }
       return name;
     }
@@ -116,7 +116,7 @@ public record OutputPlan(
             && ((inner.startsWith("[\"") && inner.endsWith("\"]"))
                 || (inner.startsWith("['") && inner.endsWith("']")));
     if (!oneKey) {
-      throw unreadable(name);
+      throw parseError(name);
     }
     return inner.substring(2, inner.length() - 2);
   }
@@ -134,7 +134,7 @@ public record OutputPlan(
     return true;
   }
 
-  private static DbException unreadable(String name) {
+  private static DbException parseError(String name) {
     return DbException.invalid("parse output field name failed: " + name);
   }
 }

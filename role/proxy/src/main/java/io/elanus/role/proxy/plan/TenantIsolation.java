@@ -13,47 +13,48 @@ import java.util.List;
 ///
 /// Thread-safe: stateless.
 public final class TenantIsolation {
-  private static final String REFUSED = "partition key isolation does not support ";
+  private static final String UNSUPPORTED_PREFIX = "partition key isolation does not support ";
 
   private TenantIsolation() {}
 
   /// Refuses a filter that does not pin the key to one value, code 1100.
   public static void check(Expr filter, FieldSchema key) {
-    if (!pins(filter, key.id())) {
+    if (!selectsOneTenant(filter, key.id())) {
       throw DbException.invalid(
           "partition key not found in expr or the expr is invalid when validating partition key"
               + " isolation");
     }
   }
 
-  private static boolean pins(Expr expr, FieldId key) {
+  private static boolean selectsOneTenant(Expr expr, FieldId key) {
     return switch (expr) {
       case Expr.Compare(FieldRef field, CompareOp op, var _) when field.id().equals(key) -> {
         if (op != CompareOp.EQ) {
-          throw refused(nameOf(op));
+          throw unsupported(nameOf(op));
         }
         yield true;
       }
-      case Expr.In(FieldRef field, var _) when field.id().equals(key) -> throw refused("IN");
-      case Expr.Range range when range.field().id().equals(key) -> throw refused("BinaryRange");
-      case Expr.And(List<Expr> operands) -> anyPins(operands, key);
-      case Expr.Or(List<Expr> operands) when anyPins(operands, key) -> throw refused("OR");
-      case Expr.Not(Expr operand) when pins(operand, key) -> throw refused("NOT");
+      case Expr.In(FieldRef field, var _) when field.id().equals(key) -> throw unsupported("IN");
+      case Expr.Range range when range.field().id().equals(key) -> throw unsupported("BinaryRange");
+      case Expr.And(List<Expr> operands) -> anySelectsOneTenant(operands, key);
+      case Expr.Or(List<Expr> operands) when anySelectsOneTenant(operands, key) ->
+          throw unsupported("OR");
+      case Expr.Not(Expr operand) when selectsOneTenant(operand, key) -> throw unsupported("NOT");
       default -> false;
     };
   }
 
   /// Looks at every operand, for each may be one that is refused.
-  private static boolean anyPins(List<Expr> operands, FieldId key) {
+  private static boolean anySelectsOneTenant(List<Expr> operands, FieldId key) {
     boolean any = false;
     for (Expr operand : operands) {
-      any |= pins(operand, key);
+      any |= selectsOneTenant(operand, key);
     }
     return any;
   }
 
-  private static DbException refused(String what) {
-    return DbException.invalid(REFUSED + what);
+  private static DbException unsupported(String operator) {
+    return DbException.invalid(UNSUPPORTED_PREFIX + operator);
   }
 
   /// The contract's words for operators.

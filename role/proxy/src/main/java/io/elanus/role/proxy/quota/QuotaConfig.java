@@ -146,7 +146,7 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "per s",
               doc = "The same in one database; -1 for no limit.")
-          double collectionsOfDatabase,
+          double collectionsPerDatabase,
       @Key(
               value = "quotaAndLimits.ddl.partitionRate",
               min = "-1",
@@ -161,7 +161,7 @@ public record QuotaConfig(
               defaultValue = "-1",
               unit = "per s",
               doc = "The same in one database; -1 for no limit.")
-          double partitionsOfDatabase) {}
+          double partitionsPerDatabase) {}
 
   /// Indexes created and dropped.
   public record IndexRates(

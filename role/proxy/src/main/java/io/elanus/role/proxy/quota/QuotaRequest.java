@@ -14,7 +14,7 @@ import java.util.Objects;
 ///
 /// Immutable.
 public record QuotaRequest(
-    RateClass type, String database, String collection, List<String> partitions, double cost) {
+    RateClass rateClass, String database, String collection, List<String> partitions, double cost) {
   public QuotaRequest {
     partitions = List.copyOf(partitions);
   }

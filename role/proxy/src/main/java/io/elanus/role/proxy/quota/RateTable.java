@@ -19,8 +19,8 @@ public record RateTable(Map<RateClass, Rates> rates) {
     rates = Collections.unmodifiableMap(new EnumMap<>(rates));
   }
 
-  Rates of(RateClass type) {
-    return Objects.requireNonNull(rates.get(type));
+  Rates of(RateClass rateClass) {
+    return Objects.requireNonNull(rates.get(rateClass));
   }
 
   static RateTable bind(Settings settings) {
@@ -38,8 +38,9 @@ public record RateTable(Map<RateClass, Rates> rates) {
     boolean dql = search.enabled();
     Builder table = new Builder();
     table.put(
-        RateClass.DDL_COLLECTION, ddl.enabled(), ddl.collections(), ddl.collectionsOfDatabase());
-    table.put(RateClass.DDL_PARTITION, ddl.enabled(), ddl.partitions(), ddl.partitionsOfDatabase());
+        RateClass.DDL_COLLECTION, ddl.enabled(), ddl.collections(), ddl.collectionsPerDatabase());
+    table.put(
+        RateClass.DDL_PARTITION, ddl.enabled(), ddl.partitions(), ddl.partitionsPerDatabase());
     table.put(RateClass.DDL_INDEX, index.enabled(), index.cluster(), index.database());
     table.put(
         RateClass.DDL_FLUSH,
@@ -94,18 +95,21 @@ public record RateTable(Map<RateClass, Rates> rates) {
   private static final class Builder {
     private final EnumMap<RateClass, Rates> rates = new EnumMap<>(RateClass.class);
 
-    /// `given` from the cluster down; levels that are left out have no limit.
-    void put(RateClass type, boolean enabled, double... given) {
+    /// `configured` from the cluster down; levels that are left out have no limit.
+    void put(RateClass rateClass, boolean enabled, double... configured) {
       double[] levels = new double[4];
       for (int i = 0; i < levels.length; i++) {
-        levels[i] = enabled && i < given.length ? limit(type, given[i]) : Double.POSITIVE_INFINITY;
+        levels[i] =
+            enabled && i < configured.length
+                ? limit(rateClass, configured[i])
+                : Double.POSITIVE_INFINITY;
       }
-      rates.put(type, new Rates(levels[0], levels[1], levels[2], levels[3]));
+      rates.put(rateClass, new Rates(levels[0], levels[1], levels[2], levels[3]));
     }
   }
 
   /// A rate of the settings in costs a second.
-  static double limit(RateClass type, double given) {
-    return given < 0 ? Double.POSITIVE_INFINITY : given * type.unit();
+  static double limit(RateClass rateClass, double configured) {
+    return configured < 0 ? Double.POSITIVE_INFINITY : configured * rateClass.unit();
   }
 }

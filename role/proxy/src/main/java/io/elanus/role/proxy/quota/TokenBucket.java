@@ -7,23 +7,23 @@ package io.elanus.role.proxy.quota;
 /// Thread-safe: methods are synchronized.
 final class TokenBucket {
   private double tokens;
-  private long filledNanos;
+  private long lastRefillNanos;
 
   /// Full.
   TokenBucket(double rate, long nowNanos) {
-    this.tokens = size(rate);
-    this.filledNanos = nowNanos;
+    this.tokens = capacity(rate);
+    this.lastRefillNanos = nowNanos;
   }
 
-  private static double size(double rate) {
+  private static double capacity(double rate) {
     return Math.max(rate, 1);
   }
 
   /// Whether a request of `cost` passes at `rate` a second now.
-  synchronized boolean take(double rate, double cost, long nowNanos) {
-    double elapsed = Math.max(0, nowNanos - filledNanos) / 1e9;
-    tokens = Math.min(size(rate), tokens + elapsed * rate);
-    filledNanos = nowNanos;
+  synchronized boolean tryAcquire(double rate, double cost, long nowNanos) {
+    double elapsed = Math.max(0, nowNanos - lastRefillNanos) / 1e9;
+    tokens = Math.min(capacity(rate), tokens + elapsed * rate);
+    lastRefillNanos = nowNanos;
     if (tokens < 1) {
       return false;
     }
@@ -32,12 +32,12 @@ final class TokenBucket {
   }
 
   /// Takes back a cost that another bucket has refused.
-  synchronized void giveBack(double cost) {
+  synchronized void refund(double cost) {
     tokens += cost;
   }
 
   /// Whether it has not been asked since `nanos`.
   synchronized boolean isIdleSince(long nanos) {
-    return filledNanos - nanos < 0;
+    return lastRefillNanos - nanos < 0;
   }
 }

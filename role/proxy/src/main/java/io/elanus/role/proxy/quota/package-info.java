@@ -1,5 +1,5 @@
 /// Quotas: how much clients may ask of the cluster, of a database, a collection, a partition
-/// ([Quotas]); off by default.
+/// ([QuotaManager]); off by default.
 @NullMarked
 package io.elanus.role.proxy.quota;
 

@@ -40,45 +40,45 @@ public final class Aggregation {
 
   /// Groups `rows` rows by columns; without any, all rows are one group, even if there are none.
   /// Error 1100 for more than `maxGroups`.
-  public Aggregation(List<Column> by, int rows, int maxGroups) {
+  public Aggregation(List<Column> groupBy, int rows, int maxGroups) {
     WorkScope.reserve(4L * rows);
     groupOf = new int[rows];
-    if (by.isEmpty()) {
+    if (groupBy.isEmpty()) {
       firstRows = new int[1];
       return;
     }
-    Map<List<Object>, Integer> numbers = new HashMap<>();
+    Map<List<Object>, Integer> groupIds = new HashMap<>();
     int[] first = new int[Math.min(rows, maxGroups)];
     Cancellation cancellation = WorkScope.cancellation();
     long mapBytes = 0;
     for (int row = 0; row < rows; row++) {
       cancellation.check();
-      Object[] values = new Object[by.size()];
+      Object[] values = new Object[groupBy.size()];
       for (int i = 0; i < values.length; i++) {
-        values[i] = GroupKey.valueAt(by.get(i), row);
+        values[i] = GroupKey.valueAt(groupBy.get(i), row);
       }
-      Integer known = numbers.get(Arrays.asList(values));
-      if (known == null) {
-        known = numbers.size();
-        if (known == maxGroups) {
+      Integer groupId = groupIds.get(Arrays.asList(values));
+      if (groupId == null) {
+        groupId = groupIds.size();
+        if (groupId == maxGroups) {
           throw DbException.invalid("group by has more than " + maxGroups + " groups");
         }
         long bytes = ENTRY_BYTES;
-        for (Column column : by) {
+        for (Column column : groupBy) {
           bytes += VALUE_BYTES + 2L * column.dataBytesAt(row);
         }
         WorkScope.reserve(bytes);
         mapBytes += bytes;
-        first[known] = row;
-        numbers.put(Arrays.asList(values), known);
+        first[groupId] = row;
+        groupIds.put(Arrays.asList(values), groupId);
       }
-      groupOf[row] = known;
+      groupOf[row] = groupId;
     }
-    firstRows = Arrays.copyOf(first, numbers.size());
+    firstRows = Arrays.copyOf(first, groupIds.size());
     WorkScope.release(mapBytes);
   }
 
-  public int groups() {
+  public int groupCount() {
     return firstRows.length;
   }
 
@@ -89,12 +89,12 @@ public final class Aggregation {
   }
 
   /// The value of each group in a column that rows are grouped by.
-  public Column valuesOf(Column by) {
-    return taken(by, firstRows);
+  public Column valuesOf(Column groupBy) {
+    return take(groupBy, firstRows);
   }
 
   /// The values of `rows`, null for -1.
-  public static Column taken(Column from, int[] rows) {
+  public static Column take(Column from, int[] rows) {
     ColumnBuilder builder = new ColumnBuilder(from.type(), from.dim(), rows.length);
     for (int row : rows) {
       if (row < 0) {
@@ -114,13 +114,13 @@ public final class Aggregation {
     return switch (function) {
       case COUNT -> counts(column);
       case SUM, AVG -> sums(column, function == Function.AVG);
-      case MIN -> taken(column, extremes(column, -1));
-      case MAX -> taken(column, extremes(column, 1));
+      case MIN -> take(column, extremes(column, -1));
+      case MAX -> take(column, extremes(column, 1));
     };
   }
 
   private long[] countsOf(@Nullable Column column) {
-    long[] counts = new long[groups()];
+    long[] counts = new long[groupCount()];
     for (int row = 0; row < groupOf.length; row++) {
       counts[groupOf[row]] += column == null || !column.isNull(row) ? 1 : 0;
     }
@@ -128,7 +128,7 @@ public final class Aggregation {
   }
 
   private Column counts(@Nullable Column column) {
-    ColumnBuilder out = new ColumnBuilder(DataType.INT64, 0, groups());
+    ColumnBuilder out = new ColumnBuilder(DataType.INT64, 0, groupCount());
     for (long count : countsOf(column)) {
       out.addInteger(count);
     }
@@ -136,33 +136,33 @@ public final class Aggregation {
   }
 
   private Column sums(Column column, boolean mean) {
-    boolean real = column.type() == DataType.FLOAT || column.type() == DataType.DOUBLE;
-    double[] reals = new double[groups()];
-    long[] wholes = new long[groups()];
+    boolean floating = column.type() == DataType.FLOAT || column.type() == DataType.DOUBLE;
+    double[] doubleSums = new double[groupCount()];
+    long[] longSums = new long[groupCount()];
     for (int row = 0; row < groupOf.length; row++) {
       int group = groupOf[row];
       if (column.isNull(row)) {
         continue;
       }
-      if (real) {
-        reals[group] +=
+      if (floating) {
+        doubleSums[group] +=
             column.type() == DataType.FLOAT ? column.floatAt(row) : column.doubleAt(row);
       } else if (mean) {
-        reals[group] += column.integerAt(row);
+        doubleSums[group] += column.integerAt(row);
       } else {
-        wholes[group] = sum(wholes[group], column.integerAt(row));
+        longSums[group] = sum(longSums[group], column.integerAt(row));
       }
     }
-    DataType type = real || mean ? DataType.DOUBLE : DataType.INT64;
+    DataType type = floating || mean ? DataType.DOUBLE : DataType.INT64;
     long[] counts = countsOf(column);
     ColumnBuilder out = new ColumnBuilder(type, 0, counts.length);
     for (int group = 0; group < counts.length; group++) {
       if (counts[group] == 0) {
         out.addNull();
       } else if (type == DataType.INT64) {
-        out.addInteger(wholes[group]);
+        out.addInteger(longSums[group]);
       } else {
-        out.addDouble(mean ? reals[group] / counts[group] : reals[group]);
+        out.addDouble(mean ? doubleSums[group] / counts[group] : doubleSums[group]);
       }
     }
     return out.build();
@@ -178,7 +178,7 @@ public final class Aggregation {
 
   /// The row with the smallest (`sign` -1) or largest value of each group, -1 for none.
   private int[] extremes(Column column, int sign) {
-    int[] rows = new int[groups()];
+    int[] rows = new int[groupCount()];
     Arrays.fill(rows, -1);
     for (int row = 0; row < groupOf.length; row++) {
       int best = rows[groupOf[row]];
@@ -192,7 +192,7 @@ public final class Aggregation {
   }
 
   public static void checkFunction(Function function, FieldSchema field) {
-    if (!takes(function, field)) {
+    if (!supports(function, field)) {
       throw DbException.invalid(
           "aggregation operator "
               + function.name().toLowerCase(Locale.ROOT)
@@ -201,7 +201,7 @@ public final class Aggregation {
     }
   }
 
-  private static boolean takes(Function function, FieldSchema field) {
+  private static boolean supports(Function function, FieldSchema field) {
     return switch (function) {
       case COUNT -> true;
       case SUM, AVG ->

@@ -53,17 +53,17 @@ public final class BucketTree {
   public record Sort(FieldSchema field, boolean descending, boolean nullsFirst) {}
 
   private final List<Level> levels;
-  private final Ranked hits;
+  private final RankedRows hits;
   private final List<NamedColumn> outputs;
   private final List<FieldId> outputIds;
-  private final float[] shownScores;
+  private final float[] roundedScores;
   private final Column scores;
   private final Map<FieldId, Column> columns = new TreeMap<>();
 
   /// `outputs` are the fields that hits show, of all hits; `roundDigits` are those of their scores.
   public BucketTree(
       List<Level> levels,
-      Ranked hits,
+      RankedRows hits,
       List<NamedColumn> outputs,
       CollectionSchema schema,
       int roundDigits) {
@@ -72,9 +72,9 @@ public final class BucketTree {
     this.outputs = outputs;
     this.outputIds =
         outputs.stream().map(out -> Objects.requireNonNull(schema.field(out.name())).id()).toList();
-    this.shownScores = hits.scores().clone();
-    SearchReduce.round(shownScores, roundDigits);
-    ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT, 0, shownScores.length);
+    this.roundedScores = hits.scores().clone();
+    SearchReduce.round(roundedScores, roundDigits);
+    ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT, 0, roundedScores.length);
     for (float score : hits.scores()) {
       builder.addFloat(score);
     }
@@ -86,14 +86,14 @@ public final class BucketTree {
     List<List<Bucket>> buckets = new ArrayList<>();
     int from = 0;
     for (int count : hits.counts()) {
-      buckets.add(level(0, best(from, from + count, metric)));
+      buckets.add(buildLevel(0, sortByScore(from, from + count, metric)));
       from += count;
     }
     return buckets;
   }
 
   /// The hits `from .. to`, which stand in groups, best first.
-  private int[] best(int from, int to, MetricType metric) {
+  private int[] sortByScore(int from, int to, MetricType metric) {
     Integer[] rows = new Integer[to - from];
     Arrays.setAll(rows, i -> from + i);
     PrimaryKeys keys = hits.keys();
@@ -109,20 +109,20 @@ public final class BucketTree {
     return Arrays.stream(rows).mapToInt(Integer::intValue).toArray();
   }
 
-  private List<Bucket> level(int at, int[] rows) {
-    Level level = levels.get(at);
+  private List<Bucket> buildLevel(int depth, int[] rows) {
+    Level level = levels.get(depth);
     List<Column> keys =
-        level.fields.stream().map(field -> Aggregation.taken(column(field), rows)).toList();
+        level.fields.stream().map(field -> Aggregation.take(column(field), rows)).toList();
     Aggregation groups = new Aggregation(keys, rows.length, Math.max(1, rows.length));
     List<Column> values = keys.stream().map(groups::valuesOf).toList();
     Column counts = groups.apply(Aggregation.Function.COUNT, null);
     Map<String, Column> metrics = new TreeMap<>();
     level.metrics.forEach((name, metric) -> {
       FieldSchema field = metric.field;
-      Column source = field == null ? null : Aggregation.taken(column(field), rows);
+      Column source = field == null ? null : Aggregation.take(column(field), rows);
       metrics.put(name, groups.apply(metric.function, source));
     });
-    List<RowOrder.By> order = new ArrayList<>();
+    List<RowOrder.SortKey> order = new ArrayList<>();
     for (Order by : level.order) {
       List<Column> columns =
           switch (by.key) {
@@ -130,10 +130,11 @@ public final class BucketTree {
             case BY_KEY -> values;
             default -> List.of(Objects.requireNonNull(metrics.get(by.key)));
           };
-      columns.forEach(column -> order.add(new RowOrder.By(column, by.descending, !by.descending)));
+      columns.forEach(
+          column -> order.add(new RowOrder.SortKey(column, by.descending, !by.descending)));
     }
     List<Bucket> buckets = new ArrayList<>();
-    for (int group : RowOrder.sorted(order, groups.groups(), 0, level.size)) {
+    for (int group : RowOrder.sorted(order, groups.groupCount(), 0, level.size)) {
       WorkScope.reserve(4 * OBJECT_BYTES);
       int[] members = groups.rowsOf(group);
       for (int i = 0; i < members.length; i++) {
@@ -151,8 +152,8 @@ public final class BucketTree {
               key(level, values, group),
               members.length,
               results,
-              shown(level, members),
-              at + 1 < levels.size() ? level(at + 1, members) : List.of()));
+              topHits(level, members),
+              depth + 1 < levels.size() ? buildLevel(depth + 1, members) : List.of()));
     }
     return buckets;
   }
@@ -167,25 +168,25 @@ public final class BucketTree {
   }
 
   /// The hits that a bucket shows.
-  private List<Bucket.Hit> shown(Level level, int[] rows) {
-    List<RowOrder.By> order = new ArrayList<>();
+  private List<Bucket.Hit> topHits(Level level, int[] rows) {
+    List<RowOrder.SortKey> order = new ArrayList<>();
     for (Sort by : level.sort) {
-      Column column = Aggregation.taken(column(by.field), rows);
-      order.add(new RowOrder.By(column, by.descending, by.nullsFirst));
+      Column column = Aggregation.take(column(by.field), rows);
+      order.add(new RowOrder.SortKey(column, by.descending, by.nullsFirst));
     }
-    List<Bucket.Hit> shown = new ArrayList<>();
-    for (int place : RowOrder.sorted(order, rows.length, 0, level.hits)) {
+    List<Bucket.Hit> topHits = new ArrayList<>();
+    for (int position : RowOrder.sorted(order, rows.length, 0, level.hits)) {
       WorkScope.reserve(2 * OBJECT_BYTES);
-      int row = rows[place];
+      int row = rows[position];
       List<Bucket.Value> fields = new ArrayList<>();
       for (int i = 0; i < outputs.size(); i++) {
         NamedColumn output = outputs.get(i);
         Object value = valueAt(output.column(), row);
         fields.add(new Bucket.Value(outputIds.get(i), output.name(), value));
       }
-      shown.add(new Bucket.Hit(hits.keys().keyAt(row), shownScores[row], fields));
+      topHits.add(new Bucket.Hit(hits.keys().keyAt(row), roundedScores[row], fields));
     }
-    return shown;
+    return topHits;
   }
 
   private Column column(FieldSchema field) {

@@ -12,17 +12,17 @@ import java.util.Map;
 ///
 /// Confined to the caller.
 final class FusedGroups {
-  private final Fusion.Grouped grouped;
+  private final Fusion.Grouping grouping;
   private final Fusion.Ranking ranking;
   private final List<Column> values = new ArrayList<>();
 
   private record Group(List<Fusion.Entry> hits, double score) {}
 
-  FusedGroups(List<Fusion.Searched> searches, Fusion.Grouped grouped, Fusion.Ranking ranking) {
-    this.grouped = grouped;
+  FusedGroups(List<Fusion.Input> searches, Fusion.Grouping grouping, Fusion.Ranking ranking) {
+    this.grouping = grouping;
     this.ranking = ranking;
-    for (Fusion.Searched searched : searches) {
-      values.add(grouped.key().valuesOf(searched.hits()::column));
+    for (Fusion.Input input : searches) {
+      values.add(grouping.key().valuesOf(input.hits()::column));
     }
   }
 
@@ -32,7 +32,7 @@ final class FusedGroups {
     for (Fusion.Entry entry : ranked) {
       Object value = GroupKey.valueAt(values.get(entry.source), entry.row);
       List<Fusion.Entry> hits = byValue.computeIfAbsent(value, v -> new ArrayList<>());
-      if (hits.size() < grouped.size()) {
+      if (hits.size() < grouping.size()) {
         hits.add(entry);
       }
     }
@@ -47,7 +47,7 @@ final class FusedGroups {
       return bySize != 0 ? bySize : ranking.compareKeys(a.hits.getFirst(), b.hits.getFirst());
     });
     List<Fusion.Entry> kept = new ArrayList<>();
-    for (Group group : Fusion.cut(groups, page.offset(), page.limit())) {
+    for (Group group : Fusion.slice(groups, page.offset(), page.limit())) {
       kept.addAll(group.hits);
     }
     return kept;
@@ -58,7 +58,7 @@ final class FusedGroups {
     for (Fusion.Entry hit : hits) {
       sum += hit.score;
     }
-    return switch (grouped.score()) {
+    return switch (grouping.score()) {
       case MAX -> hits.getFirst().score;
       case SUM -> sum;
       case AVG -> sum / hits.size();

@@ -28,7 +28,7 @@ public final class Fusion {
   private Fusion() {}
 
   /// How a hit of one search counts.
-  public sealed interface Scorer permits Scorer.Rrf, Scorer.Weighted, Scorer.Model, Decay {
+  public sealed interface Scorer permits Scorer.Rrf, Scorer.Weighted, Scorer.Model, DecayScorer {
     /// The field whose values it needs; null for none.
     default @Nullable FieldSchema field() {
       return null;
@@ -37,9 +37,9 @@ public final class Fusion {
     /// Reciprocal rank: 1 / (k + rank), rank from 1.
     record Rrf(double k) implements Scorer {}
 
-    /// Weighted scores; with `normalised` brought to 0..1 before, else as they are unless searches
+    /// Weighted scores; with `normalized` brought to 0..1 before, else as they are unless searches
     /// differ in direction.
-    record Weighted(List<Double> weights, boolean normalised) implements Scorer {
+    record Weighted(List<Double> weights, boolean normalized) implements Scorer {
       public Weighted {
         weights = List.copyOf(weights);
       }
@@ -56,12 +56,12 @@ public final class Fusion {
     }
   }
 
-  /// Which hits are kept: `limit` behind the first `offset`, or with `grouped` as many groups.
-  public record Page(int offset, int limit, @Nullable Grouped grouped) {}
+  /// Which hits are kept: `limit` behind the first `offset`, or with `grouping` as many groups.
+  public record Page(int offset, int limit, @Nullable Grouping grouping) {}
 
   /// Hits stand together with those of their group, `size` at most; groups are ordered by their
   /// scores.
-  public record Grouped(GroupKey key, int size, ScoreMode score) {}
+  public record Grouping(GroupKey key, int size, ScoreMode score) {}
 
   /// How several scores become one.
   public enum ScoreMode {
@@ -73,14 +73,13 @@ public final class Fusion {
 
   /// One search's hits, merged over its shards, and its metric. `elements` tells which of a row's
   /// elements a hit is; null when hits are rows.
-  public record Searched(Ranked hits, MetricType metric, @Nullable Column elements) {
-    public Searched(Ranked hits, MetricType metric) {
+  public record Input(RankedRows hits, MetricType metric, @Nullable Column elements) {
+    public Input(RankedRows hits, MetricType metric) {
       this(hits, metric, null);
     }
 
-    public static Searched of(Ranked hits, MetricType metric, boolean isOfElements) {
-      return new Searched(
-          hits, metric, isOfElements ? hits.column(CollectionSchema.ELEMENT) : null);
+    public static Input of(RankedRows hits, MetricType metric, boolean elementLevel) {
+      return new Input(hits, metric, elementLevel ? hits.column(CollectionSchema.ELEMENT) : null);
     }
 
     private Object identity(int row) {
@@ -95,7 +94,7 @@ public final class Fusion {
     final int row;
     double score;
     private double best = Double.NEGATIVE_INFINITY;
-    private int found;
+    private int hitCount;
 
     Entry(int source, int row) {
       this.source = source;
@@ -103,87 +102,87 @@ public final class Fusion {
     }
 
     /// One more search has found the hit.
-    void add(double points) {
-      score += points;
-      best = Math.max(best, points);
-      found++;
+    void add(double contribution) {
+      score += contribution;
+      best = Math.max(best, contribution);
+      hitCount++;
     }
 
-    double joined(ScoreMode mode) {
+    double combine(ScoreMode mode) {
       return switch (mode) {
         case MAX -> best;
         case SUM -> score;
-        case AVG -> score / found;
+        case AVG -> score / hitCount;
       };
     }
   }
 
   /// Fuses `searches`, which all ran the same `nq` queries. Fields of a hit come from the first
   /// search that found it.
-  public static Ranked fuse(List<Searched> searches, Scorer scorer, int nq, int offset, int limit) {
+  public static RankedRows fuse(
+      List<Input> searches, Scorer scorer, int nq, int offset, int limit) {
     return fuse(searches, scorer, nq, new Page(offset, limit, null));
   }
 
   /// The same for a page that may be of groups.
-  public static Ranked fuse(List<Searched> searches, Scorer scorer, int nq, Page page) {
+  public static RankedRows fuse(List<Input> searches, Scorer scorer, int nq, Page page) {
     boolean mixed = isMixed(searches);
-    Picks picks = new Picks(nq);
+    RowReferences references = new RowReferences(nq);
     List<Double> scores = new ArrayList<>();
     int[] counts = new int[nq];
     int[] start = new int[searches.size()];
     List<PrimaryKeys> keys = new ArrayList<>();
-    for (Searched searched : searches) {
-      keys.add(searched.hits().keys());
+    for (Input input : searches) {
+      keys.add(input.hits().keys());
     }
     Ranking ranking = new Ranking(keys, resultIsLargerBetter(searches, scorer));
     List<Column> inputs = new ArrayList<>();
-    if (scorer instanceof Decay decay) {
-      searches.forEach(searched -> inputs.add(searched.hits().column(decay.field())));
+    if (scorer instanceof DecayScorer decay) {
+      searches.forEach(input -> inputs.add(input.hits().column(decay.field())));
     }
-    Grouped grouped = page.grouped;
-    FusedGroups groups = grouped == null ? null : new FusedGroups(searches, grouped, ranking);
+    Grouping grouping = page.grouping;
+    FusedGroups groups = grouping == null ? null : new FusedGroups(searches, grouping, ranking);
     for (int query = 0; query < nq; query++) {
       Map<Object, Entry> entries = new LinkedHashMap<>();
       for (int s = 0; s < searches.size(); s++) {
-        Searched searched = searches.get(s);
-        int count = searched.hits().counts()[query];
+        Input input = searches.get(s);
+        int count = input.hits().counts()[query];
         int before = entries.size();
         WorkScope.reserve(ENTRY_BYTES * count);
         for (int rank = 0; rank < count; rank++) {
           int row = start[s] + rank;
           int source = s;
-          Entry entry =
-              entries.computeIfAbsent(searched.identity(row), key -> new Entry(source, row));
-          float score = searched.hits().scores()[row];
-          entry.add(points(scorer, s, rank, score, searched.metric(), mixed));
+          Entry entry = entries.computeIfAbsent(input.identity(row), key -> new Entry(source, row));
+          float score = input.hits().scores()[row];
+          entry.add(contribution(scorer, s, rank, score, input.metric(), mixed));
         }
         start[s] += count;
         WorkScope.release(ENTRY_BYTES * (before + count - entries.size()));
       }
       List<Entry> ranked = new ArrayList<>(entries.values());
       if (scorer instanceof Scorer.Model) {
-        ranked.forEach(entry -> entry.score = entry.joined(ScoreMode.MAX));
+        ranked.forEach(entry -> entry.score = entry.combine(ScoreMode.MAX));
       }
-      if (scorer instanceof Decay decay) {
+      if (scorer instanceof DecayScorer decay) {
         ranked.forEach(entry ->
             entry.score =
-                entry.joined(decay.mode()) * decay.factor(inputs.get(entry.source), entry.row));
+                entry.combine(decay.mode()) * decay.factor(inputs.get(entry.source), entry.row));
       }
       ranked.sort(ranking);
       List<Entry> kept =
-          groups == null ? cut(ranked, page.offset, page.limit) : groups.page(ranked, page);
+          groups == null ? slice(ranked, page.offset, page.limit) : groups.page(ranked, page);
       WorkScope.reserve(BOXED_SCORE_BYTES * kept.size());
       for (Entry entry : kept) {
-        picks.add(entry.source, entry.row);
+        references.add(entry.source, entry.row);
         scores.add(entry.score);
       }
       counts[query] = kept.size();
       WorkScope.release(ENTRY_BYTES * entries.size());
     }
-    return result(searches, picks, scores, counts, keys);
+    return result(searches, references, scores, counts, keys);
   }
 
-  static <T> List<T> cut(List<T> ranked, int offset, int limit) {
+  static <T> List<T> slice(List<T> ranked, int offset, int limit) {
     int to = (int) Math.min(ranked.size(), (long) offset + limit);
     return ranked.subList(Math.min(offset, to), to);
   }
@@ -205,9 +204,9 @@ public final class Fusion {
     }
   }
 
-  private static Ranked result(
-      List<Searched> searches,
-      Picks picks,
+  private static RankedRows result(
+      List<Input> searches,
+      RowReferences references,
       List<Double> scores,
       int[] counts,
       List<PrimaryKeys> keys) {
@@ -215,11 +214,11 @@ public final class Fusion {
     for (int i = 0; i < values.length; i++) {
       values[i] = scores.get(i).floatValue();
     }
-    return new Ranked(counts, picks.keys(keys), values, fields(searches, picks));
+    return new RankedRows(counts, references.keys(keys), values, fields(searches, references));
   }
 
   /// Rows of rows: a fused hit points at a merged hit, which points at a shard's row.
-  private static Ranked.Source fields(List<Searched> searches, Picks picks) {
+  private static RankedRows.Source fields(List<Input> searches, RowReferences references) {
     List<ColumnBatch> batches = new ArrayList<>();
     List<ReadReply.Cost> origins = new ArrayList<>();
     int[] firstBatch = new int[searches.size()];
@@ -228,48 +227,51 @@ public final class Fusion {
       batches.addAll(searches.get(s).hits().source().fields());
       origins.addAll(searches.get(s).hits().source().origins());
     }
-    Picks direct = new Picks(picks.size());
-    for (int i = 0; i < picks.size(); i++) {
-      int search = picks.sourceAt(i);
-      Picks inner = searches.get(search).hits().source().picks();
-      int row = picks.rowAt(i);
+    RowReferences direct = new RowReferences(references.size());
+    for (int i = 0; i < references.size(); i++) {
+      int search = references.sourceAt(i);
+      RowReferences inner = searches.get(search).hits().source().references();
+      int row = references.rowAt(i);
       direct.add(firstBatch[search] + inner.sourceAt(row), inner.rowAt(row));
     }
-    return new Ranked.Source(direct, batches, origins);
+    return new RankedRows.Source(direct, batches, origins);
   }
 
-  private static boolean isMixed(List<Searched> searches) {
+  private static boolean isMixed(List<Input> searches) {
     boolean larger = searches.get(0).metric().isLargerBetter();
     return searches.stream().anyMatch(s -> s.metric().isLargerBetter() != larger);
   }
 
-  private static boolean resultIsLargerBetter(List<Searched> searches, Scorer scorer) {
+  private static boolean resultIsLargerBetter(List<Input> searches, Scorer scorer) {
     return switch (scorer) {
       case Scorer.Rrf rrf -> true;
       case Scorer.Model model -> true;
-      case Decay decay -> true;
+      case DecayScorer decay -> true;
       case Scorer.Weighted weighted ->
-          weighted.normalised() || isMixed(searches) || searches.get(0).metric().isLargerBetter();
+          weighted.normalized() || isMixed(searches) || searches.get(0).metric().isLargerBetter();
     };
   }
 
-  private static double points(
+  private static double contribution(
       Scorer scorer, int search, int rank, float score, MetricType metric, boolean mixed) {
     return switch (scorer) {
       case Scorer.Rrf(double k) -> 1 / (k + rank + 1);
       case Scorer.Model model -> score;
       case Scorer.Weighted weighted ->
-          weighted.weights().get(search) * value(score, metric, weighted.normalised(), mixed);
-      case Decay decay -> value(score, metric, decay.normalised(), true);
+          weighted.weights().get(search) * adjustScore(score, metric, weighted.normalized(), mixed);
+      case DecayScorer decay -> adjustScore(score, metric, decay.normalized(), true);
     };
   }
 
-  /// A score to reckon with; with `turned` larger is better whatever the metric.
-  private static double value(float score, MetricType metric, boolean normalised, boolean turned) {
-    return normalised || (turned && !metric.isLargerBetter()) ? normalised(score, metric) : score;
+  /// A score to reckon with; with `alignDirection` larger is better whatever the metric.
+  private static double adjustScore(
+      float score, MetricType metric, boolean normalized, boolean alignDirection) {
+    return normalized || (alignDirection && !metric.isLargerBetter())
+        ? normalized(score, metric)
+        : score;
   }
 
-  private static double normalised(float score, MetricType metric) {
+  private static double normalized(float score, MetricType metric) {
     return switch (metric) {
       case COSINE -> (1 + score) / 2.0;
       case IP -> 0.5 + Math.atan(score) / Math.PI;

@@ -22,13 +22,13 @@ public final class GroupReduce {
   private GroupReduce() {}
 
   /// What is kept: `size` hits of each of `limit` groups behind the first `offset`.
-  public record Cut(int size, int offset, int limit) {}
+  public record Page(int size, int offset, int limit) {}
 
   private record Hit(int shard, int row) {}
 
   /// Every shard has the fields that `key` groups by among its fields.
-  public static Ranked merge(
-      List<ReadReply.Hits> shards, MetricType metric, int nq, GroupKey key, Cut cut) {
+  public static RankedRows merge(
+      List<ReadReply.Hits> shards, MetricType metric, int nq, GroupKey key, Page page) {
     List<Object[]> groups = new ArrayList<>(shards.size());
     for (ReadReply.Hits hits : shards) {
       Invariant.check(hits.counts().length == nq, "a shard answered %s queries", nq);
@@ -36,27 +36,28 @@ public final class GroupReduce {
     }
     int[] counts = new int[nq];
     int[] next = new int[shards.size()];
-    Picks picks =
-        new Picks((int) Math.min((long) nq * cut.limit * cut.size, SearchReduce.count(shards)));
+    RowReferences references =
+        new RowReferences(
+            (int) Math.min((long) nq * page.limit * page.size, SearchReduce.count(shards)));
     for (int query = 0; query < nq; query++) {
       int[] end = SearchReduce.ends(shards, next, query);
-      int before = picks.size();
+      int before = references.size();
       long queryBytes = 0;
       for (int shard = 0; shard < end.length; shard++) {
         queryBytes += 2 * SearchReduce.SET_ENTRY_BYTES * (end[shard] - next[shard]);
       }
       WorkScope.reserve(queryBytes);
       int skipped = 0;
-      for (List<Hit> group : group(shards, metric, next, end, groups, cut)) {
-        if (skipped++ >= cut.offset) {
-          group.forEach(hit -> picks.add(hit.shard, hit.row));
+      for (List<Hit> group : group(shards, metric, next, end, groups, page)) {
+        if (skipped++ >= page.offset) {
+          group.forEach(hit -> references.add(hit.shard, hit.row));
         }
       }
       WorkScope.release(queryBytes);
-      counts[query] = picks.size() - before;
+      counts[query] = references.size() - before;
       System.arraycopy(end, 0, next, 0, end.length);
     }
-    return SearchReduce.ranked(shards, counts, picks);
+    return SearchReduce.toRankedRows(shards, counts, references);
   }
 
   private static Object[] groupsOf(ReadReply.Hits hits, GroupKey key) {
@@ -78,25 +79,25 @@ public final class GroupReduce {
       int[] start,
       int[] end,
       List<Object[]> groups,
-      Cut cut) {
-    int[] at = start.clone();
+      Page page) {
+    int[] cursors = start.clone();
     Set<Object> seen = new HashSet<>();
     Map<Object, List<Hit>> found = new LinkedHashMap<>();
-    int best = SearchReduce.best(shards, metric, at, end);
+    int best = SearchReduce.bestShard(shards, metric, cursors, end);
     while (best >= 0) {
-      int row = at[best]++;
+      int row = cursors[best]++;
       Object group = groups.get(best)[row];
       List<Hit> hits = found.get(group);
-      if (hits == null && found.size() < cut.offset + cut.limit) {
+      if (hits == null && found.size() < page.offset + page.limit) {
         hits = new ArrayList<>();
         found.put(group, hits);
       }
       if (hits != null
-          && hits.size() < cut.size
+          && hits.size() < page.size
           && seen.add(SearchReduce.identity(shards.get(best), row))) {
         hits.add(new Hit(best, row));
       }
-      best = SearchReduce.best(shards, metric, at, end);
+      best = SearchReduce.bestShard(shards, metric, cursors, end);
     }
     return found.values();
   }

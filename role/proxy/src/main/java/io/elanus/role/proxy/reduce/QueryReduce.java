@@ -16,25 +16,25 @@ public final class QueryReduce {
   private QueryReduce() {}
 
   /// At most `limit` rows, -1 for all. `counts` of the result has one entry, `scores` none.
-  public static Ranked merge(List<ReadReply.Rows> shards, long offset, long limit) {
-    long wanted = limit < 0 ? Long.MAX_VALUE : limit;
-    int[] at = new int[shards.size()];
+  public static RankedRows merge(List<ReadReply.Rows> shards, long offset, long limit) {
+    long maxRows = limit < 0 ? Long.MAX_VALUE : limit;
+    int[] cursors = new int[shards.size()];
     int total = 0;
     for (ReadReply.Rows rows : shards) {
       total += rows.keys().size();
     }
-    Picks picks = new Picks((int) Math.min(total, wanted));
+    RowReferences references = new RowReferences((int) Math.min(total, maxRows));
     long skipped = 0;
     int lastShard = -1;
     int lastRow = -1;
     Cancellation cancellation = WorkScope.cancellation();
-    while (picks.size() < wanted) {
+    while (references.size() < maxRows) {
       cancellation.check();
-      int best = smallest(shards, at);
+      int best = smallest(shards, cursors);
       if (best < 0) {
         break;
       }
-      int row = at[best]++;
+      int row = cursors[best]++;
       boolean seen =
           lastShard >= 0
               && PrimaryKeys.compare(
@@ -48,7 +48,7 @@ public final class QueryReduce {
       if (skipped < offset) {
         skipped++;
       } else {
-        picks.add(best, row);
+        references.add(best, row);
       }
     }
     List<PrimaryKeys> keys = new ArrayList<>();
@@ -59,20 +59,21 @@ public final class QueryReduce {
       fields.add(rows.fields());
       origins.add(rows.cost());
     }
-    return new Ranked(
-        new int[] {picks.size()},
-        picks.keys(keys),
+    return new RankedRows(
+        new int[] {references.size()},
+        references.keys(keys),
         new float[0],
-        new Ranked.Source(picks, fields, origins));
+        new RankedRows.Source(references, fields, origins));
   }
 
-  private static int smallest(List<ReadReply.Rows> shards, int[] at) {
+  private static int smallest(List<ReadReply.Rows> shards, int[] cursors) {
     int best = -1;
-    for (int shard = 0; shard < at.length; shard++) {
+    for (int shard = 0; shard < cursors.length; shard++) {
       PrimaryKeys keys = shards.get(shard).keys();
-      if (at[shard] < keys.size()
+      if (cursors[shard] < keys.size()
           && (best < 0
-              || PrimaryKeys.compare(keys, at[shard], shards.get(best).keys(), at[best]) < 0)) {
+              || PrimaryKeys.compare(keys, cursors[shard], shards.get(best).keys(), cursors[best])
+                  < 0)) {
         best = shard;
       }
     }

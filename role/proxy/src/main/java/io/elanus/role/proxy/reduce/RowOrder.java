@@ -22,12 +22,12 @@ public final class RowOrder {
   private RowOrder() {}
 
   /// A column to order by; rows that are equal in it are ordered by the next one.
-  public record By(Column column, boolean descending, boolean nullsFirst) {
+  public record SortKey(Column column, boolean descending, boolean nullsFirst) {
     int compare(int a, int b) {
-      boolean noA = column.isNull(a);
-      boolean noB = column.isNull(b);
-      if (noA || noB) {
-        return noA == noB ? 0 : noA == nullsFirst ? -1 : 1;
+      boolean aIsNull = column.isNull(a);
+      boolean bIsNull = column.isNull(b);
+      if (aIsNull || bIsNull) {
+        return aIsNull == bIsNull ? 0 : aIsNull == nullsFirst ? -1 : 1;
       }
       return descending ? compareValues(column, b, a) : compareValues(column, a, b);
     }
@@ -35,7 +35,7 @@ public final class RowOrder {
 
   /// Of `rows` rows those behind the first `offset`, at most `limit` (-1 = all); equal ones keep
   /// their order.
-  public static int[] sorted(List<By> by, int rows, long offset, long limit) {
+  public static int[] sorted(List<SortKey> sortKeys, int rows, long offset, long limit) {
     int from = (int) Math.min(offset, rows);
     int to = limit < 0 ? rows : (int) Math.min(offset + limit, rows);
     if (from == to) {
@@ -43,30 +43,30 @@ public final class RowOrder {
     }
     try (var _ = WorkScope.temporary()) {
       WorkScope.reserve(BOXED_ROW_BYTES * to);
-      Comparator<Integer> order = comparator(by).thenComparing(Comparator.naturalOrder());
-      PriorityQueue<Integer> first = new PriorityQueue<>(to, order.reversed());
+      Comparator<Integer> order = comparator(sortKeys).thenComparing(Comparator.naturalOrder());
+      PriorityQueue<Integer> heap = new PriorityQueue<>(to, order.reversed());
       for (int row = 0; row < rows; row++) {
-        if (first.size() < to) {
-          first.add(row);
-        } else if (order.compare(row, first.element()) < 0) {
-          first.remove();
-          first.add(row);
+        if (heap.size() < to) {
+          heap.add(row);
+        } else if (order.compare(row, heap.element()) < 0) {
+          heap.remove();
+          heap.add(row);
         }
       }
       int[] kept = new int[to - from];
       for (int i = kept.length - 1; i >= 0; i--) {
-        kept[i] = first.remove();
+        kept[i] = heap.remove();
       }
       return kept;
     }
   }
 
-  private static Comparator<Integer> comparator(List<By> by) {
+  private static Comparator<Integer> comparator(List<SortKey> sortKeys) {
     Cancellation cancellation = WorkScope.cancellation();
     return (a, b) -> {
       cancellation.check();
-      for (By next : by) {
-        int compared = next.compare(a, b);
+      for (SortKey key : sortKeys) {
+        int compared = key.compare(a, b);
         if (compared != 0) {
           return compared;
         }
@@ -78,9 +78,9 @@ public final class RowOrder {
   /// The hits of every query in order, those behind the first `offset`, at most `limit`; equal ones
   /// stay as they are. With `groups`, a value for each hit, hits of a group stand together, are
   /// ordered by the first of them, and count as one.
-  public static Ranked page(
-      Ranked hits, List<By> by, @Nullable Column groups, int offset, int limit) {
-    Comparator<Integer> order = comparator(by);
+  public static RankedRows page(
+      RankedRows hits, List<SortKey> sortKeys, @Nullable Column groups, int offset, int limit) {
+    Comparator<Integer> order = comparator(sortKeys);
     int[] counts = new int[hits.counts().length];
     WorkScope.reserve(8L * hits.keys().size());
     int[] rows = new int[hits.keys().size()];
@@ -88,11 +88,11 @@ public final class RowOrder {
     int start = 0;
     for (int query = 0; query < counts.length; query++) {
       int end = start + hits.counts()[query];
-      List<Integer> heads = heads(groups, start, end);
-      heads.sort(order);
+      List<Integer> groupStarts = groupStarts(groups, start, end);
+      groupStarts.sort(order);
       int before = size;
-      int to = (int) Math.min(heads.size(), (long) offset + limit);
-      for (int head : heads.subList(Math.min(offset, to), to)) {
+      int to = (int) Math.min(groupStarts.size(), (long) offset + limit);
+      for (int head : groupStarts.subList(Math.min(offset, to), to)) {
         int row = head;
         do {
           rows[size++] = row++;
@@ -104,14 +104,14 @@ public final class RowOrder {
     return hits.take(Arrays.copyOf(rows, size), counts);
   }
 
-  private static List<Integer> heads(@Nullable Column groups, int start, int end) {
-    List<Integer> heads = new ArrayList<>();
+  private static List<Integer> groupStarts(@Nullable Column groups, int start, int end) {
+    List<Integer> groupStarts = new ArrayList<>();
     for (int row = start; row < end; row++) {
       if (row == start || !isSameGroup(groups, row - 1, row)) {
-        heads.add(row);
+        groupStarts.add(row);
       }
     }
-    return heads;
+    return groupStarts;
   }
 
   private static boolean isSameGroup(@Nullable Column groups, int a, int b) {

@@ -24,25 +24,25 @@ public final class SearchReduce {
   private SearchReduce() {}
 
   /// Hits of all queries one after another; query `i` has `counts[i]`.
-  public static Ranked merge(
+  public static RankedRows merge(
       List<ReadReply.Hits> shards, MetricType metric, int nq, int offset, int limit) {
     for (ReadReply.Hits hits : shards) {
       Invariant.check(hits.counts().length == nq, "a shard answered %s queries", nq);
     }
     int[] counts = new int[nq];
     int[] next = new int[shards.size()];
-    Picks picks = new Picks((int) Math.min((long) nq * limit, count(shards)));
+    RowReferences references = new RowReferences((int) Math.min((long) nq * limit, count(shards)));
     long seenBytes =
         shards.size() > 1 ? SET_ENTRY_BYTES * Math.min((long) offset + limit, count(shards)) : 0;
     WorkScope.reserve(seenBytes);
     for (int query = 0; query < nq; query++) {
       WorkScope.checkCancelled();
       int[] end = ends(shards, next, query);
-      counts[query] = mergeQuery(shards, metric, next, end, offset, limit, picks);
+      counts[query] = mergeQuery(shards, metric, next, end, offset, limit, references);
       System.arraycopy(end, 0, next, 0, end.length);
     }
     WorkScope.release(seenBytes);
-    return ranked(shards, counts, picks);
+    return toRankedRows(shards, counts, references);
   }
 
   /// Returns the number of hits of all shards.
@@ -63,7 +63,8 @@ public final class SearchReduce {
     return end;
   }
 
-  static Ranked ranked(List<ReadReply.Hits> shards, int[] counts, Picks picks) {
+  static RankedRows toRankedRows(
+      List<ReadReply.Hits> shards, int[] counts, RowReferences references) {
     List<PrimaryKeys> keys = new ArrayList<>();
     List<float[]> scores = new ArrayList<>();
     List<ColumnBatch> fields = new ArrayList<>();
@@ -74,8 +75,11 @@ public final class SearchReduce {
       fields.add(hits.fields());
       origins.add(hits.cost());
     }
-    return new Ranked(
-        counts, picks.keys(keys), picks.scores(scores), new Ranked.Source(picks, fields, origins));
+    return new RankedRows(
+        counts,
+        references.keys(keys),
+        references.scores(scores),
+        new RankedRows.Source(references, fields, origins));
   }
 
   private static int mergeQuery(
@@ -85,24 +89,24 @@ public final class SearchReduce {
       int[] end,
       int offset,
       int limit,
-      Picks picks) {
-    int[] at = start.clone();
+      RowReferences references) {
+    int[] cursors = start.clone();
     Set<Object> seen = shards.size() > 1 ? new HashSet<>() : Set.of();
     int skipped = 0;
     int taken = 0;
     while (taken < limit) {
-      int best = best(shards, metric, at, end);
+      int best = bestShard(shards, metric, cursors, end);
       if (best < 0) {
         break;
       }
-      int row = at[best]++;
+      int row = cursors[best]++;
       if (shards.size() > 1 && !seen.add(identity(shards.get(best), row))) {
         continue;
       }
       if (skipped < offset) {
         skipped++;
       } else {
-        picks.add(best, row);
+        references.add(best, row);
         taken++;
       }
     }
@@ -117,11 +121,11 @@ public final class SearchReduce {
   }
 
   /// The shard whose next hit is best, -1 when all are used up.
-  static int best(List<ReadReply.Hits> shards, MetricType metric, int[] at, int[] end) {
+  static int bestShard(List<ReadReply.Hits> shards, MetricType metric, int[] cursors, int[] end) {
     int best = -1;
-    for (int shard = 0; shard < at.length; shard++) {
-      if (at[shard] < end[shard]
-          && (best < 0 || isBetter(shards, metric, shard, at[shard], best, at[best]))) {
+    for (int shard = 0; shard < cursors.length; shard++) {
+      if (cursors[shard] < end[shard]
+          && (best < 0 || isBetter(shards, metric, shard, cursors[shard], best, cursors[best]))) {
         best = shard;
       }
     }

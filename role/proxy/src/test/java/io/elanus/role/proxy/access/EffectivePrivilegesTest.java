@@ -28,44 +28,44 @@ class EffectivePrivilegesTest {
     grants.put(grant.key(), grant);
   }
 
-  private EffectivePrivileges rights(String... roles) {
+  private EffectivePrivileges privilegesOf(String... roles) {
     return EffectivePrivileges.of(
         new UserMeta("ann", "", "", List.of(roles)),
         new AccessMeta(Map.of(), Map.of(), grants, groups, Privileges.BUILT_IN));
   }
 
-  private static boolean may(
-      EffectivePrivileges rights, String privilege, String database, String object) {
-    return rights.permit(privilege, database, object);
+  private static boolean permits(
+      EffectivePrivileges privileges, String privilege, String database, String object) {
+    return privileges.permits(privilege, database, object);
   }
 
   @Test
-  void aGrantCountsWhereItSays() {
+  void grantAppliesOnlyToItsScope() {
     grant("reader", "Search", "d", "c");
     grant("reader", "Query", "d", "*");
     grant("other", "Insert", "d", "c");
-    EffectivePrivileges rights = rights("reader");
+    EffectivePrivileges privileges = privilegesOf("reader");
 
-    assertThat(may(rights, "Search", "d", "c")).isTrue();
-    assertThat(may(rights, "Search", "d", "b")).isFalse();
-    assertThat(may(rights, "Search", "e", "c")).isFalse();
-    assertThat(may(rights, "Query", "d", "b")).isTrue();
-    assertThat(may(rights, "Query", "e", "b")).isFalse();
-    assertThat(may(rights, "Insert", "d", "c")).isFalse();
-    assertThat(may(rights("other", "reader"), "Insert", "d", "c")).isTrue();
+    assertThat(permits(privileges, "Search", "d", "c")).isTrue();
+    assertThat(permits(privileges, "Search", "d", "b")).isFalse();
+    assertThat(permits(privileges, "Search", "e", "c")).isFalse();
+    assertThat(permits(privileges, "Query", "d", "b")).isTrue();
+    assertThat(permits(privileges, "Query", "e", "b")).isFalse();
+    assertThat(permits(privileges, "Insert", "d", "c")).isFalse();
+    assertThat(permits(privilegesOf("other", "reader"), "Insert", "d", "c")).isTrue();
   }
 
   @Test
-  void everybodyHasWhatIsPublicAndAdministratorsHaveAll() {
+  void includesPublicRoleAndPermitsAdminEverything() {
     grant(RoleMeta.PUBLIC, "DescribeCollection", "*", "*");
 
-    assertThat(may(rights(), "DescribeCollection", "d", "*")).isTrue();
-    assertThat(may(rights(), "DropCollection", "d", "*")).isFalse();
-    assertThat(may(rights(RoleMeta.ADMIN), "DropCollection", "d", "*")).isTrue();
+    assertThat(permits(privilegesOf(), "DescribeCollection", "d", "*")).isTrue();
+    assertThat(permits(privilegesOf(), "DropCollection", "d", "*")).isFalse();
+    assertThat(permits(privilegesOf(RoleMeta.ADMIN), "DropCollection", "d", "*")).isTrue();
   }
 
   @Test
-  void groupsAndWildcardsStandForTheirMembers() {
+  void expandsGroupsAndWildcards() {
     groups.put("mine", new PrivilegeGroupMeta("mine", List.of("Search", "yours")));
     groups.put("yours", new PrivilegeGroupMeta("yours", List.of("Query", "mine")));
     grant("a", "mine", "d", "c");
@@ -74,28 +74,28 @@ class EffectivePrivilegesTest {
     grant("d", "All", "d", "*");
     grant("e", "ReadWrite", "d", "c");
 
-    assertThat(may(rights("a"), "Query", "d", "c")).isTrue();
-    assertThat(may(rights("a"), "Query", "d", "b")).isFalse();
-    assertThat(may(rights("b"), "Search", "d", "c")).isTrue();
-    assertThat(may(rights("b"), "Insert", "d", "c")).isFalse();
-    assertThat(may(rights("c"), "Insert", "d", "c")).isTrue();
-    assertThat(may(rights("c"), "DropCollection", "d", "*")).isFalse();
-    assertThat(may(rights("d"), "DropCollection", "d", "*")).isTrue();
-    assertThat(may(rights("d"), "Insert", "e", "c")).isFalse();
-    assertThat(may(rights("e"), "Insert", "d", "c")).isTrue();
+    assertThat(permits(privilegesOf("a"), "Query", "d", "c")).isTrue();
+    assertThat(permits(privilegesOf("a"), "Query", "d", "b")).isFalse();
+    assertThat(permits(privilegesOf("b"), "Search", "d", "c")).isTrue();
+    assertThat(permits(privilegesOf("b"), "Insert", "d", "c")).isFalse();
+    assertThat(permits(privilegesOf("c"), "Insert", "d", "c")).isTrue();
+    assertThat(permits(privilegesOf("c"), "DropCollection", "d", "*")).isFalse();
+    assertThat(permits(privilegesOf("d"), "DropCollection", "d", "*")).isTrue();
+    assertThat(permits(privilegesOf("d"), "Insert", "e", "c")).isFalse();
+    assertThat(permits(privilegesOf("e"), "Insert", "d", "c")).isTrue();
   }
 
   @Test
-  void whatIsAboutNoDatabaseCountsInEach() {
+  void clusterPrivilegeAppliesInEveryDatabase() {
     grant("owner", "CreateDatabase", "default", "*");
     grant("owner", "RenameCollection", "default", "*");
 
-    assertThat(may(rights("owner"), "CreateDatabase", "d", "*")).isTrue();
-    assertThat(may(rights("owner"), "RenameCollection", "d", "*")).isFalse();
+    assertThat(permits(privilegesOf("owner"), "CreateDatabase", "d", "*")).isTrue();
+    assertThat(permits(privilegesOf("owner"), "RenameCollection", "d", "*")).isFalse();
   }
 
   @Test
-  void everythingInOneDatabaseMakesNoAdministratorOfTheCluster() {
+  void databaseWideGrantExcludesClusterPrivileges() {
     groups.put("mine", new PrivilegeGroupMeta("mine", List.of("ManageOwnership")));
     grant("all", "All", "d", "*");
     grant("any", Privileges.GLOBAL, "*", "d", "*");
@@ -105,56 +105,56 @@ class EffectivePrivilegesTest {
     grant("usual", "All", "default", "*");
 
     for (String role : List.of("all", "any", "old", "group")) {
-      assertThat(may(rights(role), "ManageOwnership", "d", "*")).as(role).isFalse();
+      assertThat(permits(privilegesOf(role), "ManageOwnership", "d", "*")).as(role).isFalse();
     }
-    assertThat(may(rights("everywhere"), "ManageOwnership", "d", "*")).isTrue();
-    assertThat(may(rights("usual"), "ManageOwnership", "default", "*")).isTrue();
-    assertThat(may(rights("usual"), "DropCollection", "d", "*")).isFalse();
-    assertThat(may(rights("old"), "DropCollection", "d", "*")).isTrue();
+    assertThat(permits(privilegesOf("everywhere"), "ManageOwnership", "d", "*")).isTrue();
+    assertThat(permits(privilegesOf("usual"), "ManageOwnership", "default", "*")).isTrue();
+    assertThat(permits(privilegesOf("usual"), "DropCollection", "d", "*")).isFalse();
+    assertThat(permits(privilegesOf("old"), "DropCollection", "d", "*")).isTrue();
   }
 
   @Test
-  void aGrantOnOneCollectionIsNoneOnOthers() {
+  void collectionGrantDoesNotApplyToOtherCollections() {
     grant("dropper", "DropCollection", "d", "c");
     grant("all", "All", "d", "c");
     grant("group", "CollectionAdmin", "d", "c");
 
     for (String role : List.of("dropper", "all")) {
-      assertThat(may(rights(role), "DropCollection", "d", "*")).as(role).isFalse();
-      assertThat(may(rights(role), "DropCollection", "d", "b")).as(role).isFalse();
-      assertThat(may(rights(role), "DropCollection", "d", "c")).as(role).isTrue();
+      assertThat(permits(privilegesOf(role), "DropCollection", "d", "*")).as(role).isFalse();
+      assertThat(permits(privilegesOf(role), "DropCollection", "d", "b")).as(role).isFalse();
+      assertThat(permits(privilegesOf(role), "DropCollection", "d", "c")).as(role).isTrue();
     }
-    assertThat(may(rights("all"), "Insert", "d", "c")).isTrue();
-    assertThat(may(rights("all"), "Insert", "d", "b")).isFalse();
+    assertThat(permits(privilegesOf("all"), "Insert", "d", "c")).isTrue();
+    assertThat(permits(privilegesOf("all"), "Insert", "d", "b")).isFalse();
     grant("old", "ReadWrite", "d", "c");
-    assertThat(may(rights("old"), "RenameCollection", "d", "b")).isFalse();
+    assertThat(permits(privilegesOf("old"), "RenameCollection", "d", "b")).isFalse();
     for (String privilege : List.of("DescribeCollection", "CreateAlias", "DropAlias")) {
-      assertThat(may(rights("group"), privilege, "d", "c")).as(privilege).isTrue();
-      assertThat(may(rights("group"), privilege, "d", "b")).as(privilege).isFalse();
+      assertThat(permits(privilegesOf("group"), privilege, "d", "c")).as(privilege).isTrue();
+      assertThat(permits(privilegesOf("group"), privilege, "d", "b")).as(privilege).isFalse();
     }
-    assertThat(rights("dropper").allows(Operation.of("DropCollection"), "d", "c")).isFalse();
+    assertThat(privilegesOf("dropper").allows(Operation.of("DropCollection"), "d", "c")).isFalse();
   }
 
   @Test
-  void usersAreInNoDatabase() {
+  void userPrivilegesIgnoreDatabase() {
     grant("users", Privileges.USER, "*", "default", "*");
 
-    assertThat(may(rights("users"), "SelectUser", "d", "bob")).isTrue();
-    assertThat(may(rights("users"), "ManageOwnership", "d", "*")).isFalse();
+    assertThat(permits(privilegesOf("users"), "SelectUser", "d", "bob")).isTrue();
+    assertThat(permits(privilegesOf("users"), "ManageOwnership", "d", "*")).isFalse();
   }
 
   @Test
-  void usersSeeWhatTheyHaveGrantsOn() {
+  void grantsDetermineVisibility() {
     grant(RoleMeta.PUBLIC, "DescribeCollection", "*", "*");
     grant("reader", "Search", "d", "c");
     grant("all", "All", "d", "*");
 
-    assertThat(rights().seesDatabase("d")).isFalse();
-    assertThat(rights("reader").seesDatabase("d")).isTrue();
-    assertThat(rights("reader").seesDatabase("e")).isFalse();
-    assertThat(rights("reader").seesCollection("d", "c")).isTrue();
-    assertThat(rights("reader").seesCollection("d", "b")).isFalse();
-    assertThat(rights("all").seesCollection("d", "b")).isTrue();
-    assertThat(rights(RoleMeta.ADMIN).seesCollection("e", "b")).isTrue();
+    assertThat(privilegesOf().canSeeDatabase("d")).isFalse();
+    assertThat(privilegesOf("reader").canSeeDatabase("d")).isTrue();
+    assertThat(privilegesOf("reader").canSeeDatabase("e")).isFalse();
+    assertThat(privilegesOf("reader").canSeeCollection("d", "c")).isTrue();
+    assertThat(privilegesOf("reader").canSeeCollection("d", "b")).isFalse();
+    assertThat(privilegesOf("all").canSeeCollection("d", "b")).isTrue();
+    assertThat(privilegesOf(RoleMeta.ADMIN).canSeeCollection("e", "b")).isTrue();
   }
 }

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ArrayOpTest {
-  private static byte[] texts(String... values) {
+  private static byte[] strings(String... values) {
     ArrayRows.Writer out = new ArrayRows.Writer(DataType.VARCHAR);
     for (String value : values) {
       out.addString(value);
@@ -25,8 +25,8 @@ class ArrayOpTest {
     return out.finish();
   }
 
-  private static List<String> apply(ArrayOp op, byte[] stored, byte[] given) {
-    byte[] after = op.apply(DataType.VARCHAR, stored, given);
+  private static List<String> apply(ArrayOp op, byte[] stored, byte[] supplied) {
+    byte[] after = op.apply(DataType.VARCHAR, stored, supplied);
     List<String> values = new ArrayList<>();
     for (int i = 0; i < ArrayRows.length(DataType.VARCHAR, after, 0, after.length); i++) {
       values.add(ArrayRows.stringAt(after, 0, i));
@@ -35,19 +35,19 @@ class ArrayOpTest {
   }
 
   @Test
-  void givenElementsFollowTheStoredOnes() {
-    assertThat(apply(ArrayOp.APPEND, texts("a", ""), texts("bé", "a")))
+  void appendsAfterStoredElements() {
+    assertThat(apply(ArrayOp.APPEND, strings("a", ""), strings("bé", "a")))
         .containsExactly("a", "", "bé", "a");
-    assertThat(apply(ArrayOp.APPEND, texts(), texts())).isEmpty();
+    assertThat(apply(ArrayOp.APPEND, strings(), strings())).isEmpty();
     assertThat(ArrayOp.APPEND.apply(DataType.INT16, numbers(1, 2), numbers(1)))
         .isEqualTo(numbers(1, 2, 1));
   }
 
   @Test
-  void everyStoredElementThatIsGivenGoes() {
-    assertThat(apply(ArrayOp.REMOVE, texts("a", "bé", "a", "ab", ""), texts("a", "", "c")))
+  void removesEveryMatchingElement() {
+    assertThat(apply(ArrayOp.REMOVE, strings("a", "bé", "a", "ab", ""), strings("a", "", "c")))
         .containsExactly("bé", "ab");
-    assertThat(apply(ArrayOp.REMOVE, texts("a"), texts())).containsExactly("a");
+    assertThat(apply(ArrayOp.REMOVE, strings("a"), strings())).containsExactly("a");
     assertThat(ArrayOp.REMOVE.apply(DataType.INT16, numbers(1, 256, 257, 1), numbers(1, 257)))
         .isEqualTo(numbers(256));
   }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
-import io.elanus.role.proxy.task.FakeCluster;
+import io.elanus.role.proxy.node.FakeCluster;
 import io.elanus.testkit.ManualClock;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
@@ -18,16 +18,16 @@ import org.junit.jupiter.api.Test;
 class CollectionCacheTest {
   private static final CallContext CONTEXT = CallContext.background("test");
 
-  private final List<CompletableFuture<CatalogService.CollectionView>> asked = new ArrayList<>();
+  private final List<CompletableFuture<CatalogService.CollectionView>> loads = new ArrayList<>();
   private final CollectionCache cache =
       new CollectionCache(
           new FakeCluster.EmptyCatalog() {
             @Override
             public CompletableFuture<CollectionView> collection(
                 CallContext context, FindCollection request) {
-              CompletableFuture<CollectionView> answer = new CompletableFuture<>();
-              asked.add(answer);
-              return answer;
+              CompletableFuture<CollectionView> response = new CompletableFuture<>();
+              loads.add(response);
+              return response;
             }
           },
           new ManualClock(),
@@ -38,34 +38,34 @@ class CollectionCacheTest {
   }
 
   @Test
-  void asksOnceForManyWaiters() {
+  void sharesOneLoadAmongWaiters() {
     CompletableFuture<CachedCollection> first = cache.byName(CONTEXT, "default", "c");
     CompletableFuture<CachedCollection> second = cache.byName(CONTEXT, "default", "c");
-    asked.get(0).complete(version(0));
+    loads.get(0).complete(version(0));
 
-    assertThat(asked).hasSize(1);
+    assertThat(loads).hasSize(1);
     assertThat(first.join()).isSameAs(second.join());
     assertThat(cache.byName(CONTEXT, "default", "c").join()).isSameAs(first.join());
   }
 
   @Test
-  void staleFillDoesNotOutliveAnInvalidation() {
+  void discardsInFlightLoadOnInvalidation() {
     CompletableFuture<CachedCollection> early = cache.byName(CONTEXT, "default", "c");
 
     cache.invalidate("default", List.of("c"), FakeCluster.COLLECTION);
-    asked.get(0).complete(version(0));
+    loads.get(0).complete(version(0));
     CompletableFuture<CachedCollection> late = cache.byName(CONTEXT, "default", "c");
-    asked.get(1).complete(version(1));
+    loads.get(1).complete(version(1));
 
     assertThat(early.join().schema().version()).isZero();
     assertThat(late.join().schema().version()).isEqualTo(1);
   }
 
   @Test
-  void forgetsACollectionUnderNamesThatTheInvalidationDidNotMention() {
+  void invalidatesAliasesByCollectionId() {
     cache.byName(CONTEXT, "default", "alias");
     cache.byId(CONTEXT, FakeCluster.COLLECTION);
-    asked.forEach(answer -> answer.complete(version(0)));
+    loads.forEach(response -> response.complete(version(0)));
 
     cache.invalidate("default", List.of("c"), FakeCluster.COLLECTION);
 
@@ -75,7 +75,7 @@ class CollectionCacheTest {
   @Test
   void keepsOtherCollections() {
     cache.byName(CONTEXT, "default", "c");
-    asked.get(0).complete(version(0));
+    loads.get(0).complete(version(0));
 
     cache.invalidate("default", List.of("other"), new CollectionId(99));
 
@@ -83,12 +83,12 @@ class CollectionCacheTest {
   }
 
   @Test
-  void doesNotRememberFailures() {
+  void doesNotCacheFailures() {
     CompletableFuture<CachedCollection> first = cache.byName(CONTEXT, "default", "c");
-    asked.get(0).completeExceptionally(DbException.of(ErrorCode.COLLECTION_NOT_FOUND));
+    loads.get(0).completeExceptionally(DbException.of(ErrorCode.COLLECTION_NOT_FOUND));
 
     assertThatThrownBy(first::join).hasMessageContaining("collection not found");
     cache.byName(CONTEXT, "default", "c");
-    assertThat(asked).hasSize(2);
+    assertThat(loads).hasSize(2);
   }
 }

@@ -58,7 +58,7 @@ class GuaranteeTsTest {
     "true, STRONG, BOUNDED, written, true, written, written, false",
     "false, BOUNDED, STRONG, written, true, written, written, false"
   })
-  void followsTheTable(
+  void resolvesEachConsistencyLevel(
       boolean useDefault,
       ConsistencyLevel level,
       ConsistencyLevel collectionLevel,
@@ -67,15 +67,16 @@ class GuaranteeTsTest {
       String guarantee,
       String readTs,
       boolean needsNow) {
-    Consistency asked = new Consistency(useDefault, level, value(sent));
+    Consistency requested = new Consistency(useDefault, level, value(sent));
 
     ReadRequest.Guarantee result =
-        guarantees.guarantee(asked, collectionLevel, iterator, NOW, HybridTs.ZERO);
+        guarantees.guarantee(requested, collectionLevel, iterator, NOW, HybridTs.ZERO);
 
     assertThat(result.guaranteeTs().value()).isEqualTo(value(guarantee));
     assertThat(result.readTs())
         .isEqualTo(readTs.equals("own") ? null : new HybridTs(value(readTs)));
-    assertThat(GuaranteeTs.needsNow(asked, collectionLevel, iterator)).isEqualTo(needsNow);
+    assertThat(GuaranteeTs.needsFreshTimestamp(requested, collectionLevel, iterator))
+        .isEqualTo(needsNow);
   }
 
   @Test
@@ -103,7 +104,7 @@ class GuaranteeTsTest {
     "EVENTUALLY, written",
     "CUSTOMIZED, written"
   })
-  void aLowerBoundRaisesEveryLevelAndWeakensNone(ConsistencyLevel level, String withPastBound) {
+  void lowerBoundOnlyRaisesGuarantee(ConsistencyLevel level, String withPastBound) {
     assertThat(withLowerBound(level, WRITTEN)).isEqualTo(value(withPastBound));
     assertThat(withLowerBound(level, NOW.value() + 9)).isEqualTo(NOW.value() + 9);
   }

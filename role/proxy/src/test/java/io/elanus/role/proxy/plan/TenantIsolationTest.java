@@ -16,8 +16,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class TenantIsolationTest {
   private static final FieldSchema TENANT = FieldSchema.of(101, "tenant", DataType.INT64);
-  private static final FilterPlans PLANS =
-      new FilterPlans(
+  private static final FilterPlanCache PLANS =
+      new FilterPlanCache(
           new CollectionSchema(
               "c",
               "",
@@ -37,7 +37,7 @@ class TenantIsolationTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"tenant == 1", "id > 3 and tenant == 1", "(id < 2 or id > 7) and tenant == 1"})
-  void takesAFilterThatNamesOneTenant(String filter) {
+  void acceptsSingleTenantFilter(String filter) {
     assertThatCode(() -> check(filter)).doesNotThrowAnyException();
   }
 
@@ -51,7 +51,7 @@ class TenantIsolationTest {
     "not (tenant == 1), does not support",
     "tenant == 1 and tenant > 0, does not support GreaterThan",
   })
-  void refusesAllOthers(String filter, String message) {
+  void rejectsOtherFilters(String filter, String message) {
     assertThatThrownBy(() -> check(filter.replace("[1 2]", "[1, 2]")))
         .isInstanceOf(DbException.class)
         .hasMessageContaining(message)

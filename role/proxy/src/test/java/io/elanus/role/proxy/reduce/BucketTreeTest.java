@@ -29,7 +29,7 @@ class BucketTreeTest {
       new BucketTree.Metric(Aggregation.Function.AVG, PRICE);
 
   /// Hits of one query, by distance: a, b and null are brands, 1 and 2 are sizes.
-  private static Ranked hits() {
+  private static RankedRows hits() {
     ColumnBuilder brands = new ColumnBuilder(DataType.VARCHAR, 0, 6);
     ColumnBuilder sizes = new ColumnBuilder(DataType.INT64, 0, 6);
     ColumnBuilder prices = new ColumnBuilder(DataType.DOUBLE, 0, 6);
@@ -63,7 +63,7 @@ class BucketTreeTest {
   }
 
   private static List<Bucket> buckets(BucketTree.Level... levels) {
-    Ranked hits = hits();
+    RankedRows hits = hits();
     List<NamedColumn> outputs = List.of(NamedColumn.of(PRICE, hits.column(PRICE)));
     return new BucketTree(List.of(levels), hits, outputs, SCHEMA, 1)
         .buckets(MetricType.L2)
@@ -78,7 +78,7 @@ class BucketTreeTest {
   }
 
   @Test
-  void bucketsComeByTheirBestHitAndShowTheirBestHits() {
+  void ordersBucketsByBestHitByDefault() {
     List<Bucket> buckets =
         buckets(
             new BucketTree.Level(
@@ -91,11 +91,11 @@ class BucketTreeTest {
         .containsExactly(
             new Bucket.Hit(1L, 0.1f, List.of(new Bucket.Value(PRICE.id(), "price", 10.0))),
             new Bucket.Hit(3L, 0.3f, List.of(new Bucket.Value(PRICE.id(), "price", 20.0))));
-    assertThat(buckets.getFirst().inner()).isEmpty();
+    assertThat(buckets.getFirst().subBuckets()).isEmpty();
   }
 
   @Test
-  void ordersBucketsAndHitsAndCutsThem() {
+  void sortsAndLimitsBucketsAndHits() {
     BucketTree.Metric worst = new BucketTree.Metric(Aggregation.Function.MAX, BucketTree.SCORE);
     List<Bucket> buckets =
         buckets(
@@ -114,7 +114,7 @@ class BucketTreeTest {
   }
 
   @Test
-  void bucketsHoldBuckets() {
+  void nestsSubAggregations() {
     BucketTree.Order byKey = new BucketTree.Order(BucketTree.BY_KEY, false);
     List<Bucket> buckets =
         buckets(
@@ -123,7 +123,7 @@ class BucketTreeTest {
 
     assertThat(keys(buckets)).containsExactly("null", "a", "b");
     assertThat(buckets.getLast().hits()).isEmpty();
-    assertThat(keys(buckets.getLast().inner())).containsExactly("1", "2");
-    assertThat(buckets.getLast().inner()).extracting(Bucket::count).containsExactly(2L, 1L);
+    assertThat(keys(buckets.getLast().subBuckets())).containsExactly("1", "2");
+    assertThat(buckets.getLast().subBuckets()).extracting(Bucket::count).containsExactly(2L, 1L);
   }
 }

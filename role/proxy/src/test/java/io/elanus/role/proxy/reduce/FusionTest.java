@@ -28,7 +28,7 @@ class FusionTest {
       new ReadReply.Cost(
           HybridTs.ZERO, 0, new ReadReply.Wait(new VChannel("p_0_1v0"), HybridTs.ZERO, 0), 0);
 
-  private static Fusion.Searched searched(MetricType metric, long[] keys, float... scores) {
+  private static Fusion.Input input(MetricType metric, long[] keys, float... scores) {
     ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, keys.length);
     for (long key : keys) {
       column.addInteger(key * 100);
@@ -41,8 +41,7 @@ class FusionTest {
             new ColumnBatch(keys.length, Map.of(FIELD.id(), column.build())),
             keys.length,
             COST);
-    return new Fusion.Searched(
-        SearchReduce.merge(List.of(hits), metric, 1, 0, keys.length), metric);
+    return new Fusion.Input(SearchReduce.merge(List.of(hits), metric, 1, 0, keys.length), metric);
   }
 
   private static long[] keys(long... keys) {
@@ -51,11 +50,11 @@ class FusionTest {
 
   @Test
   void sumsReciprocalRanks() {
-    Ranked fused =
+    RankedRows fused =
         Fusion.fuse(
             List.of(
-                searched(MetricType.L2, keys(1, 2, 3), 0.1f, 0.2f, 0.3f),
-                searched(MetricType.IP, keys(3, 1), 9f, 8f)),
+                input(MetricType.L2, keys(1, 2, 3), 0.1f, 0.2f, 0.3f),
+                input(MetricType.IP, keys(3, 1), 9f, 8f)),
             new Fusion.Scorer.Rrf(60),
             1,
             0,
@@ -69,12 +68,11 @@ class FusionTest {
   }
 
   @Test
-  void breaksTiesByKeyAndCutsThePage() {
-    Ranked fused =
+  void breaksTiesByKeyAndAppliesOffset() {
+    RankedRows fused =
         Fusion.fuse(
             List.of(
-                searched(MetricType.IP, keys(5, 9), 2f, 1f),
-                searched(MetricType.IP, keys(9, 5), 2f, 1f)),
+                input(MetricType.IP, keys(5, 9), 2f, 1f), input(MetricType.IP, keys(9, 5), 2f, 1f)),
             new Fusion.Scorer.Rrf(60),
             1,
             1,
@@ -87,11 +85,10 @@ class FusionTest {
 
   @Test
   void weighsRawScoresInTheDirectionOfTheMetric() {
-    Ranked fused =
+    RankedRows fused =
         Fusion.fuse(
             List.of(
-                searched(MetricType.L2, keys(1, 2), 1f, 2f),
-                searched(MetricType.L2, keys(2, 1), 1f, 4f)),
+                input(MetricType.L2, keys(1, 2), 1f, 2f), input(MetricType.L2, keys(2, 1), 1f, 4f)),
             new Fusion.Scorer.Weighted(List.of(0.5, 1.0), false),
             1,
             0,
@@ -102,11 +99,10 @@ class FusionTest {
   }
 
   @Test
-  void normalisesScoresOfMixedSearches() {
-    Ranked fused =
+  void normalizesScoresOfMixedMetrics() {
+    RankedRows fused =
         Fusion.fuse(
-            List.of(
-                searched(MetricType.COSINE, keys(1), 0.5f), searched(MetricType.L2, keys(2), 1f)),
+            List.of(input(MetricType.COSINE, keys(1), 0.5f), input(MetricType.L2, keys(2), 1f)),
             new Fusion.Scorer.Weighted(List.of(1.0, 1.0), true),
             1,
             0,
@@ -118,24 +114,25 @@ class FusionTest {
         .isCloseTo((float) (1 - 2 * Math.atan(1) / Math.PI), within(1e-6f));
   }
 
-  private static double faded(Decay.Curve curve, double number) {
-    double away = Math.max(0, Math.abs(number - 250) - 50);
+  private static double decayFactor(DecayScorer.Curve curve, double number) {
+    double distance = Math.max(0, Math.abs(number - 250) - 50);
     return switch (curve) {
-      case GAUSS -> Math.pow(0.25, away * away / 40_000);
-      case EXP -> Math.pow(0.25, away / 200);
-      case LINEAR -> Math.max(0.25, 1 - 0.75 * away / 200);
+      case GAUSS -> Math.pow(0.25, distance * distance / 40_000);
+      case EXP -> Math.pow(0.25, distance / 200);
+      case LINEAR -> Math.max(0.25, 1 - 0.75 * distance / 200);
     };
   }
 
   @Test
-  void fadesJoinedScoresWithTheDistanceFromTheOrigin() {
-    List<Fusion.Searched> searches =
+  void decaysScoresWithDistanceFromOrigin() {
+    List<Fusion.Input> searches =
         List.of(
-            searched(MetricType.IP, keys(1, 2, 3), 9f, 8f, 7f),
-            searched(MetricType.IP, keys(2, 7), 6f, 5f));
-    for (Decay.Curve curve : Decay.Curve.values()) {
+            input(MetricType.IP, keys(1, 2, 3), 9f, 8f, 7f),
+            input(MetricType.IP, keys(2, 7), 6f, 5f));
+    for (DecayScorer.Curve curve : DecayScorer.Curve.values()) {
       for (Fusion.ScoreMode mode : Fusion.ScoreMode.values()) {
-        Decay decay = new Decay(FIELD, curve, new Decay.Shape(250, 200, 50, 0.25), false, mode);
+        DecayScorer decay =
+            new DecayScorer(FIELD, curve, new DecayScorer.Shape(250, 200, 50, 0.25), false, mode);
         double second =
             switch (mode) {
               case MAX -> 8;
@@ -143,14 +140,14 @@ class FusionTest {
               case AVG -> 7;
             };
 
-        Ranked fused = Fusion.fuse(searches, decay, 1, 0, 10);
+        RankedRows fused = Fusion.fuse(searches, decay, 1, 0, 10);
 
         Map<Object, Double> expected =
             Map.of(
-                1L, 9 * faded(curve, 100),
-                2L, second * faded(curve, 200),
-                3L, 7 * faded(curve, 300),
-                7L, 5 * faded(curve, 700));
+                1L, 9 * decayFactor(curve, 100),
+                2L, second * decayFactor(curve, 200),
+                3L, 7 * decayFactor(curve, 300),
+                7L, 5 * decayFactor(curve, 700));
         assertThat(fused.keys().size()).isEqualTo(4);
         for (int i = 0; i < 4; i++) {
           double score = Objects.requireNonNull(expected.get(fused.keys().keyAt(i)));
@@ -180,17 +177,17 @@ class FusionTest {
     GroupKey key = new GroupKey(field, List.of("g"), DataType.INT64, false);
     return Fusion.fuse(
             List.of(
-                new Fusion.Searched(
+                new Fusion.Input(
                     SearchReduce.merge(List.of(hits), MetricType.IP, 1, 0, keys.length),
                     MetricType.IP)),
             new Fusion.Scorer.Weighted(List.of(1.0), false),
             1,
-            new Fusion.Page(offset, limit, new Fusion.Grouped(key, size, score)))
+            new Fusion.Page(offset, limit, new Fusion.Grouping(key, size, score)))
         .keys();
   }
 
   @Test
-  void ranksGroupsByTheirBestTheSumOrTheMeanOfTheirScores() {
+  void ranksGroupsByMaxSumOrAverage() {
     assertThat(groups(Fusion.ScoreMode.MAX, 2, 0, 3)).isEqualTo(PrimaryKeys.of(1L, 5L, 2L, 6L, 3L));
     assertThat(groups(Fusion.ScoreMode.SUM, 2, 0, 3)).isEqualTo(PrimaryKeys.of(2L, 6L, 1L, 5L, 3L));
     assertThat(groups(Fusion.ScoreMode.AVG, 2, 0, 3)).isEqualTo(PrimaryKeys.of(2L, 6L, 3L, 1L, 5L));
@@ -209,7 +206,7 @@ class FusionTest {
   }
 
   @Test
-  void cutsDynamicRowsToTheKeysAskedFor() {
+  void trimsAndMergesDynamicKeys() {
     ColumnBuilder rows = new ColumnBuilder(DataType.JSON, 0, 2);
     rows.addString("{\"a\":1,\"b\":[2],\"c\":null}");
     rows.addString("{}");

@@ -81,7 +81,7 @@ class SearchReduceProperties {
   }
 
   @Test
-  void mergesAsSortingEverythingWould() {
+  void searchMergeMatchesFullSort() {
     Seeds.forEach(
         "searchReduce",
         500,
@@ -102,7 +102,7 @@ class SearchReduceProperties {
             replies.add(reply(perQuery));
           }
 
-          Ranked ranked = SearchReduce.merge(replies, metric, nq, offset, limit);
+          RankedRows ranked = SearchReduce.merge(replies, metric, nq, offset, limit);
 
           Column values = ranked.column(FIELD);
           int row = 0;
@@ -126,7 +126,7 @@ class SearchReduceProperties {
   }
 
   @Test
-  void mergesRowsAsSortingByKeyWould() {
+  void queryMergeMatchesSortByKey() {
     Seeds.forEach(
         "queryReduce",
         500,
@@ -153,7 +153,7 @@ class SearchReduceProperties {
           long offset = rng.nextInt(4);
           long limit = rng.nextInt(3) == 0 ? -1 : 1 + rng.nextInt(10);
 
-          Ranked rows = QueryReduce.merge(shards, offset, limit);
+          RankedRows rows = QueryReduce.merge(shards, offset, limit);
 
           long[] expected =
               all.stream()

@@ -26,7 +26,7 @@ public record MergedHits(
     return rows.length;
   }
 
-  /// `columns` with [CollectionSchema#ELEMENT] when the hits are elements.
+  /// `columns` with [io.elanus.base.schema.CollectionSchema#ELEMENT] when the hits are elements.
   public ColumnBatch withElements(ColumnBatch columns) {
     if (elements.length == 0 || elements[0] < 0) {
       return columns;

@@ -29,7 +29,7 @@ import java.util.zip.GZIPOutputStream;
 /// | key | value |
 /// | --- | --- |
 /// | `streaming/<pchannel>/owner` | the term, decimal |
-/// | `streaming/<pchannel>/state` | [ChannelState.Snapshot], JSON with gzip |
+/// | `streaming/<pchannel>/state` | [io.elanus.role.streaming.shard.ChannelState.Snapshot], JSON with gzip |
 /// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint], JSON |
 ///
 /// Thread-safe: immutable, the store is.

@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /// What one writer appended to a PChannel and may try again: where its writes lie, from the first
-/// one on that it has not settled (see [WriteHeader]).
+/// one on that it has not settled (see [io.elanus.wire.message.WriteHeader]).
 ///
 /// Owned by: the sequencer's loop (copies are confined to whoever made them).
 final class WriterState {

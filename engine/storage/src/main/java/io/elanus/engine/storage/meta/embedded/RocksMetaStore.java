@@ -24,9 +24,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// The embedded [MetaStore]: RocksDB in one folder. A committer takes all transactions that wait,
-/// evaluates their compares in order and writes them as one batch with one fsync, so concurrent
-/// callers share it. Reads come from RocksDB's memory or files.
+/// The embedded [io.elanus.engine.storage.meta.MetaStore]: RocksDB in one folder. A committer takes
+/// all transactions that wait, evaluates their compares in order and writes them as one batch with
+/// one fsync, so concurrent callers share it. Reads come from RocksDB's memory or files.
 ///
 /// The folder holds the database (`rocks`), [RevisionMark] and the unpacked native library
 /// (`native`, which may be deleted). One process may use a folder (RocksDB locks it). Values are

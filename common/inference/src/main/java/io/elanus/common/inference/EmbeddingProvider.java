@@ -1,0 +1,243 @@
+package io.elanus.common.inference;
+
+import io.elanus.base.error.DbException;
+import java.net.URI;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ArrayNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// How the service of one function is asked: where, by which headers, at most `batchSize` texts at
+/// a time, and in which words. Parameters of functions are Milvus'; whatever a user may name, only
+/// TEI takes its address from them.
+///
+/// Immutable.
+record EmbeddingProvider(
+    URI uri,
+    Map<String, String> headers,
+    int batchSize,
+    RequestEncoder encoder,
+    ResponseDecoder decoder) {
+  private static final Set<String> INT8_PROVIDERS = Set.of("voyageai", "cohere");
+
+  /// The body for some texts, which are queries or stored.
+  interface RequestEncoder {
+    ObjectNode encode(List<String> texts, boolean isQuery);
+  }
+
+  /// The vectors of an answer, in the order of the texts.
+  interface ResponseDecoder {
+    List<JsonNode> vectors(JsonNode response);
+  }
+
+  /// Error 1100 for parameters that can't be.
+  static EmbeddingProvider of(EmbeddingParams params) {
+    String provider = params.provider();
+    EmbeddingProvider service =
+        switch (provider) {
+          case "openai" -> openAi(params);
+          case "azure_openai" -> azure(params);
+          case "siliconflow" -> siliconFlow(params);
+          case "voyageai" -> voyage(params);
+          case "cohere" -> cohere(params);
+          case "tei" -> tei(params);
+          case "dashscope" -> dashScope(params);
+          case "gemini" -> gemini(params);
+          default ->
+              throw DbException.invalid(
+                  "unsupported text embedding service provider: ["
+                      + provider
+                      + "] , list of supported [openai, azure_openai, voyageai, cohere, siliconflow,"
+                      + " tei, dashscope, gemini, onnx]");
+        };
+    if (!INT8_PROVIDERS.contains(provider)) {
+      params.requireFloats();
+    }
+    return service;
+  }
+
+  private static ObjectNode body(String model, String list, List<String> texts) {
+    ObjectNode body = ModelHttpClient.JSON.createObjectNode();
+    if (!model.isEmpty()) {
+      body.put("model", model);
+    }
+    texts.forEach(body.putArray(list)::add);
+    return body;
+  }
+
+  /// `data[].embedding`, by `index`.
+  private static List<JsonNode> data(JsonNode response) {
+    return ModelHttpClient.sortByIndex(response.path("data"), "index").stream()
+        .map(item -> item.path("embedding"))
+        .toList();
+  }
+
+  private static RequestEncoder openAiRequest(EmbeddingParams params) {
+    return (texts, _) -> {
+      ObjectNode body = body(params.model(), "input", texts).put("encoding_format", "float");
+      if (!params.get("user", "").isEmpty()) {
+        body.put("user", params.get("user", ""));
+      }
+      return params.dim() == 0 ? body : body.put("dimensions", params.dim());
+    };
+  }
+
+  private static EmbeddingProvider openAi(EmbeddingParams params) {
+    return new EmbeddingProvider(
+        params.url("https://api.openai.com/v1/embeddings"),
+        params.bearer("MILVUS_OPENAI_API_KEY"),
+        128,
+        openAiRequest(params),
+        EmbeddingProvider::data);
+  }
+
+  private static EmbeddingProvider azure(EmbeddingParams params) {
+    String resource = params.setting("resource_name");
+    if (resource == null) {
+      resource = ModelParams.environment("MILVUS_AZURE_OPENAI_RESOURCE_NAME");
+    }
+    if (resource == null && params.setting("url") == null) {
+      throw DbException.invalid(
+          "must configure the MILVUS_AZURE_OPENAI_RESOURCE_NAME environment variable in the Milvus"
+              + " service");
+    }
+    String model = URLEncoder.encode(params.model(), StandardCharsets.UTF_8).replace("+", "%20");
+    String key = params.requiredKey("MILVUS_AZURE_OPENAI_API_KEY");
+    return new EmbeddingProvider(
+        params
+            .url("https://" + resource + ".openai.azure.com")
+            .resolve("/openai/deployments/" + model + "/embeddings?api-version=2024-06-01"),
+        Map.of("api-key", key),
+        128,
+        openAiRequest(params),
+        EmbeddingProvider::data);
+  }
+
+  private static EmbeddingProvider siliconFlow(EmbeddingParams params) {
+    return new EmbeddingProvider(
+        params.url("https://api.siliconflow.cn/v1/embeddings"),
+        params.bearer("MILVUS_SILICONFLOW_API_KEY"),
+        32,
+        openAiRequest(params),
+        EmbeddingProvider::data);
+  }
+
+  private static EmbeddingProvider voyage(EmbeddingParams params) {
+    boolean truncation = params.getBoolean("truncation", false);
+    return new EmbeddingProvider(
+        params.url("https://api.voyageai.com/v1/embeddings"),
+        params.bearer("MILVUS_VOYAGEAI_API_KEY"),
+        128,
+        (texts, isQuery) -> {
+          ObjectNode body =
+              body(params.model(), "input", texts)
+                  .put("input_type", isQuery ? "query" : "document")
+                  .put("truncation", truncation)
+                  .put("output_dtype", params.isInt8() ? "int8" : "float");
+          return params.dim() == 0 ? body : body.put("output_dimension", params.dim());
+        },
+        EmbeddingProvider::data);
+  }
+
+  private static EmbeddingProvider cohere(EmbeddingParams params) {
+    String truncate = params.get("truncate", "END");
+    if (!List.of("NONE", "START", "END").contains(truncate)) {
+      throw DbException.invalid("illegal parameters, truncate only supports [NONE, START, END]");
+    }
+    String type = params.isInt8() ? "int8" : "float";
+    return new EmbeddingProvider(
+        params.url("https://api.cohere.com/v2/embed"),
+        params.bearer("MILVUS_COHERE_API_KEY"),
+        96,
+        (texts, isQuery) -> {
+          ObjectNode body = body(params.model(), "texts", texts).put("truncate", truncate);
+          body.putArray("embedding_types").add(type);
+          if (!params.model().endsWith("v2.0")) { // These take no instruction.
+            body.put("input_type", isQuery ? "search_query" : "search_document");
+          }
+          return params.dim() == 0 ? body : body.put("output_dimension", params.dim());
+        },
+        response -> list(response.path("embeddings").path(type)));
+  }
+
+  private static List<JsonNode> list(JsonNode array) {
+    List<JsonNode> items = new ArrayList<>();
+    array.forEach(items::add);
+    return items;
+  }
+
+  private static EmbeddingProvider tei(EmbeddingParams params) {
+    boolean truncate = params.getBoolean("truncate", false);
+    String direction = params.truncationDirection();
+    return new EmbeddingProvider(
+        params.endpoint("/embed"),
+        params.bearerOfEndpoint("MILVUS_TEI_API_KEY"),
+        params.batchSize(32),
+        (texts, isQuery) -> {
+          String prompt = params.prompt(isQuery);
+          ObjectNode body =
+              body("", "inputs", texts.stream().map(prompt::concat).toList())
+                  .put("truncate", truncate);
+          return direction.isEmpty() ? body : body.put("truncation_direction", direction);
+        },
+        EmbeddingProvider::list);
+  }
+
+  private static EmbeddingProvider dashScope(EmbeddingParams params) {
+    return new EmbeddingProvider(
+        params.url(
+            "https://dashscope.aliyuncs.com/api/v1/services/embeddings/text-embedding/text-embedding"),
+        params.bearer("MILVUS_DASHSCOPE_API_KEY"),
+        params.model().equals("text-embedding-v3") ? 6 : 25,
+        (texts, isQuery) -> {
+          ObjectNode body = ModelHttpClient.JSON.createObjectNode().put("model", params.model());
+          texts.forEach(body.putObject("input").putArray("texts")::add);
+          ObjectNode parameters =
+              body.putObject("parameters")
+                  .put("text_type", isQuery ? "query" : "document")
+                  .put("output_type", "dense");
+          if (params.dim() != 0) {
+            parameters.put("dimension", params.dim());
+          }
+          return body;
+        },
+        response ->
+            ModelHttpClient.sortByIndex(response.path("output").path("embeddings"), "text_index")
+                .stream()
+                .map(item -> item.path("embedding"))
+                .toList());
+  }
+
+  private static EmbeddingProvider gemini(EmbeddingParams params) {
+    String name = params.required("model_name").replaceFirst("^models/", "");
+    String task = params.get("task", "");
+    return new EmbeddingProvider(
+        params.url(
+            "https://generativelanguage.googleapis.com/v1beta/models/"
+                + URLEncoder.encode(name, StandardCharsets.UTF_8)
+                + ":batchEmbedContents"),
+        Map.of("x-goog-api-key", params.requiredKey("MILVUS_GEMINI_API_KEY")),
+        32,
+        (texts, isQuery) -> {
+          ObjectNode body = ModelHttpClient.JSON.createObjectNode();
+          ArrayNode requests = body.putArray("requests");
+          String defaultTask = isQuery ? "RETRIEVAL_QUERY" : "RETRIEVAL_DOCUMENT";
+          for (String text : texts) {
+            ObjectNode request = requests.addObject().put("model", "models/" + name);
+            request.putObject("content").putArray("parts").addObject().put("text", text);
+            request.put("taskType", task.isEmpty() ? defaultTask : task);
+            if (params.dim() != 0) {
+              request.put("outputDimensionality", params.dim());
+            }
+          }
+          return body;
+        },
+        response ->
+            list(response.path("embeddings")).stream().map(item -> item.path("values")).toList());
+  }
+}

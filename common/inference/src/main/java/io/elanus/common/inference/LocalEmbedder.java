@@ -1,0 +1,24 @@
+package io.elanus.common.inference;
+
+import io.elanus.base.time.Deadline;
+import io.elanus.engine.model.LocalModels;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Runs a model of the server's own folder.
+///
+/// Thread-safe.
+record LocalEmbedder(LocalModels models, EmbeddingParams params) implements Embedder {
+  @Override
+  public int maxTexts() {
+    return Integer.MAX_VALUE; // Nobody else's limits: the request's own size and time bound it.
+  }
+
+  @Override
+  public CompletableFuture<List<float[]>> embed(
+      List<String> texts, boolean areQueries, Deadline deadline) {
+    String prompt = params.prompt(areQueries);
+    return models.embed(
+        params.required("model_name"), texts.stream().map(prompt::concat).toList(), deadline);
+  }
+}

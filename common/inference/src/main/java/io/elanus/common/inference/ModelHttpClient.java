@@ -1,0 +1,220 @@
+package io.elanus.common.inference;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Futures;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.time.Deadline;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.base.time.Timers;
+import io.elanus.common.ingest.JsonHeapEstimator;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/// Sends JSON to the services of models. What may pass by itself (no connection, 429, 5xx) is tried
+/// again, after pauses that double from a second on. Headers hold API keys: they are never logged
+/// and in no error.
+///
+/// Thread-safe.
+final class ModelHttpClient implements AutoCloseable {
+  static final JsonMapper JSON = JsonMapper.builder().build();
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final long MAX_RESPONSE_BYTES = 32L << 20;
+
+  /// An answer's size as parsed values.
+  private static final long MAX_PARSED_BYTES = 128L << 20;
+
+  private static final int DEFAULT_MAX_ATTEMPTS = 3;
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofSeconds(1), TIMEOUT);
+  private static final int MAX_ERROR_BODY_CHARS = 500;
+
+  private final int maxAttempts;
+  private final Threads threads;
+  private final Executor executor;
+  private @Nullable HttpClient client;
+
+  ModelHttpClient(Threads threads) {
+    this(threads, DEFAULT_MAX_ATTEMPTS);
+  }
+
+  /// `maxAttempts` is how often a call may be sent.
+  ModelHttpClient(Threads threads, int maxAttempts) {
+    this.maxAttempts = maxAttempts;
+    this.threads = threads;
+    this.executor = threads.blocking("proxy/models");
+  }
+
+  /// Made when it is needed first: most servers call no model.
+  private synchronized HttpClient client() {
+    HttpClient current = client;
+    if (current == null) {
+      current =
+          HttpClient.newBuilder()
+              .version(HttpClient.Version.HTTP_1_1) // Some services drop a body with an upgrade.
+              .followRedirects(HttpClient.Redirect.NEVER) // A redirect would bypass the allow-list.
+              .connectTimeout(Duration.ofSeconds(10))
+              .executor(executor)
+              .build();
+      client = current;
+    }
+    return current;
+  }
+
+  /// The answer to `body`; error 2 when the service can't be had, 2400 when it refuses. Nobody is
+  /// asked (again) once `deadline` has passed.
+  CompletableFuture<JsonNode> post(
+      URI uri, Map<String, String> headers, JsonNode body, Deadline deadline) {
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(uri)
+            .header("Content-Type", "application/json")
+            .POST(HttpRequest.BodyPublishers.ofString(body.toString()));
+    try {
+      headers.forEach(request::header);
+    } catch (IllegalArgumentException _) { // Its message has the key.
+      throw DbException.invalid("the API key of the model service can't be sent in a header");
+    }
+    return send(request.build(), deadline, 1);
+  }
+
+  private CompletableFuture<JsonNode> send(HttpRequest request, Deadline deadline, int attempt) {
+    if (deadline.hasPassed(threads.clock())) {
+      return CompletableFuture.failedFuture(DbException.of(ErrorCode.DEADLINE_EXCEEDED));
+    }
+    return exchange(request, deadline)
+        .thenApply(ModelHttpClient::read)
+        .exceptionallyCompose(failure -> {
+          DbException error = classify(failure);
+          if (error.code() != ErrorCode.SERVICE_UNAVAILABLE || attempt == maxAttempts) {
+            return CompletableFuture.failedFuture(error);
+          }
+          CompletableFuture<JsonNode> next = new CompletableFuture<>();
+          Duration pause = BACKOFF.delayAfterFailures(attempt);
+          threads
+              .timers()
+              .after(
+                  pause,
+                  executor,
+                  () ->
+                      send(request, deadline, attempt + 1)
+                          .whenComplete((response, retryFailure) -> {
+                            if (retryFailure == null) {
+                              next.complete(response);
+                            } else {
+                              next.completeExceptionally(retryFailure);
+                            }
+                          }));
+          return next;
+        });
+  }
+
+  /// Bounded in time, to the answer's last byte, and in size. Ends on the executor: the client
+  /// itself would end it on a pool that the whole process shares.
+  private CompletableFuture<HttpResponse<byte[]>> exchange(HttpRequest request, Deadline deadline) {
+    CompletableFuture<HttpResponse<byte[]>> exchange =
+        client()
+            .sendAsync(
+                request,
+                HttpResponse.BodyHandlers.limiting(
+                    HttpResponse.BodyHandlers.ofByteArray(), MAX_RESPONSE_BYTES));
+    CompletableFuture<HttpResponse<byte[]>> result = new CompletableFuture<>();
+    Duration left = deadline.remaining(threads.clock());
+    Duration timeout = left.compareTo(TIMEOUT) < 0 ? left : TIMEOUT;
+    Timers.Cancellable timer =
+        threads
+            .timers()
+            .after(
+                timeout,
+                executor,
+                () -> {
+                  result.completeExceptionally(
+                      DbException.described(
+                          ErrorCode.SERVICE_UNAVAILABLE,
+                          "call service failed: no answer within " + timeout.toSeconds() + " s"));
+                  exchange.cancel(true);
+                });
+    exchange.whenCompleteAsync(
+        (response, failure) -> {
+          timer.cancel();
+          if (failure == null) {
+            result.complete(response);
+          } else {
+            result.completeExceptionally(failure);
+          }
+        },
+        executor);
+    return result;
+  }
+
+  /// The items of an array by the number that each has under `index`; without one as they stand.
+  static List<JsonNode> sortByIndex(JsonNode array, String index) {
+    List<JsonNode> items = new ArrayList<>();
+    array.forEach(items::add);
+    items.sort(Comparator.comparingInt(item -> item.path(index).asInt(0)));
+    return items;
+  }
+
+  private static JsonNode read(HttpResponse<byte[]> response) {
+    int status = response.statusCode();
+    byte[] bytes = response.body();
+    if (status != 200) {
+      String body = new String(bytes, StandardCharsets.UTF_8);
+      String excerpt =
+          body.length() > MAX_ERROR_BODY_CHARS
+              ? body.substring(0, MAX_ERROR_BODY_CHARS) + " …"
+              : body;
+      String message = "call service failed, errs:[" + status + ", " + excerpt + "]";
+      throw status == 429 || status >= 500
+          ? DbException.described(ErrorCode.SERVICE_UNAVAILABLE, message)
+          : DbException.of(ErrorCode.FUNCTION_FAILED, message);
+    }
+    if (JsonHeapEstimator.estimateBytes(bytes, 0, bytes.length) > MAX_PARSED_BYTES) {
+      throw DbException.of(
+          ErrorCode.FUNCTION_FAILED, "call service failed, the answer is too large");
+    }
+    try {
+      return JSON.readTree(bytes);
+    } catch (JacksonException e) {
+      throw DbException.of(
+              ErrorCode.FUNCTION_FAILED, "call service failed, unmarshal response failed")
+          .causedBy(e);
+    }
+  }
+
+  private static DbException classify(Throwable failure) {
+    Throwable cause = Futures.unwrap(failure);
+    if (cause instanceof DbException error) {
+      return error;
+    }
+    return cause instanceof IOException
+        ? DbException.described(
+                ErrorCode.SERVICE_UNAVAILABLE,
+                "call service failed: "
+                    + Objects.requireNonNullElse(cause.getMessage(), "no connection"))
+            .causedBy(cause)
+        : DbException.unexpected("call service failed", cause);
+  }
+
+  @Override
+  public synchronized void close() {
+    if (client != null) {
+      client.shutdownNow();
+    }
+  }
+}

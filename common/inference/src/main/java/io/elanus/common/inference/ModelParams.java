@@ -1,0 +1,205 @@
+package io.elanus.common.inference;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.wire.http.OriginList;
+import java.net.URI;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// The parameters of a function that asks a model, by lower-case names, with the settings of its
+/// provider. Methods throw error 1100 for values that can't be.
+///
+/// Immutable.
+class ModelParams {
+  private final Map<String, String> values = new TreeMap<>();
+  private final ModelConfig config;
+  private final Map<String, String> providers;
+  private final String provider;
+
+  /// `providers` are the settings of all providers for this use, as PROVIDER.NAME.
+  ModelParams(Map<String, String> params, ModelConfig config, Map<String, String> providers) {
+    params.forEach((key, value) -> values.put(key.toLowerCase(Locale.ROOT), value));
+    this.config = config;
+    this.providers = providers;
+    this.provider = get("provider", "").toLowerCase(Locale.ROOT);
+  }
+
+  final String provider() {
+    return provider;
+  }
+
+  /// Whether the model runs in this process.
+  final boolean isLocal() {
+    return provider.equals("onnx");
+  }
+
+  /// A setting of the provider; null when there is none.
+  final @Nullable String setting(String name) {
+    String value = providers.get(provider + "." + name);
+    return value == null || value.isBlank() ? null : value.strip();
+  }
+
+  final boolean isEnabled() {
+    return !"false".equalsIgnoreCase(setting("enable"));
+  }
+
+  final String get(String name, String defaultValue) {
+    return values.getOrDefault(name, defaultValue);
+  }
+
+  final String required(String name) {
+    String value = get(name, "");
+    if (value.isEmpty()) {
+      throw DbException.of(
+          ErrorCode.PARAMETER_MISSING, name + " is required for the provider " + provider);
+    }
+    return value;
+  }
+
+  final String model() {
+    return get("model_name", "");
+  }
+
+  final long getLong(String name, long defaultValue) {
+    String text = values.get(name);
+    try {
+      return text == null ? defaultValue : Long.parseLong(text.strip());
+    } catch (NumberFormatException e) {
+      throw DbException.invalid(
+              "[%s param's value: %s] is not a valid number".formatted(name, text))
+          .causedBy(e);
+    }
+  }
+
+  final boolean getBoolean(String name, boolean defaultValue) {
+    String text = get(name, Boolean.toString(defaultValue)).toLowerCase(Locale.ROOT);
+    if (!text.equals("true") && !text.equals("false")) {
+      throw DbException.invalid(
+          "[%s param's value: %s] is invalid, only supports: [true/false]".formatted(name, text));
+    }
+    return text.equals("true");
+  }
+
+  /// Texts that one call may have.
+  final int batchSize(int defaultValue) {
+    long batchSize = getLong("max_client_batch_size", defaultValue);
+    if (batchSize < 1) {
+      throw DbException.invalid(
+          "[max_client_batch_size param's value: " + batchSize + "] must be greater than 0");
+    }
+    return (int) Math.min(batchSize, 100_000);
+  }
+
+  /// The end at which TEI cuts long texts; empty for its own choice.
+  final String truncationDirection() {
+    String direction = get("truncation_direction", "");
+    if (!List.of("", "Left", "Right").contains(direction)) {
+      throw DbException.invalid(
+          "[truncation_direction param's value: "
+              + direction
+              + "] is not invalid, only supports [Left/Right]");
+    }
+    return direction;
+  }
+
+  /// The provider's address.
+  final URI url(String defaultValue) {
+    String configured = setting("url");
+    return parseHttpUri(configured == null ? defaultValue : configured);
+  }
+
+  /// Returns `path` at the endpoint that the user names, which the operator must have allowed.
+  final URI endpoint(String path) {
+    URI endpoint = parseHttpUri(get("endpoint", ""));
+    if (!isProviderOrigin(endpoint) && !config.allowsEndpoint(endpoint)) {
+      throw DbException.invalid(
+          "endpoint: ["
+              + endpoint
+              + "] is not allowed; it must be the configured url of the provider "
+              + provider
+              + " or be listed in the setting elanus.model.allowedEndpoints");
+    }
+    return endpoint.resolve(path);
+  }
+
+  private boolean isProviderOrigin(URI endpoint) {
+    String url = setting("url");
+    return url != null && OriginList.isSameOrigin(parseHttpUri(url), endpoint);
+  }
+
+  /// By the function's credential, the provider's, or the environment variable; null for none.
+  private @Nullable String apiKey(String variable) {
+    String name = values.getOrDefault("credential", setting("credential"));
+    if (name == null || name.isEmpty()) {
+      return environment(variable);
+    }
+    String key = config.apiKey(name);
+    if (!name.equalsIgnoreCase(setting("credential")) && !config.isBound(name, provider)) {
+      throw DbException.invalid(
+          "credential [%s] is not bound to the provider %s; see the setting credential.%s.providers"
+              .formatted(name, provider, name));
+    }
+    return key;
+  }
+
+  final String requiredKey(String variable) {
+    String key = apiKey(variable);
+    if (key == null || key.isEmpty()) {
+      throw DbException.invalid(
+          "missing credentials config or configure the "
+              + variable
+              + " environment variable in the Milvus service");
+    }
+    return key;
+  }
+
+  final Map<String, String> bearer(String variable) {
+    return Map.of("Authorization", "Bearer " + requiredKey(variable));
+  }
+
+  /// For an endpoint that the user names: no key may go there unless the provider's setting `url`
+  /// names the same host, for whoever may search could collect it.
+  final Map<String, String> bearerOfEndpoint(String variable) {
+
+    URI endpoint = endpoint("/");
+    if (isProviderOrigin(endpoint)) {
+      String key = apiKey(variable);
+      return key == null ? Map.of() : Map.of("Authorization", "Bearer " + key);
+    }
+    if (!get("credential", "").isEmpty()) {
+      throw DbException.invalid(
+          "no credential may go to ["
+              + endpoint
+              + "], which is not the configured url of the provider "
+              + provider);
+    }
+    return Map.of();
+  }
+
+  static @Nullable String environment(String variable) {
+    String value = System.getenv(variable);
+    return value == null || value.isBlank() ? null : value.strip();
+  }
+
+  private static URI parseHttpUri(String address) {
+    try {
+      URI uri = URI.create(address.strip());
+      boolean isHttp = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
+      if (isHttp && uri.getHost() != null) {
+        return uri;
+      }
+      if (isHttp && uri.getRawAuthority() != null) { // Like 192.168.999.999.
+        throw DbException.described(
+            ErrorCode.SERVICE_UNAVAILABLE,
+            "call service failed: no such host: " + uri.getRawAuthority());
+      }
+    } catch (IllegalArgumentException e) {
+      // Told below.
+    }
+    throw DbException.invalid("endpoint: [" + address + "] is not a valid http/https link");
+  }
+}

@@ -1,0 +1,206 @@
+package io.elanus.common.inference;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.time.Deadline;
+import io.elanus.engine.model.LocalModels;
+import io.elanus.wire.status.WireStatus;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Runs functions of type TextEmbedding: their vectors come from services, or from models that run
+/// here.
+///
+/// Thread-safe.
+public final class TextEmbeddings implements AutoCloseable {
+  /// Over two minutes: an import that gives up asks for all vectors again.
+  private static final int IMPORT_MAX_ATTEMPTS = 8;
+
+  private final ModelConfig config;
+  private final ModelHttpClient http;
+  private final ModelHttpClient importHttp;
+  private final LocalModels local;
+
+  /// `local` is closed by whoever made it.
+  public TextEmbeddings(ModelConfig config, Threads threads, LocalModels local) {
+    this.config = config;
+    this.local = local;
+    this.http = new ModelHttpClient(threads);
+    this.importHttp = new ModelHttpClient(threads, IMPORT_MAX_ATTEMPTS);
+  }
+
+  /// The function that fills a field by embedding texts; null when none does.
+  public static @Nullable FunctionSchema functionOf(CollectionSchema schema, FieldSchema output) {
+    FunctionSchema function = schema.functionOf(output);
+    return function != null && function.type() == FunctionType.TEXT_EMBEDDING ? function : null;
+  }
+
+  private static List<FunctionSchema> functions(CollectionSchema schema) {
+    return schema.functions().stream()
+        .filter(function -> function.type() == FunctionType.TEXT_EMBEDDING)
+        .toList();
+  }
+
+  /// Asks the service of each function for one vector, which has to fit its field.
+  public CompletableFuture<Void> check(CollectionSchema schema) {
+    CompletableFuture<Void> checked = CompletableFuture.completedFuture(null);
+    for (FunctionSchema function : functions(schema)) {
+      FieldSchema output = output(schema, function);
+      checked = checked.thenCompose(_ -> check(function, output));
+    }
+    return checked;
+  }
+
+  private CompletableFuture<Void> check(FunctionSchema function, FieldSchema output) {
+    return CompletableFuture.completedFuture(List.of("check"))
+        .thenCompose(texts -> embed(function, output, texts, false, Deadline.NONE))
+        .handle((_, failure) -> {
+          if (failure != null) {
+            throw WireStatus.classify(failure)
+                .inContext("check function [" + function.name() + ":TextEmbedding] failed");
+          }
+          return null;
+        });
+  }
+
+  private static FieldSchema output(CollectionSchema schema, FunctionSchema function) {
+    return Objects.requireNonNull(schema.field(function.outputs().getFirst()));
+  }
+
+  /// `rows` with the vectors of their texts, but for vectors that they have already.
+  public CompletableFuture<ColumnBatch> complete(
+      CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
+    return complete(
+        schema, rows, (function, output, texts) -> embed(function, output, texts, false, deadline));
+  }
+
+  /// The same for an import: any number of rows, and services may be away for some minutes.
+  public CompletableFuture<ColumnBatch> completeImported(
+      CollectionSchema schema, ColumnBatch rows, Deadline deadline) {
+    return complete(
+        schema,
+        rows,
+        (function, output, texts) ->
+            embedder(new EmbeddingParams(function, output, config), importHttp)
+                .embed(texts, false, deadline)
+                .thenApply(vectors -> encode(vectors, output)));
+  }
+
+  private interface FunctionRunner {
+    CompletableFuture<List<byte[]>> run(
+        FunctionSchema function, FieldSchema output, List<String> texts);
+  }
+
+  private static CompletableFuture<ColumnBatch> complete(
+      CollectionSchema schema, ColumnBatch rows, FunctionRunner runner) {
+    List<FunctionSchema> functions =
+        functions(schema).stream()
+            .filter(function -> !rows.columns().containsKey(output(schema, function).id()))
+            .toList();
+    if (functions.isEmpty()) {
+      return CompletableFuture.completedFuture(rows);
+    }
+    Map<FieldId, CompletableFuture<Column>> columns = new TreeMap<>();
+    for (FunctionSchema function : functions) {
+      FieldSchema output = output(schema, function);
+      FieldSchema input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
+      Column column = Objects.requireNonNull(rows.columns().get(input.id()));
+      List<String> texts = new ArrayList<>(rows.rows());
+      for (int row = 0; row < rows.rows(); row++) {
+        texts.add(column.stringAt(row));
+      }
+      columns.put(
+          output.id(),
+          runner.run(function, output, texts).thenApply(vectors -> column(output, vectors)));
+    }
+    return CompletableFuture.allOf(columns.values().toArray(CompletableFuture[]::new))
+        .thenApply(_ -> {
+          Map<FieldId, Column> all = new TreeMap<>(rows.columns());
+          columns.forEach((id, column) -> all.put(id, column.join()));
+          return new ColumnBatch(rows.rows(), all);
+        });
+  }
+
+  private static Column column(FieldSchema field, List<byte[]> vectors) {
+    ColumnBuilder out = new ColumnBuilder(field.type(), field.dim(), vectors.size());
+    vectors.forEach(out::addBytes);
+    return out.build();
+  }
+
+  /// The vectors of texts, in the bytes of their field; for a search when they are queries.
+  public CompletableFuture<List<byte[]>> embed(
+      FunctionSchema function,
+      FieldSchema output,
+      List<String> texts,
+      boolean areQueries,
+      Deadline deadline) {
+    Embedder embedder = embedder(new EmbeddingParams(function, output, config), http);
+    if (texts.contains("")) {
+      throw DbException.invalid(
+          "there is an empty string in the "
+              + (areQueries ? "queries" : "input data")
+              + ", TextEmbedding function does not support empty text");
+    }
+    if (texts.size() > embedder.maxTexts()) {
+      throw DbException.invalid(
+          "embedding supports up to [%d] pieces of data at a time, got [%d]"
+              .formatted(embedder.maxTexts(), texts.size()));
+    }
+    return embedder
+        .embed(texts, areQueries, deadline)
+        .thenApply(vectors -> encode(vectors, output));
+  }
+
+  private Embedder embedder(EmbeddingParams params, ModelHttpClient client) {
+    if (!params.isLocal()) {
+      return new RemoteEmbedder(client, EmbeddingProvider.of(params));
+    }
+    params.requireFloats();
+    return new LocalEmbedder(local, params);
+  }
+
+  private static List<byte[]> encode(List<float[]> vectors, FieldSchema field) {
+    return vectors.stream().map(vector -> encode(vector, field.type(), field.dim())).toList();
+  }
+
+  private static byte[] encode(float[] vector, DataType type, int dim) {
+    if (vector.length != dim) {
+      throw DbException.of(
+          ErrorCode.FUNCTION_FAILED,
+          "the required embedding dim is [%d], but the embedding obtained from the model is [%d]"
+              .formatted(dim, vector.length));
+    }
+    ByteBuffer out = ByteBuffer.allocate(type.widthBytes(dim)).order(ByteOrder.LITTLE_ENDIAN);
+    for (float number : vector) {
+      if (type == DataType.INT8_VECTOR) {
+        out.put((byte) number);
+      } else {
+        out.putFloat(number);
+      }
+    }
+    return out.array();
+  }
+
+  @Override
+  public void close() {
+    http.close();
+    importHttp.close();
+  }
+}

@@ -1,0 +1,214 @@
+package io.elanus.role.proxy.access;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.UserUpdate;
+import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.DdlRequest;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Checks logins against what the coordinator knows of users, and makes the hashes that it stores:
+/// passwords go no further than here.
+///
+/// Thread-safe.
+public final class AccessManager implements Authenticator, AutoCloseable {
+
+  private final AccessConfig config;
+  private final AccessCache users;
+
+  private final PasswordVerifier passwords;
+  private final CatalogService catalog;
+  private final BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl;
+
+  public AccessManager(
+      CatalogService catalog,
+      Threads threads,
+      MeterRegistry metrics,
+      AccessConfig config,
+      BiFunction<CallContext, DdlRequest, CompletableFuture<DdlReply>> ddl) {
+    this.config = config;
+    this.users = new AccessCache(catalog, threads.clock());
+    this.passwords = new PasswordVerifier(threads, metrics);
+    this.catalog = catalog;
+    this.ddl = ddl;
+  }
+
+  @Override
+  public boolean isAuthenticationRequired() {
+    return config.authorizationEnabled();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> authenticate(
+      CallContext context, Credentials credentials, Peer peer) {
+    return users
+        .get(context)
+        .thenCompose(
+            snapshot -> passwords.verify(credentials, snapshot.user(credentials.user()), peer));
+  }
+
+  /// Returns `proxy` behind the authorization checks, or itself if authorization is disabled.
+  public ProxyApi authorizing(ProxyApi proxy, CollectionCache collections) {
+    return isAuthenticationRequired()
+        ? new AuthorizingProxy(proxy, new Authorizer(config, users, collections, catalog))
+        : proxy;
+  }
+
+  /// Makes what was cached of users useless for every later request.
+  public void invalidate() {
+    users.clear();
+  }
+
+  /// Implements [ProxyApi#createUser].
+  public CompletableFuture<DdlReply> createUser(
+      CallContext context, Credentials user, String description) {
+    String name = user.user().strip();
+    NameValidator.checkUser(name, config.maxNameLength());
+    checkDescription(description);
+    checkPassword(user.password());
+    return store(
+        context,
+        new Credentials(name, user.password()),
+        hash -> new DdlRequest.CreateCredential(name, hash, description));
+  }
+
+  /// Implements [ProxyApi#updateUser].
+  public CompletableFuture<DdlReply> updateUser(CallContext context, UserUpdate update) {
+    String name = update.current().user().strip();
+    String description = update.description();
+    String password = update.newPassword();
+    checkDescription(description == null ? "" : description);
+    if (password == null) {
+      if (description == null) {
+        // Nothing to change: an empty password is what was asked for.
+        checkPassword("");
+      }
+      return ddl.apply(context, new DdlRequest.UpdateCredential(name, null, description));
+    }
+    checkPassword(password);
+    Credentials newCredentials = new Credentials(name, password);
+    Function<String, DdlRequest> change =
+        hash -> new DdlRequest.UpdateCredential(name, hash, description);
+    if (config.isSuperUser(context.caller().user())) {
+      return store(context, newCredentials, change);
+    }
+    // The key comes first: after the original request, a retry's old password is no longer valid.
+    // It is looked up again on failure, because the original may have completed in between.
+    DdlRequest replay = DdlRequest.UpdateCredential.replayOnly(name, description);
+    Supplier<CompletableFuture<DdlReply>> reject =
+        () ->
+            CompletableFuture.failedFuture(
+                DbException.of(
+                    ErrorCode.NOT_AUTHENTICATED, "old password not correct for " + name));
+    return replayOr(
+        context,
+        replay,
+        newCredentials,
+        () ->
+            authenticate(context, new Credentials(name, update.current().password()), peer(context))
+                .thenCompose(valid ->
+                    valid
+                        ? store(context, newCredentials, change)
+                        : replayOr(context, replay, newCredentials, reject)));
+  }
+
+  /// Returns the response of an earlier request under the idempotency key, else runs `otherwise`.
+  private CompletableFuture<DdlReply> replayOr(
+      CallContext context,
+      DdlRequest replay,
+      Credentials newCredentials,
+      Supplier<CompletableFuture<DdlReply>> otherwise) {
+    return context.idempotencyKey().isEmpty()
+        ? otherwise.get()
+        : ddl.apply(context, replay)
+            .thenCompose(reply ->
+                reply.passwordHash() == null
+                    ? otherwise.get()
+                    : requireSamePassword(context, reply, newCredentials));
+  }
+
+  private CompletableFuture<DdlReply> store(
+      CallContext context, Credentials newCredentials, Function<String, DdlRequest> request) {
+    return passwords
+        .hash(newCredentials.password())
+        .thenCompose(hash ->
+            ddl.apply(context, request.apply(hash))
+                .thenCompose(reply ->
+                    hash.equals(reply.passwordHash())
+                        ? CompletableFuture.completedFuture(reply)
+                        : requireSamePassword(context, reply, newCredentials)));
+  }
+
+  /// The request digest omits the password, which a fast hash would expose to offline guessing. A
+  /// replayed response is therefore checked against the hash that the original request stored.
+  private CompletableFuture<DdlReply> requireSamePassword(
+      CallContext context, DdlReply reply, Credentials newCredentials) {
+    String stored = reply.passwordHash();
+    if (stored == null) {
+      return CompletableFuture.completedFuture(reply);
+    }
+    return passwords
+        .verify(newCredentials, new UserMeta(newCredentials.user(), stored, ""), peer(context))
+        .thenApply(same -> {
+          if (!same) {
+            throw DbException.invalid(
+                "idempotency key was used for another request before; use a new key for this one: "
+                    + context.idempotencyKey());
+          }
+          return reply;
+        });
+  }
+
+  private static Peer peer(CallContext context) {
+    return Peer.ofCaller(context.caller().user());
+  }
+
+  private void checkDescription(String description) {
+    int length = utf8Length(description);
+    if (length > config.maxDescriptionLength()) {
+      throw DbException.invalid(
+          "invalid user description with length "
+              + length
+              + ", the length of user description must be less than or equal to "
+              + config.maxDescriptionLength());
+    }
+  }
+
+  private void checkPassword(String password) {
+    int length = utf8Length(password);
+    int min = config.minPasswordLength();
+    int max = config.maxPasswordLength();
+    if (length < min || length > max) {
+      throw DbException.outOfRange("invalid password length", length, min, max);
+    }
+  }
+
+  private static int utf8Length(String text) {
+    return text.getBytes(StandardCharsets.UTF_8).length;
+  }
+
+  @Override
+  public void close() {
+    passwords.close();
+  }
+
+  @Override
+  public CompletableFuture<Boolean> canSeeAllCollections(CallContext context, String user) {
+    return users.get(context).thenApply(snapshot -> snapshot.canSeeAllCollections(user, config));
+  }
+}

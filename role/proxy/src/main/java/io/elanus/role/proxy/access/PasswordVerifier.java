@@ -1,0 +1,203 @@
+package io.elanus.role.proxy.access;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.loop.WorkPool;
+import io.elanus.base.secret.Bcrypt;
+import io.elanus.role.proxy.access.LoginThrottle.Source;
+import io.elanus.role.proxy.api.Credentials;
+import io.elanus.role.proxy.api.Peer;
+import io.elanus.wire.meta.UserMeta;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/// Hashes passwords and verifies them, subject to a [LoginThrottle].
+///
+/// Every request carries its password, so a fast digest of each verified one is cached. The cache
+/// is consulted only for an attempt that the throttle admitted; otherwise it would let an attacker
+/// test guesses at full speed. The exception is a connection that has already authenticated as the
+/// user: it bypasses the throttle until it presents a different password. Digests cover the stored
+/// hash, so a password change invalidates them.
+///
+/// Thread-safe.
+final class PasswordVerifier implements AutoCloseable {
+  private static final int MAX_CACHED = 4096;
+  private static final int MAX_CONNECTIONS = 16_384;
+  private static final int MAX_WAITING = 256;
+
+  /// Verified in place of a missing or cheap hash, so that all rejections take equally long.
+  private static final String DECOY_HASH = "$2a$" + Bcrypt.COST + "$" + ".".repeat(53);
+
+  private record Connection(String user, Peer peer) {}
+
+  /// Includes the source, so that nobody learns which passwords others have tried.
+  private record Attempt(Source source, ByteBuffer digest) {}
+
+  /// One thread, so that guessing cannot take more than one core.
+  private final WorkPool verifierPool;
+
+  /// Separate, so that a flood of password changes cannot delay logins.
+  private final WorkPool hasherPool;
+
+  private final LoginFailureRecorder invalid;
+  private final LoginFailureRecorder throttled;
+
+  @GuardedBy("this")
+  private final LoginThrottle throttle;
+
+  @GuardedBy("this")
+  private final LruMap<String, byte[]> verifiedByUser = new LruMap<>(MAX_CACHED);
+
+  @GuardedBy("this")
+  private final LruMap<Source, byte[]> verifiedBySource = new LruMap<>(MAX_CACHED);
+
+  @GuardedBy("this")
+  private final LruMap<Connection, byte[]> verifiedByConnection = new LruMap<>(MAX_CONNECTIONS);
+
+  /// Pending and rejected attempts. Repeating one reveals nothing and is free, so a client with an
+  /// outdated password does not exhaust the limits of its neighbors.
+  @GuardedBy("this")
+  private final LruMap<Attempt, CompletableFuture<Boolean>> attempts = new LruMap<>(MAX_CACHED);
+
+  PasswordVerifier(Threads threads, MeterRegistry metrics) {
+    this.verifierPool = threads.pool("proxy/passwords", 1, MAX_WAITING);
+    this.hasherPool = threads.pool("proxy/password-hashing", 1, MAX_WAITING);
+    this.throttle = new LoginThrottle(threads.clock());
+    this.invalid = new LoginFailureRecorder("invalid_credentials", metrics, threads.clock());
+    this.throttled = new LoginFailureRecorder("throttled", metrics, threads.clock());
+  }
+
+  CompletableFuture<String> hash(String password) {
+    return submit(hasherPool, () -> Bcrypt.hash(password, Bcrypt.COST));
+  }
+
+  /// Returns whether `credentials` has the password of `user`, who is null if the name is unknown.
+  /// Completes immediately for a cached password. Fails with a retriable error when throttled.
+  CompletableFuture<Boolean> verify(Credentials credentials, @Nullable UserMeta user, Peer peer) {
+    String hash = user == null ? DECOY_HASH : user.passwordHash();
+    byte[] digest = digest(credentials.password(), hash);
+    Connection connection = new Connection(credentials.user(), peer);
+    if (resume(connection, digest)) {
+      return CompletableFuture.completedFuture(true);
+    }
+    Attempt attempt = new Attempt(Source.of(credentials.user(), peer), ByteBuffer.wrap(digest));
+    return admit(attempt, credentials, hash, digest)
+        .whenComplete((matches, failure) -> {
+          if (failure != null) {
+            throttled.record(user, peer);
+          } else if (matches) {
+            remember(connection, attempt.source(), digest);
+          } else {
+            invalid.record(user, peer);
+          }
+        });
+  }
+
+  private synchronized boolean resume(Connection connection, byte[] digest) {
+    if (MessageDigest.isEqual(digest, verifiedByConnection.get(connection))) {
+      return true;
+    }
+    verifiedByConnection.remove(connection);
+    return false;
+  }
+
+  private synchronized void remember(Connection connection, Source source, byte[] digest) {
+    verifiedByUser.put(connection.user(), digest);
+    verifiedBySource.put(source, digest);
+    if (connection.peer().connection() != null) {
+      verifiedByConnection.put(connection, digest);
+    }
+  }
+
+  private synchronized CompletableFuture<Boolean> admit(
+      Attempt attempt, Credentials credentials, String hash, byte[] digest) {
+    CompletableFuture<Boolean> previous = attempts.get(attempt);
+    if (previous != null) {
+      return previous;
+    }
+    Source source = attempt.source();
+    if (!throttle.tryAcquire(source)) {
+      return admitFromReserve(source, digest);
+    }
+    if (MessageDigest.isEqual(digest, verifiedByUser.get(credentials.user()))) {
+      throttle.release(source);
+      return CompletableFuture.completedFuture(true);
+    }
+    CompletableFuture<Boolean> check = submit(verifierPool, () -> matches(credentials, hash));
+    attempts.put(attempt, check);
+    return check.whenComplete((matches, _) -> finish(attempt, matches));
+  }
+
+  /// A wrong password gets the same error as any throttled attempt. A different one would reveal
+  /// that the user exists.
+  private synchronized CompletableFuture<Boolean> admitFromReserve(Source source, byte[] digest) {
+    byte[] verified = verifiedBySource.get(source);
+    if (verified != null
+        && throttle.tryAcquireReserve(source)
+        && MessageDigest.isEqual(digest, verified)) {
+      throttle.releaseReserve(source);
+      return CompletableFuture.completedFuture(true);
+    }
+    return CompletableFuture.failedFuture(
+        DbException.described(
+            ErrorCode.RATE_LIMIT, "too many failed login attempts, try again later"));
+  }
+
+  /// `matches` is null if the queue was full. The tokens stay spent then, because the attempt has
+  /// been compared with the cache.
+  private synchronized void finish(Attempt attempt, @Nullable Boolean matches) {
+    if (matches == null) {
+      attempts.remove(attempt);
+    } else if (matches) {
+      attempts.remove(attempt);
+      throttle.release(attempt.source());
+    }
+  }
+
+  private static boolean matches(Credentials credentials, String hash) {
+    // Bcrypt ignores excess bytes. Only root's initial password, a setting, can have any.
+    boolean validLength =
+        credentials.user().equals(UserMeta.ROOT)
+            || credentials.password().getBytes(StandardCharsets.UTF_8).length <= Bcrypt.MAX_BYTES;
+    if (Bcrypt.matches(credentials.password(), hash) && validLength) {
+      return true;
+    }
+    if (Bcrypt.cost(hash) < Bcrypt.COST) {
+      Bcrypt.matches(credentials.password(), DECOY_HASH);
+    }
+    return false;
+  }
+
+  private static <T> CompletableFuture<T> submit(WorkPool pool, Supplier<T> work) {
+    try {
+      return CompletableFuture.supplyAsync(work, pool);
+    } catch (RejectedExecutionException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  private static byte[] digest(String password, String hash) {
+    try {
+      MessageDigest sha = MessageDigest.getInstance("SHA-256");
+      sha.update(hash.getBytes(StandardCharsets.US_ASCII));
+      return sha.digest(password.getBytes(StandardCharsets.UTF_8));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("every JDK has SHA-256", e);
+    }
+  }
+
+  @Override
+  public void close() {
+    verifierPool.close();
+    hasherPool.close();
+  }
+}

@@ -1,0 +1,38 @@
+package io.elanus.role.proxy.access;
+
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.UserMeta;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.jspecify.annotations.Nullable;
+
+/// One state of users and grants, with the rights of each user who has made a call since.
+///
+/// Thread-safe: by the concurrent map.
+final class RbacSnapshot {
+  private final AccessMeta access;
+  private final ConcurrentMap<String, EffectivePrivileges> privilegesByUser =
+      new ConcurrentHashMap<>();
+
+  RbacSnapshot(AccessMeta access) {
+    this.access = access;
+  }
+
+  @Nullable UserMeta user(String name) {
+    return access.users().get(name);
+  }
+
+  /// Those of a user who is gone are nobody's.
+  EffectivePrivileges privilegesOf(String name) {
+    UserMeta user = user(name);
+    return user == null
+        ? EffectivePrivileges.NONE
+        : privilegesByUser.computeIfAbsent(name, _ -> EffectivePrivileges.of(user, access));
+  }
+
+  boolean canSeeAllCollections(String name, AccessConfig config) {
+    return (name.equals(UserMeta.ROOT) && !config.rootShouldBindRole())
+        || privilegesOf(name).canSeeCollection(GrantMeta.ANY, GrantMeta.ANY);
+  }
+}

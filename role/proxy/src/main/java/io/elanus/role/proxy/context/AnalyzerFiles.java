@@ -1,0 +1,117 @@
+package io.elanus.role.proxy.context;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.analyzer.FileResourceRef;
+import io.elanus.engine.text.file.FileResourceCache;
+import io.elanus.wire.meta.FileResourceMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.status.WireStatus;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+
+/// The file resources that analyzers name: which ones they are now, and what they hold, which the
+/// coordinator tells to proxies without access to the object store.
+///
+/// Thread-safe.
+public final class AnalyzerFiles implements FileResourceCache.Source {
+  private static final Duration PART_TIMEOUT = Duration.ofSeconds(10);
+
+  private final CatalogService catalog;
+  private final Clock clock;
+  private final Executor executor;
+
+  public AnalyzerFiles(CatalogService catalog, Clock clock, Executor executor) {
+    this.catalog = catalog;
+    this.clock = clock;
+    this.executor = executor;
+  }
+
+  /// New fields with the files that their analyzers use, which are read to see whether they fit;
+  /// error 1100 when not.
+  public CompletableFuture<List<FieldSchema>> bindFiles(
+      CallContext context, List<FieldSchema> fields) {
+    List<FileResourceRef> uses =
+        fields.stream().flatMap(f -> FieldAnalyzer.filesOf(f).stream()).toList();
+    return uses.isEmpty()
+        ? CompletableFuture.completedFuture(
+            fields.stream().map(field -> field.withFiles(Map.of())).toList())
+        : resolveContentPaths(context, uses)
+            .thenApplyAsync(
+                contents -> fields.stream().map(field -> bindFiles(field, contents)).toList(),
+                executor);
+  }
+
+  private static FieldSchema bindFiles(FieldSchema field, Map<String, String> contents) {
+    Map<String, String> fieldFiles = new TreeMap<>();
+    for (FileResourceRef use : FieldAnalyzer.filesOf(field)) {
+      fieldFiles.put(use.resource(), contents.getOrDefault(use.resource(), ""));
+    }
+    FieldSchema bound = field.withFiles(fieldFiles);
+    if (!fieldFiles.isEmpty()) {
+      FieldAnalyzer.of(bound).loadFiles();
+    }
+    return bound;
+  }
+
+  /// Where the contents of these files lie, by the names of their resources.
+  public CompletableFuture<Map<String, String>> resolveContentPaths(
+      CallContext context, Collection<FileResourceRef> uses) {
+    if (uses.isEmpty()) {
+      return CompletableFuture.completedFuture(Map.of());
+    }
+    return catalog
+        .fileResources(context, new CatalogService.ListFileResources())
+        .thenApply(resources -> {
+          Map<String, String> contents = new TreeMap<>();
+          for (FileResourceRef use : uses) {
+            contents.put(use.resource(), find(use, resources.resources()).contentPath());
+          }
+          return contents;
+        });
+  }
+
+  private static FileResourceMeta find(FileResourceRef use, List<FileResourceMeta> resources) {
+    for (FileResourceMeta resource : resources) {
+      if (resource.name().equals(use.resource())) {
+        if (resource.fileName().equals(use.file())) {
+          return resource;
+        }
+        throw DbException.invalid(
+            "file resource: %s has the file %s, not %s"
+                .formatted(use.resource(), resource.fileName(), use.file()));
+      }
+    }
+    throw FileResourceRef.notFound(use.resource());
+  }
+
+  @Override
+  public byte[] read(String path) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try {
+      while (true) {
+        CallContext context =
+            new CallContext(Deadline.after(clock, PART_TIMEOUT), "file of an analyzer");
+        CatalogService.FilePart part =
+            catalog.readFile(context, new CatalogService.ReadFile(path, bytes.size())).join();
+        bytes.writeBytes(part.bytes());
+        if (part.last()) {
+          return bytes.toByteArray();
+        }
+      }
+    } catch (CompletionException e) {
+      throw WireStatus.classify(e);
+    }
+  }
+}

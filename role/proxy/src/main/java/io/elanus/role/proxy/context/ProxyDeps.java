@@ -1,0 +1,143 @@
+package io.elanus.role.proxy.context;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.work.FairPool;
+import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.role.proxy.cache.RouteCache;
+import io.elanus.role.proxy.consistency.GuaranteeTs;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// What the tasks of one proxy share.
+///
+/// Immutable.
+public record ProxyDeps(
+    ProxyServices services,
+    Caches caches,
+    TimestampBatcher timestamps,
+    RequestRetrier retry,
+    GuaranteeTs guarantees,
+    ProxyConfig config,
+    InferenceRuntime models,
+    AnalyzerFiles files,
+    FairPool conversionPool) {
+
+  private static final long INLINE_BYTES = 1 << 20;
+
+  public record Caches(CollectionCache collections, RouteCache routes) {}
+
+  /// The collection of a name or alias; a missing name blames the caller, who wrote it. A name that
+  /// was authorized keeps leading to the same collection for the rest of the request.
+  public CompletableFuture<CachedCollection> resolveCollection(
+      CallContext context, String database, String name) {
+    CompletableFuture<CachedCollection> found = resolve(context, database, name);
+    return found.isDone() && !found.isCompletedExceptionally()
+        ? found
+        : found.exceptionally(failure -> {
+          throw blameUnknownName(failure);
+        });
+  }
+
+  private CompletableFuture<CachedCollection> resolve(
+      CallContext context, String database, String name) {
+    CollectionCache collections = caches.collections();
+    Long bound = context.caller().boundId(database, name);
+    if (bound == null) {
+      return collections.byName(context, database, name);
+    }
+    if (bound != Caller.ABSENT) {
+      return collections.byId(context, new CollectionId(bound));
+    }
+    // The lookup tells a missing database from a missing collection; what it finds is too new.
+    return collections
+        .byName(context, database, name)
+        .thenApply(_ -> {
+          throw DbException.withFields(
+              ErrorCode.COLLECTION_NOT_FOUND, "database", database, "collection", name);
+        });
+  }
+
+  /// The name of the collection that is called so, or the given one when there is none.
+  public CompletableFuture<String> resolveAlias(CallContext context, String database, String name) {
+    return caches
+        .collections()
+        .byName(context, database, name)
+        .thenApply(found -> found.meta().name())
+        .exceptionally(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.COLLECTION_NOT_FOUND) {
+            throw error;
+          }
+          return name;
+        });
+  }
+
+  /// Runs small work here, large work and that of functions on the pool: event loops stay free, and
+  /// the first text of an analyzer may load a dictionary.
+  public <T> CompletableFuture<T> runInlineOrOnPool(
+      CallContext context,
+      CachedCollection collection,
+      long bytes,
+      Supplier<CompletableFuture<T>> work) {
+    if (!collection.mayBlockOnAnalyzers() && bytes <= INLINE_BYTES) {
+      return work.get();
+    }
+    return runOnPool(context, collection, work);
+  }
+
+  private <T> CompletableFuture<T> runOnPool(
+      CallContext context, CachedCollection collection, Supplier<CompletableFuture<T>> work) {
+    return CompletableFuture.supplyAsync(
+            () -> {
+              context.cancellation().check();
+              return work.get();
+            },
+            task -> conversionPool.execute(collection.id(), context.cancellation(), task))
+        .thenCompose(Function.identity());
+  }
+
+  /// Runs `step`, which reserves its own memory, in a scope through which it sees the request's
+  /// cancellation.
+  public <T> T runCancellable(CallContext context, CachedCollection collection, Supplier<T> step) {
+    try (var _ =
+        context
+            .withMemory(Reservation.UNTRACKED)
+            .execution(conversionPool, collection.id())
+            .enter()) {
+      return step.get();
+    }
+  }
+
+  /// Runs `work` once the request has reserved the `bytes` that it allocates.
+  public <T> CompletableFuture<T> withMemory(
+      CallContext context,
+      CachedCollection collection,
+      long bytes,
+      Supplier<CompletableFuture<T>> work) {
+    CompletableFuture<Void> reserved = context.reserve(bytes);
+    return reserved.isDone() && bytes <= INLINE_BYTES
+        ? reserved.thenCompose(_ -> work.get())
+        : reserved.thenCompose(_ -> runOnPool(context, collection, work));
+  }
+
+  /// Marks errors about a name that the caller gave as the caller's.
+  public static DbException blameUnknownName(Throwable failure) {
+    DbException error = WireStatus.classify(failure);
+    ErrorCode code = error.code();
+    boolean isUnknownName =
+        code == ErrorCode.COLLECTION_NOT_FOUND
+            || code == ErrorCode.DATABASE_NOT_FOUND
+            || code == ErrorCode.ALIAS_NOT_FOUND
+            || code == ErrorCode.PARTITION_NOT_FOUND;
+    return isUnknownName ? error.asInput() : error;
+  }
+}

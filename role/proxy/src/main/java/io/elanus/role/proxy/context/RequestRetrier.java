@@ -1,0 +1,193 @@
+package io.elanus.role.proxy.context;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.ExponentialBackoff;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/// Repeats calls whose channel or node has moved, or whose answer is not yet yes, with growing
+/// pauses, until the request's deadline. The one place in the proxy that retries.
+///
+/// Thread-safe.
+public final class RequestRetrier {
+  private static final ExponentialBackoff BACKOFF =
+      new ExponentialBackoff(Duration.ofMillis(5), Duration.ofMillis(500));
+  private static final int MAX_STALE_SNAPSHOT_ATTEMPTS = 4;
+  private static final int MAX_MEMORY_RETRIES = 10;
+
+  /// A read is not repeated this close to its deadline, so that the client gets the retriable
+  /// error.
+  private static final Duration MEMORY_RETRY_MARGIN = Duration.ofSeconds(2);
+
+  private static final Duration MAX_RETRY_TIME = Duration.ofSeconds(60);
+  private static final Duration MAX_LOAD_WAIT = Duration.ofSeconds(10);
+
+  private final Threads threads;
+  private final Executor executor;
+
+  public RequestRetrier(Threads threads, Executor executor) {
+    this.threads = threads;
+    this.executor = executor;
+  }
+
+  public Clock clock() {
+    return threads.clock();
+  }
+
+  /// Whether an error means "not here (any more), ask again who has it".
+  public static boolean isRoutingError(Throwable failure) {
+    ErrorCode code = WireStatus.classify(failure).code();
+    return code == ErrorCode.CHANNEL_NOT_AVAILABLE
+        || code == ErrorCode.NODE_NOT_FOUND
+        || code == ErrorCode.NODE_OFFLINE
+        || code == ErrorCode.NODE_NOT_AVAILABLE
+        || code == ErrorCode.SEGMENT_NOT_LOADED;
+  }
+
+  /// Calls until it answers something else than "moved" or time is up; then the last error counts.
+  public <T> CompletableFuture<T> onRoutingError(
+      CallContext context, Supplier<CompletableFuture<T>> call) {
+    return onError(context, RequestRetrier::isRoutingError, call);
+  }
+
+  /// The same for reads of clients. They also wait a while for a collection that is being loaded,
+  /// so that a client may ask for that and read at once.
+  public <T> CompletableFuture<T> onRoutingErrorOrLoading(
+      CallContext context, Supplier<CompletableFuture<T>> call) {
+    long until = threads.clock().nanoTime() + MAX_LOAD_WAIT.toNanos();
+    return onError(
+        context,
+        error ->
+            isRoutingError(error)
+                || (error.code() == ErrorCode.COLLECTION_NOT_FULLY_LOADED
+                    && error.isRetriable() // Damaged data stays so.
+                    && threads.clock().nanoTime() - until < 0),
+        call);
+  }
+
+  /// Calls until it succeeds, fails with an error that is not `retriable`, or time is up; then the
+  /// last error counts.
+  public <T> CompletableFuture<T> onError(
+      CallContext context, Predicate<DbException> retriable, Supplier<CompletableFuture<T>> call) {
+    CompletableFuture<T> result = new CompletableFuture<>();
+    long giveUpNanos = threads.clock().nanoTime() + MAX_RETRY_TIME.toNanos();
+    attempt(context, retriable, call, result, 0, giveUpNanos);
+    return result;
+  }
+
+  /// Runs a client's read as [#onStaleSnapshot] does, and again when it had to give its memory up
+  /// to other requests halfway. A failed attempt releases everything that it reserved.
+  public <T> CompletableFuture<T> runRead(
+      CallContext context, Supplier<CompletableFuture<T>> read) {
+    Reservation memory = context.memory();
+    long baseline = memory.bytes();
+    AtomicInteger retries = new AtomicInteger();
+    Supplier<CompletableFuture<T>> attempt =
+        () ->
+            read.get()
+                .whenComplete((_, failure) -> {
+                  if (failure != null) {
+                    memory.shrink(Math.max(0, memory.bytes() - baseline));
+                  }
+                });
+    return onError(
+        context,
+        error ->
+            error.code() == ErrorCode.RATE_LIMIT
+                && retries.incrementAndGet() <= MAX_MEMORY_RETRIES
+                && context.deadline().remaining(threads.clock()).compareTo(MEMORY_RETRY_MARGIN) > 0,
+        () -> onStaleSnapshot(attempt));
+  }
+
+  /// Runs a read anew, with a fresh timestamp, when a compaction overtook the one that it had. A
+  /// read whose timestamp the client chose fails the same way again, and then for good.
+  public <T> CompletableFuture<T> onStaleSnapshot(Supplier<CompletableFuture<T>> read) {
+    return onStaleSnapshot(read, MAX_STALE_SNAPSHOT_ATTEMPTS);
+  }
+
+  private static <T> CompletableFuture<T> onStaleSnapshot(
+      Supplier<CompletableFuture<T>> read, int attempts) {
+    return read.get()
+        .exceptionallyCompose(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.INCONSISTENT_REQUERY) {
+            return CompletableFuture.failedFuture(failure);
+          }
+          return attempts > 1
+              ? onStaleSnapshot(read, attempts - 1)
+              : CompletableFuture.failedFuture(error.asNonRetriable());
+        });
+  }
+
+  private <T> void attempt(
+      CallContext context,
+      Predicate<DbException> retriable,
+      Supplier<CompletableFuture<T>> call,
+      CompletableFuture<T> result,
+      int retries,
+      long giveUpNanos) {
+    CompletableFuture<T> response;
+    try {
+      response = call.get();
+    } catch (RuntimeException e) {
+      response = CompletableFuture.failedFuture(e);
+    }
+    response.whenComplete((value, failure) -> {
+      if (failure == null) {
+        result.complete(value);
+        return;
+      }
+      Duration delay = BACKOFF.delay(retries);
+      boolean inTime =
+          context.deadline().remaining(threads.clock()).compareTo(delay) > 0
+              && threads.clock().nanoTime() - giveUpNanos < 0;
+      DbException error = WireStatus.classify(failure);
+      if (!retriable.test(error) || !inTime) {
+        result.completeExceptionally(error);
+        return;
+      }
+
+      threads
+          .timers()
+          .after(
+              delay,
+              executor,
+              () -> attempt(context, retriable, call, result, retries + 1, giveUpNanos));
+    });
+  }
+
+  /// Asks until the answer is yes; error 10001 when time is up before.
+  public CompletableFuture<Void> pollUntil(
+      CallContext context, Supplier<CompletableFuture<Boolean>> condition) {
+    return pollUntil(context, condition, 0);
+  }
+
+  private CompletableFuture<Void> pollUntil(
+      CallContext context, Supplier<CompletableFuture<Boolean>> condition, int retries) {
+    return condition
+        .get()
+        .thenCompose(satisfied -> {
+          if (satisfied) {
+            return CompletableFuture.completedFuture(null);
+          }
+          Duration delay = BACKOFF.delay(retries);
+          if (context.deadline().remaining(threads.clock()).compareTo(delay) <= 0) {
+            throw DbException.of(ErrorCode.DEADLINE_EXCEEDED);
+          }
+          CompletableFuture<Void> paused = new CompletableFuture<>();
+          threads.timers().after(delay, executor, () -> paused.complete(null));
+
+          return paused.thenCompose(_ -> pollUntil(context, condition, retries + 1));
+        });
+  }
+}

@@ -1,0 +1,238 @@
+package io.elanus.role.proxy.ddl;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.StringEncodedTypes;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.validation.DdlValidator;
+import io.elanus.role.proxy.validation.IndexParamsResolver;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.role.proxy.validation.SchemaValidator;
+import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
+import java.time.ZoneId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Checks the form of DDLs and passes them on; what depends on the catalog's state is checked by
+/// the coordinator, under its locks.
+///
+/// Thread-safe.
+public final class DdlTask {
+  /// It is stored with each broadcast and copied to every channel.
+  private static final int MAX_IDEMPOTENCY_KEY = 256;
+
+  private final ProxyDeps deps;
+  private final SchemaValidator schemaValidator;
+  private final FunctionDdlValidator functionValidator;
+  private final RbacValidator rbacValidator;
+
+  public DdlTask(ProxyDeps deps) {
+    this.deps = deps;
+    this.rbacValidator = new RbacValidator(deps);
+    ProxyConfig.Schema schema = deps.config().schema();
+    this.schemaValidator =
+        new SchemaValidator(
+            new SchemaValidator.Limits(
+                schema.maxFields(),
+                schema.maxVectorFields(),
+                schema.maxDimension(),
+                schema.maxVarCharLength(),
+                schema.maxShards(),
+                schema.maxPartitions()));
+    this.functionValidator = new FunctionDdlValidator(deps, schemaValidator);
+  }
+
+  public CompletableFuture<CatalogService.DdlReply> run(CallContext context, DdlRequest request) {
+    if (context.idempotencyKey().length() > MAX_IDEMPOTENCY_KEY) {
+      throw DbException.invalid(
+          "length of the idempotency key",
+          "at most " + MAX_IDEMPOTENCY_KEY,
+          context.idempotencyKey().length());
+    }
+    UnsupportedOptionValidator.check(request);
+    return prepare(context, request)
+        .thenCompose(prepared ->
+            deps.services()
+                .catalog()
+                .ddl(context, prepared)
+                .exceptionally(failure -> {
+                  throw ProxyDeps.blameUnknownName(failure);
+                }));
+  }
+
+  /// The request after its checks, completed where the proxy has to.
+  private CompletableFuture<DdlRequest> prepare(CallContext context, DdlRequest request) {
+    return switch (request) {
+      case DdlRequest.CreateIndex create -> prepareCreateIndex(context, create);
+      case DdlRequest.AddField add -> prepareAddField(context, add);
+      case DdlRequest.AddStruct add -> checkAddStruct(context, add);
+      case DdlRequest.AlterField alter -> checkAlterField(context, alter);
+      case DdlRequest.Functions change -> functionValidator.prepare(context, change);
+      case DdlRequest.CreateCollection create -> prepareCreateCollection(context, create);
+      case DdlRequest.Access change -> rbacValidator.prepare(context, change);
+      default -> {
+        DdlValidator.check(request);
+        yield CompletableFuture.completedFuture(request);
+      }
+    };
+  }
+
+  /// Services of models are tried, unless the client says not to.
+  private CompletableFuture<DdlRequest> prepareCreateCollection(
+      CallContext context, DdlRequest.CreateCollection create) {
+    DdlRequest.CreateCollection prepared = validateAndApplyDefaults(create);
+    String skipModelCheck = create.options().properties().get("disable_func_runtime_check");
+    CompletableFuture<?> modelCheck =
+        Booleans.isTrue(skipModelCheck)
+            ? CompletableFuture.completedFuture(true)
+            : deps.models().embeddings().check(prepared.schema());
+    return modelCheck
+        .thenCompose(_ -> deps.files().bindFiles(context, prepared.schema().fields()))
+        .thenApply(fields ->
+            new DdlRequest.CreateCollection(
+                prepared.database(),
+                prepared.schema().withFields(fields),
+                prepared.shards(),
+                prepared.partitions(),
+                prepared.options()));
+  }
+
+  /// 16 partitions when a partition key asks for no number, one shard when the client asks for
+  /// none.
+  private DdlRequest.CreateCollection validateAndApplyDefaults(DdlRequest.CreateCollection create) {
+    CollectionSchema schema = create.schema();
+    Map<String, String> properties = create.options().properties();
+    schemaValidator.checkCollection(schema, create.shards(), create.partitions(), properties);
+    ZoneId zone = PropertyKeys.timezone(properties);
+    List<FieldSchema> fields = new ArrayList<>();
+    for (FieldSchema field : schema.fields()) {
+      FieldSchema.Flags flags = field.flags().withFunctionOutput(schema.functionOf(field) != null);
+      fields.add(normalize(field.withFlags(flags), zone));
+    }
+    boolean hasPartitionKey = fields.stream().anyMatch(f -> f.flags().partitionKey());
+    int partitions = create.partitions();
+    if (hasPartitionKey && partitions == 0) {
+      partitions = Math.min(16, deps.config().schema().maxPartitions());
+    }
+    return new DdlRequest.CreateCollection(
+        create.database(),
+        new CollectionSchema(
+            schema.name(),
+            schema.description(),
+            schema.dynamicFieldEnabled(),
+            0,
+            fields,
+            schema.structs(),
+            schema.functions().stream().map(DdlTask::normalize).toList()),
+        Math.max(1, create.shards()),
+        partitions,
+        create.options());
+  }
+
+  /// With its names trimmed.
+  static FunctionSchema normalize(FunctionSchema function) {
+    return new FunctionSchema(
+        function.id(),
+        function.name(),
+        function.description(),
+        function.type(),
+        function.inputs().stream().map(String::strip).toList(),
+        function.outputs().stream().map(String::strip).toList(),
+        function.params());
+  }
+
+  /// With its name trimmed and the default value in the stored form: a timestamp without an offset
+  /// is local time of `zone`.
+  private static FieldSchema normalize(FieldSchema field, ZoneId zone) {
+    FieldSchema.DefaultValue value = field.defaultValue();
+    if (field.type() == DataType.TIMESTAMPTZ
+        && value instanceof FieldSchema.DefaultValue.Text(String text)) {
+      value = new FieldSchema.DefaultValue.Integral(StringEncodedTypes.parseTimestamp(text, zone));
+    }
+    return new FieldSchema(
+        field.id(),
+        field.name().strip(),
+        field.description(),
+        field.type(),
+        field.elementType(),
+        field.flags(),
+        field.typeParams(),
+        value);
+  }
+
+  private CompletableFuture<DdlRequest> prepareAddField(
+      CallContext context, DdlRequest.AddField add) {
+    return deps.resolveCollection(context, add.database(), add.collection())
+        .thenCompose(collection -> {
+          schemaValidator.checkAddedField(add.field(), collection.schema());
+          return deps.files()
+              .bindFiles(context, List.of(normalize(add.field(), collection.meta().zone())))
+              .thenApply(fields ->
+                  new DdlRequest.AddField(add.database(), add.collection(), fields.getFirst()));
+        });
+  }
+
+  private CompletableFuture<DdlRequest> checkAddStruct(
+      CallContext context, DdlRequest.AddStruct add) {
+    return deps.resolveCollection(context, add.database(), add.collection())
+        .thenApply(collection -> {
+          schemaValidator.checkAddedStruct(add.struct(), add.members(), collection.schema());
+          return add;
+        });
+  }
+
+  private CompletableFuture<DdlRequest> checkAlterField(
+      CallContext context, DdlRequest.AlterField alter) {
+    NameValidator.checkCollection(alter.collection());
+    return deps.resolveCollection(context, alter.database(), alter.collection())
+        .thenApply(collection -> {
+          schemaValidator.checkAlteredField(alter, collection.schema());
+          return alter;
+        });
+  }
+
+  private CompletableFuture<DdlRequest> prepareCreateIndex(
+      CallContext context, DdlRequest.CreateIndex create) {
+    return deps.resolveCollection(context, create.database(), create.collection())
+        .thenApply(collection -> resolveIndex(create, collection.schema()));
+  }
+
+  /// With the parameters that the client left out.
+  static DdlRequest.CreateIndex resolveIndex(
+      DdlRequest.CreateIndex create, CollectionSchema schema) {
+    NameValidator.checkIndex(create.indexName());
+    Map<String, String> params = new TreeMap<>(create.userParams());
+    FieldSchema field = schema.field(create.field());
+    if (field == null) {
+      // An unknown name may be a key of the dynamic field: an index on that path of it.
+      field = schema.dynamicField();
+      if (field == null) {
+        throw DbException.invalid("cannot create index on non-exist field: " + create.field());
+      }
+      params.putIfAbsent(IndexParamKeys.JSON_PATH, create.field());
+    }
+    IndexParamsResolver.Resolved resolved = IndexParamsResolver.resolve(field, params);
+    return new DdlRequest.CreateIndex(
+        create.database(),
+        create.collection(),
+        create.field(),
+        create.indexName().strip(),
+        resolved.userParams(),
+        field.type() == DataType.JSON
+            ? IndexParamsResolver.withPointer(resolved.buildParams(), field, schema)
+            : resolved.buildParams());
+  }
+}

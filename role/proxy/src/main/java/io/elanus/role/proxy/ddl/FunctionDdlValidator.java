@@ -1,0 +1,107 @@
+package io.elanus.role.proxy.ddl;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.validation.FunctionValidator;
+import io.elanus.role.proxy.validation.SchemaValidator;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Checks changes of functions against the collection, and new ones at their model's service.
+///
+/// Thread-safe.
+final class FunctionDdlValidator {
+  private final ProxyDeps deps;
+  private final SchemaValidator schemaValidator;
+
+  FunctionDdlValidator(ProxyDeps deps, SchemaValidator schemaValidator) {
+    this.deps = deps;
+    this.schemaValidator = schemaValidator;
+  }
+
+  CompletableFuture<DdlRequest> prepare(CallContext context, DdlRequest.Functions request) {
+    return switch (request) {
+      case DdlRequest.AddFunction add -> {
+        requireTextEmbedding(add.function(), "adding");
+        yield checkWithModel(context, add, add.function());
+      }
+      case DdlRequest.AddFunctionField add ->
+          deps.resolveCollection(context, add.database(), add.collection())
+              .thenApply(collection -> prepareFunctionField(add, collection.schema()));
+      case DdlRequest.AlterFunction alter -> {
+        requireTextEmbedding(alter.function(), "alter");
+        yield checkWithModel(context, alter, alter.function());
+      }
+      case DdlRequest.DropFunction drop ->
+          deps.resolveCollection(context, drop.database(), drop.collection())
+              .thenApply(collection -> {
+                for (FunctionSchema function : collection.schema().functions()) {
+                  if (function.name().equals(drop.name())) {
+                    requireTextEmbedding(function, "droping");
+                  }
+                }
+                return drop;
+              });
+    };
+  }
+
+  private DdlRequest prepareFunctionField(
+      DdlRequest.AddFunctionField add, CollectionSchema schema) {
+    FunctionSchema function = DdlTask.normalize(add.function());
+    if (function.type() != FunctionType.BM25 && function.type() != FunctionType.MIN_HASH) {
+      throw DbException.invalid(
+          "For now, only BM25 and MinHash functions are supported in add_function_field interface");
+    }
+    FieldSchema field = add.field().withName(add.field().name().strip());
+    field = field.withFlags(field.flags().withFunctionOutput(true));
+    if (!function.outputs().equals(List.of(field.name()))) {
+      throw DbException.invalid(
+          "function output field must be the newly-added field",
+          field.name(),
+          String.join(", ", function.outputs()));
+    }
+    schemaValidator.checkAddedField(field, schema);
+    List<FieldSchema> fields = new ArrayList<>(schema.fields());
+    fields.add(field);
+    List<FunctionSchema> functions = new ArrayList<>(schema.functions());
+    functions.add(function);
+    CollectionSchema after = schema.nextVersion(fields, schema.structs(), functions);
+    FunctionValidator.check(after);
+    return new DdlRequest.AddFunctionField(
+        field, function, DdlTask.resolveIndex(add.index(), after));
+  }
+
+  private static void requireTextEmbedding(FunctionSchema function, String action) {
+    if (function.type() != FunctionType.TEXT_EMBEDDING) {
+      throw DbException.invalid(
+          "currently does not support " + action + " " + function.type().wireName() + " function");
+    }
+  }
+
+  private CompletableFuture<DdlRequest> checkWithModel(
+      CallContext context, DdlRequest.Functions request, FunctionSchema added) {
+    return deps.resolveCollection(context, request.database(), request.collection())
+        .thenCompose(collection -> {
+          CollectionSchema schema = collection.schema();
+          List<FunctionSchema> functions = new ArrayList<>(schema.functions());
+          functions.removeIf(old ->
+              request instanceof DdlRequest.AlterFunction && old.name().equals(added.name()));
+          functions.add(added);
+          FunctionValidator.check(withFunctions(schema, functions));
+          return deps.models().embeddings().check(withFunctions(schema, List.of(added)));
+        })
+        .thenApply(_ -> request);
+  }
+
+  private static CollectionSchema withFunctions(
+      CollectionSchema schema, List<FunctionSchema> functions) {
+    return schema.nextVersion(schema.fields(), schema.structs(), functions);
+  }
+}

@@ -1,0 +1,126 @@
+package io.elanus.role.proxy.node;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.role.proxy.api.CollectionTarget;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+
+/// Look-ups that resolve names first.
+///
+/// Thread-safe: stateless.
+record CollectionLookup(ProxyDeps deps) {
+  <T> CompletableFuture<T> blameUnknownNames(CompletableFuture<T> response) {
+    return response.exceptionally(failure -> {
+      throw ProxyDeps.blameUnknownName(failure);
+    });
+  }
+
+  CompletableFuture<CatalogService.CollectionView> collection(
+      CallContext context, CatalogService.FindCollection request) {
+    var id = request.id();
+    if (id != null) {
+      return blameUnknownNames(deps.caches().collections().byId(context, id))
+          .thenApply(CachedCollection::view);
+    }
+    String name = request.name() == null ? "" : request.name();
+    NameValidator.checkCollection(name);
+    return deps.resolveCollection(context, request.database(), name)
+        .thenApply(CachedCollection::view);
+  }
+
+  <T> CompletableFuture<T> withCollection(
+      CallContext context,
+      String database,
+      String collection,
+      Function<CachedCollection, CompletableFuture<T>> work) {
+    NameValidator.checkCollection(collection);
+    return deps.resolveCollection(context, database, collection).thenCompose(work);
+  }
+
+  <T> CompletableFuture<T> withPartitions(
+      CallContext context,
+      CollectionTarget target,
+      BiFunction<CachedCollection, List<PartitionId>, CompletableFuture<T>> work) {
+    return withCollection(
+        context,
+        target.database(),
+        target.collection(),
+        cached -> {
+          List<PartitionId> partitions = new ArrayList<>();
+          for (String name : target.partitions()) {
+            NameValidator.checkPartition(name, false);
+            partitions.add(cached.partitionId(name));
+          }
+          return work.apply(cached, partitions);
+        });
+  }
+
+  CompletableFuture<DataCoordService.RowCount> countRows(
+      CallContext context, CollectionTarget target) {
+    return withPartitions(
+        context,
+        target,
+        (cached, partitions) -> {
+          List<CompletableFuture<DataCoordService.RowCount>> counts = new ArrayList<>();
+          if (partitions.isEmpty()) {
+            counts.add(count(context, new DataCoordService.CountRows(cached.id(), null)));
+          }
+          for (PartitionId partition : partitions) {
+            counts.add(count(context, new DataCoordService.CountRows(cached.id(), partition)));
+          }
+          return CompletableFuture.allOf(counts.toArray(CompletableFuture[]::new))
+              .thenApply(done ->
+                  new DataCoordService.RowCount(
+                      counts.stream().mapToLong(c -> c.join().rows()).sum()));
+        });
+  }
+
+  private CompletableFuture<DataCoordService.RowCount> count(
+      CallContext context, DataCoordService.CountRows request) {
+    return deps.services().data().countRows(context, request);
+  }
+
+  CompletableFuture<DataCoordService.IndexList> indexes(
+      CallContext context, String database, String collection, String indexName) {
+    return withCollection(
+        context,
+        database,
+        collection,
+        cached ->
+            deps.services()
+                .data()
+                .indexes(context, new DataCoordService.ListIndexes(cached.id()))
+                .thenApply(list -> filterByName(list, collection, indexName)));
+  }
+
+  private static DataCoordService.IndexList filterByName(
+      DataCoordService.IndexList list, String collection, String indexName) {
+    if (indexName.isEmpty()) {
+      if (list.indexes().isEmpty()) {
+        throw DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "collection", collection);
+      }
+      return list;
+    }
+    List<DataCoordService.IndexStatus> matching = new ArrayList<>();
+    for (DataCoordService.IndexStatus status : list.indexes()) {
+      if (status.index().name().equals(indexName)) {
+        matching.add(status);
+      }
+    }
+    if (matching.isEmpty()) {
+      throw DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "indexName", indexName);
+    }
+    return new DataCoordService.IndexList(matching);
+  }
+}

@@ -1,0 +1,193 @@
+package io.elanus.role.proxy.node;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorType;
+import io.elanus.base.time.Clock;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.status.WireStatus;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.DistributionSummary;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.spi.LoggingEventBuilder;
+
+/// Numbers of the proxy under Milvus' names (`milvus_proxy_*`), and the slow log. Meters are made
+/// once per operation and looked up without a lock afterwards.
+///
+/// Thread-safe.
+final class ProxyMetrics {
+  private static final Logger log = LoggerFactory.getLogger(ProxyMetrics.class);
+
+  private final MeterRegistry registry;
+  private final Clock clock;
+  private final Duration slowThreshold;
+  private final ConcurrentMap<String, Meters> operations = new ConcurrentHashMap<>();
+  private final Counter cacheHits;
+  private final Counter cacheMisses;
+
+  ProxyMetrics(MeterRegistry registry, Clock clock, Duration slowThreshold) {
+    this.registry = registry;
+    this.clock = clock;
+    this.slowThreshold = slowThreshold;
+    this.cacheHits = cacheCounter("hit");
+    this.cacheMisses = cacheCounter("miss");
+  }
+
+  private Counter cacheCounter(String state) {
+    return Counter.builder("milvus_proxy_cache_hit_count")
+        .description("Look-ups of collections in the proxy's cache.")
+        .tag("cache_name", "collection")
+        .tag("cache_state", state)
+        .register(registry);
+  }
+
+  void recordCacheLookup(boolean hit) {
+    (hit ? cacheHits : cacheMisses).increment();
+  }
+
+  /// How many requests shared one grant of timestamps.
+  DistributionSummary timestampBatches() {
+    return DistributionSummary.builder("milvus_proxy_timestamp_batch_size")
+        .description("Requests that shared one grant of the timestamp oracle.")
+        .register(registry);
+  }
+
+  /// The meters of one operation.
+  private record Meters(
+      Counter total, Counter success, Counter fail, Counter rejected, Timer latency) {}
+
+  private Meters meters(String operation) {
+    Meters cached = operations.get(operation);
+    return cached != null ? cached : operations.computeIfAbsent(operation, this::register);
+  }
+
+  private Meters register(String operation) {
+    Timer latency =
+        Timer.builder("milvus_proxy_req_latency")
+            .description("Time from a request's arrival to its answer.")
+            .tag("function_name", operation)
+            .register(registry);
+    return new Meters(
+        requestCounter(operation, "total"),
+        requestCounter(operation, "success"),
+        requestCounter(operation, "fail"),
+        requestCounter(operation, "rejected"),
+        latency);
+  }
+
+  private Counter requestCounter(String operation, String status) {
+    return Counter.builder("milvus_proxy_req_count")
+        .description("Requests by operation and outcome; rejected ones are the caller's mistakes.")
+        .tag("function_name", operation)
+        .tag("status", status)
+        .register(registry);
+  }
+
+  /// Counts rows: `insert_vectors_count`, `search_vectors_count` and kin.
+  void recordRows(String meter, long rows) {
+    if (rows > 0) {
+      registry.counter("milvus_proxy_" + meter).increment((double) rows);
+    }
+  }
+
+  /// Runs an operation and measures it. What it throws becomes a failed future; every failure is a
+  /// [DbException].
+  <T> CompletableFuture<T> measure(
+      String operation, CallContext context, Supplier<CompletableFuture<T>> work) {
+    return measure(operation, context, work, (_, _, _) -> {});
+  }
+
+  /// The same for a read, which is logged when it is slow, with the wait that `longestWait` finds
+  /// in its answer.
+  <T> CompletableFuture<T> measureRead(
+      String operation,
+      CallContext context,
+      Function<T, ReadReply.Wait> longestWait,
+      Supplier<CompletableFuture<T>> work) {
+    return measure(
+        operation,
+        context,
+        work,
+        (elapsed, response, failure) -> {
+          if (elapsed.compareTo(slowThreshold) > 0) {
+            logSlowRequest(
+                operation,
+                context,
+                elapsed,
+                response == null ? null : longestWait.apply(response),
+                failure);
+          }
+        });
+  }
+
+  /// Hears how an operation ended.
+  @FunctionalInterface
+  private interface CompletionListener<T> {
+    void onCompletion(Duration elapsed, @Nullable T response, @Nullable Throwable failure);
+  }
+
+  private <T> CompletableFuture<T> measure(
+      String operation,
+      CallContext context,
+      Supplier<CompletableFuture<T>> work,
+      CompletionListener<T> listener) {
+    Meters meters = meters(operation);
+    meters.total().increment();
+    long start = clock.nanoTime();
+    CompletableFuture<T> response;
+    try {
+      response = work.get();
+    } catch (RuntimeException e) {
+      response = CompletableFuture.failedFuture(e);
+    }
+    return response.handle((value, failure) -> {
+      Duration elapsed = Duration.ofNanos(clock.nanoTime() - start);
+      meters.latency().record(elapsed);
+      listener.onCompletion(elapsed, value, failure);
+      if (failure == null) {
+        meters.success().increment();
+        return value;
+      }
+      DbException error = WireStatus.classify(failure);
+      context.span().failed(error);
+      (error.type() == ErrorType.INPUT ? meters.rejected() : meters.fail()).increment();
+      throw error;
+    });
+  }
+
+  /// One line that says where the time went, as far as the shards tell: of a read that failed for
+  /// want of time, its error names the guarantee.
+  private void logSlowRequest(
+      String operation,
+      CallContext context,
+      Duration elapsed,
+      ReadReply.@Nullable Wait longestWait,
+      @Nullable Throwable failure) {
+    registry.counter("milvus_proxy_slow_query_count", "function_name", operation).increment();
+    LoggingEventBuilder line =
+        log.atWarn()
+            .addKeyValue("operation", operation)
+            .addKeyValue("request", context.requestId())
+            .addKeyValue("tookMs", elapsed.toMillis());
+    if (longestWait != null) {
+      line =
+          line.addKeyValue("waitedMs", longestWait.us() / 1000)
+              .addKeyValue("vchannel", longestWait.vchannel())
+              .addKeyValue("forTick", longestWait.tick());
+    }
+    if (failure != null) {
+      line = line.addKeyValue("error", WireStatus.classify(failure).getMessage());
+    }
+    line.log("slow request");
+  }
+}

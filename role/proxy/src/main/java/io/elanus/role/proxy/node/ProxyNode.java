@@ -1,0 +1,160 @@
+package io.elanus.role.proxy.node;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.loop.Threads;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
+import io.elanus.base.work.FairPool;
+import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.engine.text.file.FileResourceCache;
+import io.elanus.role.proxy.access.AccessManager;
+import io.elanus.role.proxy.api.Authenticator;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.cache.CollectionCache;
+import io.elanus.role.proxy.cache.RouteCache;
+import io.elanus.role.proxy.consistency.GuaranteeTs;
+import io.elanus.role.proxy.context.AnalyzerFiles;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.context.ProxyServices;
+import io.elanus.role.proxy.context.RequestRetrier;
+import io.elanus.role.proxy.context.TimestampBatcher;
+import io.elanus.role.proxy.ddl.DdlTask;
+import io.elanus.role.proxy.query.QueryTask;
+import io.elanus.role.proxy.quota.QuotaManager;
+import io.elanus.role.proxy.read.AnalyzerTask;
+import io.elanus.role.proxy.read.ReadStepRunner;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.search.HybridSearchTask;
+import io.elanus.role.proxy.search.SearchPlanner;
+import io.elanus.role.proxy.search.SearchTask;
+import io.elanus.role.proxy.write.DeleteTask;
+import io.elanus.role.proxy.write.InsertTask;
+import io.elanus.role.proxy.write.UpsertTask;
+import io.elanus.role.proxy.write.WalWriter;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.ProxyCacheService;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.concurrent.CompletableFuture;
+
+/// The proxy of one process: checks requests, keeps what it knows of collections, and carries
+/// operations out on the other roles. It holds no truth; any number of proxies serve a cluster.
+///
+/// Thread-safe: tasks share only caches, which guard themselves.
+public final class ProxyNode implements ProxyCacheService, AutoCloseable {
+  private static final int CONVERSION_QUEUE_CAPACITY = 1024;
+
+  private final ProxyDeps deps;
+  private final ReadStepRunner readSteps;
+  private final AccessManager access;
+  private final QuotaManager quotas;
+  private final RequestDispatcher dispatcher;
+  private final FileResourceCache.Registration fileReading;
+
+  /// What a proxy takes from its process, which closes `models`.
+  public record Environment(
+      Threads threads,
+      Rng rng,
+      MeterRegistry metrics,
+      InferenceRuntime models,
+      MemoryBudget memory) {}
+
+  public ProxyNode(ProxyServices services, Environment environment, ProxyConfig config) {
+    Threads threads = environment.threads();
+    ProxyMetrics metrics =
+        new ProxyMetrics(environment.metrics(), threads.clock(), config.timing().slowQuery());
+    FairPool conversionPool = new FairPool(threads, "proxy/convert", 2, CONVERSION_QUEUE_CAPACITY);
+    RequestRetrier retry = new RequestRetrier(threads, threads.blocking("proxy/retry"));
+    this.deps =
+        new ProxyDeps(
+            services,
+            new ProxyDeps.Caches(
+                new CollectionCache(
+                    services.catalog(), threads.clock(), metrics::recordCacheLookup),
+                new RouteCache(services.query(), services.data(), threads.clock())),
+            new TimestampBatcher(services.tso(), metrics.timestampBatches()),
+            retry,
+            new GuaranteeTs(config.timing().gracefulTime()),
+            config,
+            environment.models(),
+            new AnalyzerFiles(
+                services.catalog(),
+                threads.clock(),
+                task -> conversionPool.execute(AnalyzerFiles.class, Cancellation.NONE, task)),
+            conversionPool);
+    this.fileReading = FileResourceCache.register(deps.files());
+    WalWriter writer = new WalWriter(services.streaming(), services.tso(), retry);
+    this.readSteps = new ReadStepRunner(threads, config.requests().maxOutputBytes());
+    ShardReader reads = new ShardReader(deps, readSteps);
+    SearchPlanner planner =
+        new SearchPlanner(config, environment.rng().split("proxy/search-iterator"));
+    this.quotas =
+        new QuotaManager(
+            config.quotas(),
+            new QuotaManager.Sources(
+                services.catalog(),
+                services.data(),
+                QuotaManager.segmentHeapUsage(environment.memory())),
+            threads,
+            environment.metrics());
+    RequestPipeline pipeline = new RequestPipeline(deps, metrics, quotas);
+    DdlTask ddl = new DdlTask(deps);
+    this.access =
+        new AccessManager(
+            services.catalog(),
+            threads,
+            environment.metrics(),
+            config.access(),
+            (context, request) -> pipeline.runDdl(context, request, ddl));
+    var tasks =
+        new RequestDispatcher.Tasks(
+            new InsertTask(deps, writer),
+            new UpsertTask(deps, writer, reads),
+            new DeleteTask(deps, reads, writer),
+            new SearchTask(deps, reads, planner),
+            new HybridSearchTask(deps, reads, planner),
+            new QueryTask(deps, reads),
+            new AnalyzerTask(deps, readSteps));
+    this.dispatcher = new RequestDispatcher(deps, pipeline, metrics, tasks, ddl, access);
+  }
+
+  /// Returns the API to serve to clients, which authorizes every call if authorization is enabled.
+  public ProxyApi clientApi() {
+    return access.authorizing(dispatcher, deps.caches().collections());
+  }
+
+  /// Returns the authenticator, whose cache the coordinator invalidates through this node.
+  public Authenticator authenticator() {
+    return access;
+  }
+
+  @Override
+  public CompletableFuture<Done> invalidate(CallContext context, InvalidateCache request) {
+    CollectionCache collections = deps.caches().collections();
+    RouteCache routes = deps.caches().routes();
+    if (request.equals(InvalidateCache.EVERYTHING)) {
+      collections.clear();
+      routes.clear();
+      access.invalidate();
+    } else if (request.equals(InvalidateCache.ACCESS)) {
+      access.invalidate();
+    } else {
+      if (request.names().isEmpty() && quotas.isEnabled()) {
+        quotas.refreshUsage(); // A database has other properties.
+      }
+      collections.invalidate(request.database(), request.names(), request.collectionId());
+      routes.invalidate(request.collectionId());
+    }
+    return CompletableFuture.completedFuture(Done.INSTANCE);
+  }
+
+  @Override
+  public void close() {
+    quotas.close();
+    fileReading.close();
+    deps.conversionPool().close();
+    readSteps.close();
+    access.close();
+  }
+}

@@ -1,0 +1,107 @@
+package io.elanus.role.proxy.node;
+
+import io.elanus.role.proxy.api.DdlDescriptor;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.ddl.DdlTask;
+import io.elanus.role.proxy.quota.QuotaManager;
+import io.elanus.role.proxy.quota.QuotaRequest;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.ReadReply;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/// Applies the stages that surround every request, outermost first: metrics, quota admission and,
+/// for reads, retries. A request is therefore measured and charged once, however many attempts it
+/// takes. Writes retry inside their tasks, which know whether an attempt may have been applied.
+///
+/// The `run` methods convert exceptions thrown by `work` into failed futures.
+///
+/// Thread-safe.
+final class RequestPipeline {
+  private final ProxyDeps deps;
+  private final ProxyMetrics metrics;
+  private final QuotaManager quotas;
+
+  RequestPipeline(ProxyDeps deps, ProxyMetrics metrics, QuotaManager quotas) {
+    this.deps = deps;
+    this.metrics = metrics;
+    this.quotas = quotas;
+  }
+
+  /// Runs and measures an operation without charging a quota.
+  <T> CompletableFuture<T> run(
+      Operation operation, CallContext context, Supplier<CompletableFuture<T>> work) {
+    return metrics.measure(operation.wireName(), context, work);
+  }
+
+  /// Runs a DDL request, charging the quota of its operation if that has one.
+  CompletableFuture<CatalogService.DdlReply> runDdl(
+      CallContext context, DdlRequest request, DdlTask task) {
+    DdlDescriptor descriptor = DdlDescriptor.of(request);
+    Operation operation = descriptor.operation();
+    return run(
+        operation,
+        context,
+        () ->
+            operation.rateClass() == null
+                ? task.run(context, request)
+                : admit(
+                    context,
+                    QuotaRequest.ofDdl(descriptor, request),
+                    () -> task.run(context, request)));
+  }
+
+  /// Runs a write whose quota cost is `bytes`.
+  CompletableFuture<WriteReply> runWrite(
+      Operation operation,
+      CallContext context,
+      WriteRequest request,
+      long bytes,
+      Supplier<CompletableFuture<WriteReply>> work) {
+    return run(
+        operation,
+        context,
+        () -> admit(context, QuotaRequest.ofWrite(operation, request, bytes), work));
+  }
+
+  /// Runs a search or query with retries, and logs it if it is slow.
+  ///
+  /// @param cost the number of query vectors, or 1 for a query
+  /// @param longestWait extracts from the response the longest wait for the guarantee timestamp
+  <T> CompletableFuture<T> runRead(
+      Operation operation,
+      CallContext context,
+      ReadTarget target,
+      int cost,
+      Function<T, ReadReply.Wait> longestWait,
+      Supplier<CompletableFuture<T>> work) {
+    return metrics.measureRead(
+        operation.wireName(),
+        context,
+        longestWait,
+        () ->
+            admit(
+                context,
+                QuotaRequest.ofRead(operation, target, cost),
+                () -> deps.retry().runRead(context, work)));
+  }
+
+  /// Applies only the quota stage, for operations that resolve their collection before it.
+  <T> CompletableFuture<T> admit(
+      CallContext context, QuotaRequest quota, Supplier<CompletableFuture<T>> work) {
+    return quotas.runIfAdmitted(
+        quota,
+        () ->
+            deps.resolveCollection(context, quota.database(), quota.collection())
+                .thenApply(CachedCollection::meta),
+        work);
+  }
+}

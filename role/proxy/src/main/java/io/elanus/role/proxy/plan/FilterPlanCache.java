@@ -1,0 +1,82 @@
+package io.elanus.role.proxy.plan;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.engine.expr.parse.FilterExpressions;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.FilterFormatter;
+import io.elanus.engine.expr.tree.Value;
+import io.elanus.role.proxy.api.TemplateArgument;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Filters of one version of a schema, parsed once per text. It lives and dies with the cached
+/// collection, so a plan never outlives the schema that it was checked against.
+///
+/// Thread-safe: by the cache.
+public final class FilterPlanCache {
+  private static final int CACHE_CHARS = 16 * 1024;
+  private static final int ENTRY_CHARS = 64;
+  private static final int MAX_CACHED_CHARS = 4096;
+
+  private final CollectionSchema schema;
+  private final ZoneId zone;
+  private final Cache<String, FilterPlan> plans =
+      Caffeine.newBuilder()
+          .maximumWeight(CACHE_CHARS)
+          .weigher((String filter, FilterPlan _) -> ENTRY_CHARS + filter.length())
+          .executor(Runnable::run)
+          .build();
+
+  /// `zone` is that of timestamps without an offset.
+  public FilterPlanCache(CollectionSchema schema, ZoneId zone) {
+    this.schema = schema;
+    this.zone = zone.normalized(); // "UTC" is a name for ZoneOffset.UTC, not its equal.
+  }
+
+  /// The plans of a request that names a zone of its own.
+  public FilterPlanCache withZone(ZoneId other) {
+    return other.normalized().equals(zone) ? this : new FilterPlanCache(schema, other);
+  }
+
+  /// The plan of a search's or query's filter; error 1100 as the expression contract says.
+  public FilterPlan forQuery(String filter, Map<String, TemplateArgument> templates) {
+    if (filter.isBlank()) {
+      return FilterPlan.ALL;
+    }
+    if (!templates.isEmpty()) {
+      Map<String, Value> values = FilterTemplates.values(templates);
+      return plan(parse(filter, values), FilterTemplates.substitute(filter, values));
+    }
+    if (filter.length() > MAX_CACHED_CHARS || FilterSizeEstimator.mayHaveRegex(filter)) {
+      return plan(parse(filter, Map.of()), filter);
+    }
+    @Nullable FilterPlan cached = plans.getIfPresent(filter);
+    if (cached != null) {
+      return cached;
+    }
+    FilterPlan plan = plan(parse(filter, Map.of()), filter);
+    plans.put(filter, plan);
+    return plan;
+  }
+
+  private Expr parse(String filter, Map<String, Value> values) {
+    return FilterExpressions.parse(filter, schema, values, zone, FilterExpressions.QUERY_PREFIX);
+  }
+
+  /// Shards take timestamps without an offset for UTC: elsewhere the text is written anew.
+  private FilterPlan plan(Expr expr, String text) {
+    return new FilterPlan(expr, zone.equals(ZoneOffset.UTC) ? text : FilterFormatter.of(expr));
+  }
+
+  /// The plan of a delete; refuses empty and always-true filters.
+  public FilterPlan forDelete(String filter, Map<String, TemplateArgument> templates) {
+    Map<String, Value> values = FilterTemplates.values(templates);
+    Expr expr = FilterExpressions.parseForDelete(filter, schema, values, zone);
+    return plan(expr, values.isEmpty() ? filter : FilterTemplates.substitute(filter, values));
+  }
+}

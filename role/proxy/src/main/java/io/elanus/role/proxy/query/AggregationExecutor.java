@@ -1,0 +1,237 @@
+package io.elanus.role.proxy.query;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.KeyFilter;
+import io.elanus.role.proxy.read.OrderBy;
+import io.elanus.role.proxy.read.Requery;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.reduce.Aggregation;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.reduce.RowOrder;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.OutputLimit;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Queries that order or group their rows. The columns that this takes are read whole and worked on
+/// here, so that all of them together have to fit the memory budget; output fields are read for the
+/// rows of the page only.
+///
+/// Thread-safe.
+final class AggregationExecutor {
+  private final ProxyDeps deps;
+  private final ShardReader reads;
+
+  AggregationExecutor(ProxyDeps deps, ShardReader reads) {
+    this.deps = deps;
+    this.reads = reads;
+  }
+
+  /// Which rows are read, and the page to answer.
+  record Source(
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      ReadRequest.Guarantee guarantee,
+      String filter,
+      QueryTask.Page page) {}
+
+  /// Rows, and what the shards answered.
+  record RowResult(RankedRows rows, List<ReadReply> replies) implements Requery.Result<RowResult> {
+    @Override
+    public RowResult withRows(RankedRows newRows) {
+      return new RowResult(newRows, replies);
+    }
+  }
+
+  /// Columns in the order of the client's output fields.
+  record GroupResult(List<NamedColumn> columns, List<ReadReply> replies) {}
+
+  private CompletableFuture<RowResult> read(
+      CallContext context,
+      Source source,
+      String filter,
+      Function<VChannel, ReadRequest.Guarantee> guarantee,
+      List<FieldId> fields,
+      long maxBytes) {
+    return reads
+        .readAll(
+            context,
+            source.collection,
+            source.partitions,
+            (route, shard) ->
+                new ReadRequest.Query(
+                        new ReadRequest.Scope(
+                            shard.vchannel(),
+                            source.collection.id(),
+                            source.partitions,
+                            source.page.ignoreGrowing()),
+                        guarantee.apply(shard.vchannel()),
+                        filter,
+                        fields,
+                        -1)
+                    .withOutputLimit(maxBytes))
+        .thenCompose(replies ->
+            reads
+                .mergeRows(context, source.collection, replies, 0, -1)
+                .thenApply(rows -> new RowResult(rows, replies)));
+  }
+
+  private static void add(List<FieldId> fields, @Nullable FieldSchema field) {
+    if (field != null && !fields.contains(field.id())) {
+      fields.add(field.id());
+    }
+  }
+
+  /// The rows of the page in their order, with the fields `outputs`.
+  CompletableFuture<RowResult> readOrdered(
+      CallContext context, Source source, AggregationPlan plan, List<FieldId> outputs) {
+    List<FieldId> fields = new ArrayList<>();
+    for (OrderBy orderBy : plan.order()) {
+      add(fields, source.collection.schema().field(orderBy.name()));
+    }
+    return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
+        .thenCompose(all ->
+            reads
+                .steps()
+                .rank(
+                    context,
+                    source.collection,
+                    List.of(all.rows),
+                    () -> all.withRows(page(source, plan, all.rows))))
+        .thenCompose(page -> {
+          PrimaryKeys keys = page.rows.keys();
+          if (keys.size() == 0) {
+            return CompletableFuture.completedFuture(page);
+          }
+          Map<VChannel, HybridTs> readTimestamps = ShardReader.readTimestamps(page.replies);
+          return read(
+                  context,
+                  source,
+                  KeyFilter.expression(source.collection.primaryKey(), keys),
+                  shard ->
+                      new ReadRequest.Guarantee(
+                          source.guarantee.guaranteeTs(), readTimestamps.get(shard)),
+                  outputs,
+                  reads.maxOutputBytes())
+              .thenApply(found ->
+                  new RowResult(
+                      found.rows.take(positions(keys, found.rows.keys())), found.replies));
+        });
+  }
+
+  private static RankedRows page(Source source, AggregationPlan plan, RankedRows all) {
+    List<RowOrder.SortKey> by = new ArrayList<>();
+    for (OrderBy orderBy : plan.order()) {
+      FieldSchema field = source.collection.schema().field(orderBy.name());
+      Column column = all.column(Objects.requireNonNull(field));
+      by.add(new RowOrder.SortKey(column, orderBy.descending(), orderBy.nullsFirst()));
+    }
+    return all.take(
+        RowOrder.sorted(by, all.keys().size(), source.page.offset(), source.page.limit()));
+  }
+
+  private static int[] positions(PrimaryKeys expected, PrimaryKeys found) {
+    Map<Object, Integer> positionByKey = new HashMap<>();
+    for (int i = 0; i < found.size(); i++) {
+      positionByKey.put(found.keyAt(i), i);
+    }
+    int[] positions = new int[expected.size()];
+    for (int i = 0; i < positions.length; i++) {
+      positions[i] = positionByKey.getOrDefault(expected.keyAt(i), -1);
+    }
+    return Arrays.stream(positions).filter(position -> position >= 0).toArray();
+  }
+
+  CompletableFuture<GroupResult> readGrouped(
+      CallContext context,
+      Source source,
+      AggregationPlan plan,
+      List<String> outputs,
+      TimestampOptions times) {
+    List<FieldId> fields = new ArrayList<>();
+    plan.groupBy().forEach(field -> add(fields, field));
+    plan.aggregates().forEach(aggregate -> add(fields, aggregate.field()));
+    return read(context, source, source.filter, shard -> source.guarantee, fields, Long.MAX_VALUE)
+        .thenCompose(all ->
+            reads
+                .steps()
+                .rank(
+                    context,
+                    source.collection,
+                    List.of(all.rows),
+                    () ->
+                        new GroupResult(
+                            group(source, plan, outputs, times, all.rows), all.replies)));
+  }
+
+  private List<NamedColumn> group(
+      Source source,
+      AggregationPlan plan,
+      List<String> outputs,
+      TimestampOptions times,
+      RankedRows rows) {
+    List<Column> by = plan.groupBy().stream().map(rows::column).toList();
+    Aggregation groups =
+        new Aggregation(by, rows.keys().size(), deps.config().requests().maxGroups());
+    Map<String, Column> columns = new HashMap<>();
+    Map<String, @Nullable FieldSchema> fields = new HashMap<>();
+    for (int i = 0; i < by.size(); i++) {
+      FieldSchema field = plan.groupBy().get(i);
+      columns.put(field.name(), groups.valuesOf(by.get(i)));
+      fields.put(field.name(), field);
+    }
+    for (AggregationPlan.Aggregate aggregate : plan.aggregates()) {
+      FieldSchema field = aggregate.field();
+      Column values = field == null ? null : rows.column(field);
+      Column results = groups.apply(aggregate.function(), values);
+      columns.put(aggregate.name(), results);
+      boolean hasFieldType = field != null && results.type() == field.type();
+      fields.put(aggregate.name(), hasFieldType ? field : null);
+    }
+    List<RowOrder.SortKey> order = new ArrayList<>();
+    for (OrderBy orderBy : plan.order()) {
+      Column column = Objects.requireNonNull(columns.get(orderBy.name()));
+      order.add(new RowOrder.SortKey(column, orderBy.descending(), orderBy.nullsFirst()));
+    }
+    int[] page =
+        RowOrder.sorted(order, groups.groupCount(), source.page.offset(), source.page.limit());
+    List<NamedColumn> response = new ArrayList<>();
+    for (String output : outputs) {
+      String name = output.strip();
+      Column column = Aggregation.take(Objects.requireNonNull(columns.get(name)), page);
+      response.add(toNamedColumn(name, fields.get(name), column, times));
+    }
+    new OutputLimit("query", reads.maxOutputBytes())
+        .check(response.stream().mapToLong(named -> named.column().sizeBytes()).sum());
+    return response;
+  }
+
+  private static NamedColumn toNamedColumn(
+      String name, @Nullable FieldSchema field, Column column, TimestampOptions times) {
+    if (field == null) {
+      return new NamedColumn(name, false, column);
+    }
+    NamedColumn formatted = times.format(field, column);
+    return new NamedColumn(
+        name, false, formatted.type(), formatted.column(), formatted.elementType());
+  }
+}

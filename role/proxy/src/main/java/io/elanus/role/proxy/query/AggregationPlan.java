@@ -1,0 +1,132 @@
+package io.elanus.role.proxy.query;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.role.proxy.read.OrderBy;
+import io.elanus.role.proxy.reduce.Aggregation;
+import io.elanus.role.proxy.validation.RequestParams;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/// What a query does with its rows besides answering them: `group_by_fields`, functions of groups
+/// among the output fields, `order_by_fields` (expression contract, section 10).
+///
+/// Immutable.
+record AggregationPlan(List<FieldSchema> groupBy, List<Aggregate> aggregates, List<OrderBy> order) {
+  // Blanks around the field are taken off later: with them the pattern would have many ways to
+  // fail.
+  private static final Pattern AGGREGATE =
+      Pattern.compile("(count|sum|avg|min|max)\\s*\\((.+)\\)", Pattern.CASE_INSENSITIVE);
+
+  /// A function of a group; `field` is null for `count(*)`. `name` is the client's text.
+  record Aggregate(String name, Aggregation.Function function, @Nullable FieldSchema field) {}
+
+  /// Null when the query answers its rows as they are.
+  static @Nullable AggregationPlan parse(
+      Map<String, String> params, List<String> outputs, CollectionSchema schema) {
+    List<FieldSchema> groupBy = new ArrayList<>();
+    for (String name : RequestParams.getList(params, "group_by_fields")) {
+      groupBy.add(groupField(name, schema));
+    }
+    List<Aggregate> aggregates = new ArrayList<>();
+    for (String output : outputs) {
+      Aggregate aggregate = parseAggregate(output.strip(), schema);
+      if (aggregate != null) {
+        aggregates.add(aggregate);
+      } else if (!groupBy.isEmpty() && groupBy.stream().noneMatch(f -> isNamed(f, output))) {
+        throw DbException.invalid(
+            "output field " + output + " is neither a group by field nor an aggregate");
+      }
+    }
+    if (!aggregates.isEmpty() && aggregates.size() < outputs.size() && groupBy.isEmpty()) {
+      throw DbException.invalid(
+          "an output field beside aggregates is not allowed without group_by_fields");
+    }
+    List<OrderBy> order = OrderBy.parseAll(params, "must be");
+    AggregationPlan plan = new AggregationPlan(groupBy, aggregates, order);
+    if (!plan.isGrouped() && order.isEmpty()) {
+      return null;
+    }
+    order.forEach(orderBy -> plan.checkOrderBy(orderBy, schema));
+    return plan;
+  }
+
+  boolean isGrouped() {
+    return !groupBy.isEmpty() || !aggregates.isEmpty();
+  }
+
+  private static boolean isNamed(FieldSchema field, String name) {
+    return field.name().equals(name.strip());
+  }
+
+  private static FieldSchema groupField(String name, CollectionSchema schema) {
+    FieldSchema field = schema.field(name);
+    if (field == null) {
+      throw DbException.invalid("field " + name + " not exist");
+    }
+    if (!field.type().isGroupable() || field.type() == DataType.BOOL) {
+      throw DbException.invalid(
+          "group by field " + name + " has unsupported data type " + field.type().wireName());
+    }
+    return field;
+  }
+
+  private static @Nullable Aggregate parseAggregate(String output, CollectionSchema schema) {
+    Matcher matcher = AGGREGATE.matcher(output);
+    if (schema.field(output) != null || !matcher.matches()) {
+      return null;
+    }
+    String name = matcher.group(1).toLowerCase(Locale.ROOT);
+    Aggregation.Function function = Aggregation.Function.valueOf(name.toUpperCase(Locale.ROOT));
+    String target = matcher.group(2).strip();
+    if (target.equals("*")) {
+      if (function != Aggregation.Function.COUNT) {
+        throw DbException.invalid(name + "(*) is not supported, only count(*) is allowed");
+      }
+      return new Aggregate(output, function, null);
+    }
+    FieldSchema field = schema.field(target);
+    if (field == null) {
+      throw DbException.invalid(
+          "target field " + target + " for aggregation:" + name + " does not exist");
+    }
+    Aggregation.checkFunction(function, field);
+    return new Aggregate(output, function, field);
+  }
+
+  private void checkOrderBy(OrderBy orderBy, CollectionSchema schema) {
+    if (isGrouped()) {
+      boolean known =
+          groupBy.stream().anyMatch(field -> isNamed(field, orderBy.name()))
+              || aggregates.stream().anyMatch(aggregate -> aggregate.name.equals(orderBy.name()));
+      if (!known) {
+        throw DbException.invalid(
+            "ORDER BY field '"
+                + orderBy.name()
+                + "' is not valid: with groups it can only be a group by field or an aggregate of"
+                + " the output");
+      }
+      return;
+    }
+    FieldSchema field = schema.field(orderBy.name());
+    if (field == null) {
+      throw DbException.invalid(
+          "order_by field '" + orderBy.name() + "' does not exist in collection schema");
+    }
+    if (!field.type().isOrderable()) {
+      throw DbException.invalid(
+          "order_by field '"
+              + orderBy.name()
+              + "' has type "
+              + field.type().wireName()
+              + " which is not sortable");
+    }
+  }
+}

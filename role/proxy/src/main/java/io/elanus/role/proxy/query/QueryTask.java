@@ -1,0 +1,320 @@
+package io.elanus.role.proxy.query;
+
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.read.OutputColumns;
+import io.elanus.role.proxy.read.ReadScopes;
+import io.elanus.role.proxy.read.Requery;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// One scalar query: rows by filter in ascending order of their keys, or their count.
+///
+/// Thread-safe.
+public final class QueryTask {
+  private static final String COUNT = "count(*)";
+
+  private final ProxyDeps deps;
+  private final ShardReader reads;
+  private final AggregationExecutor aggregations;
+
+  public QueryTask(ProxyDeps deps, ShardReader reads) {
+    this.deps = deps;
+    this.reads = reads;
+    this.aggregations = new AggregationExecutor(deps, reads);
+  }
+
+  /// A query after its checks. `limit` is -1 for all rows.
+  private record Plan(
+      FilterPlan filter,
+      OutputPlan outputs,
+      List<PartitionId> partitions,
+      Page page,
+      TimestampOptions times,
+      @Nullable AggregationPlan aggregation) {
+    /// Whether only the number of rows is asked for.
+    boolean countOnly() {
+      return aggregation == null && outputs.names().isEmpty() && !outputs.primaryKey();
+    }
+  }
+
+  /// `limit` is -1 for all rows.
+  record Page(long offset, long limit, boolean iterating, boolean ignoreGrowing) {
+    long depth() {
+      return limit < 0 ? -1 : offset + limit;
+    }
+  }
+
+  public CompletableFuture<QueryReply> run(CallContext context, QueryRequest request) {
+    NameValidator.checkCollection(request.target().collection());
+    return deps.resolveCollection(
+            context, request.target().database(), request.target().collection())
+        .thenCompose(collection ->
+            reads
+                .steps()
+                .plan(
+                    context,
+                    collection,
+                    List.of(request.target().filter()),
+                    () -> plan(collection, request))
+                .thenCompose(plan -> read(context, collection, plan, request)));
+  }
+
+  private CompletableFuture<QueryReply> read(
+      CallContext context, CachedCollection collection, Plan plan, QueryRequest request) {
+    return reads
+        .guarantee(context, collection, request.consistency(), plan.page().iterating())
+        .thenCompose(guarantee -> {
+          AggregationPlan aggregation = plan.aggregation();
+          if (aggregation != null) {
+            return aggregation(context, collection, plan, aggregation, guarantee, request);
+          }
+          return plan.countOnly()
+              ? count(context, collection, plan, guarantee)
+              : rows(context, collection, plan, guarantee, request);
+        });
+  }
+
+  private Plan plan(CachedCollection collection, QueryRequest request) {
+    List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
+    Map<String, String> params = request.params();
+    Page page = page(collection, params);
+    ReadScopes.checkCollectionId(collection, params);
+    List<String> requested = request.target().outputFields();
+    TimestampOptions times = TimestampOptions.of(collection, params);
+    AggregationPlan aggregation = AggregationPlan.parse(params, requested, collection.schema());
+    boolean countOnly =
+        requested.size() == 1
+            && requested.get(0).strip().equalsIgnoreCase(COUNT)
+            && (aggregation == null
+                || (aggregation.groupBy().isEmpty() && aggregation.order().isEmpty()));
+    FilterPlan filter =
+        collection
+            .filters()
+            .withZone(times.zone())
+            .forQuery(request.target().filter(), request.target().templates());
+    partitions = ReadScopes.prunePartitions(collection, filter, partitions);
+    if (countOnly) {
+      if (page.limit() >= 0) {
+        throw DbException.invalid("count entities with pagination is not allowed");
+      }
+      OutputPlan none = OutputPlan.of(List.of(), collection.schema());
+      return new Plan(filter, none, partitions, page, times, null);
+    }
+    if (aggregation != null) {
+      checkAggregation(aggregation, page);
+    }
+    boolean hasAggregates = aggregation != null && !aggregation.aggregates().isEmpty();
+    if (request.target().filter().isBlank() && page.limit() < 0 && !hasAggregates) {
+      throw DbException.invalid("empty expression should be used with limit");
+    }
+    OutputPlan outputs =
+        OutputPlan.of(
+            aggregation != null && aggregation.isGrouped() ? List.of() : requested,
+            collection.schema());
+    // The key is always answered, asked for or not.
+    OutputPlan withKey =
+        new OutputPlan(outputs.fields(), outputs.names(), outputs.dynamicKeys(), true);
+    return new Plan(filter, withKey, partitions, page, times, aggregation);
+  }
+
+  private static void checkAggregation(AggregationPlan aggregation, Page page) {
+    if (page.iterating()) {
+      throw DbException.invalid(
+          (aggregation.order().isEmpty() ? "GROUP BY" : "ORDER BY")
+              + " with iterator is not supported");
+    }
+    if (!aggregation.order().isEmpty() && page.limit() < 0) {
+      throw DbException.invalid("ORDER BY requires explicit limit");
+    }
+  }
+
+  private CompletableFuture<QueryReply> aggregation(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      AggregationPlan aggregation,
+      ReadRequest.Guarantee guarantee,
+      QueryRequest request) {
+    AggregationExecutor.Source source =
+        new AggregationExecutor.Source(
+            collection, plan.partitions(), guarantee, plan.filter().text(), plan.page());
+    if (aggregation.isGrouped()) {
+      List<String> outputs = request.target().outputFields();
+      return aggregations
+          .readGrouped(context, source, aggregation, outputs, plan.times())
+          .thenApply(groups -> reply(collection, groups.columns(), outputs, groups.replies()));
+    }
+    return aggregations
+        .readOrdered(context, source, aggregation, plan.outputs().fieldIds())
+        .thenCompose(found -> respond(context, collection, plan, found, HybridTs.ZERO));
+  }
+
+  private static QueryReply reply(
+      CachedCollection collection,
+      List<NamedColumn> columns,
+      List<String> names,
+      List<ReadReply> replies) {
+    return new QueryReply(
+        collection.meta().name(),
+        columns,
+        names,
+        collection.primaryKey().name(),
+        HybridTs.ZERO,
+        ShardReader.longestWait(replies));
+  }
+
+  private Page page(CachedCollection collection, Map<String, String> params) {
+    RequestParams.getBoolean(params, "reduce_stop_for_best");
+    boolean iterating = RequestParams.getBoolean(params, "iterator");
+    boolean ignoreGrowing = RequestParams.isTrue(params, "ignore_growing");
+    Long limit = RequestParams.getLong(params, "limit");
+    if (limit == null) {
+      return new Page(0, -1, iterating, ignoreGrowing);
+    }
+    Long offset = RequestParams.getLong(params, "offset");
+    long from = offset == null ? 0 : offset;
+    deps.config().limits(collection).checkWindow(from, limit);
+    return new Page(from, limit, iterating, ignoreGrowing);
+  }
+
+  private static ReadRequest.Scope scope(
+      CachedCollection collection, Plan plan, QueryCoordService.Shard shard) {
+    return new ReadRequest.Scope(
+        shard.vchannel(), collection.id(), plan.partitions(), plan.page().ignoreGrowing());
+  }
+
+  private CompletableFuture<QueryReply> count(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      ReadRequest.Guarantee guarantee) {
+    return reads
+        .readAll(
+            context,
+            collection,
+            plan.partitions(),
+            (route, shard) ->
+                new ReadRequest.Count(
+                    scope(collection, plan, shard), guarantee, plan.filter().text()))
+        .thenApply(replies -> {
+          long total = 0;
+          for (ReadReply reply : replies) {
+            Invariant.check(
+                reply instanceof ReadReply.Counted, "a count was answered by %s", reply);
+            total += ((ReadReply.Counted) reply).rows();
+          }
+          ColumnBuilder column = new ColumnBuilder(DataType.INT64, 0, 1);
+          column.addInteger(total);
+          return new QueryReply(
+              collection.meta().name(),
+              List.of(new NamedColumn(COUNT, false, column.build())),
+              List.of(COUNT),
+              collection.primaryKey().name(),
+              HybridTs.ZERO,
+              ShardReader.longestWait(replies));
+        });
+  }
+
+  private CompletableFuture<QueryReply> rows(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      ReadRequest.Guarantee guarantee,
+      QueryRequest request) {
+    Page page = plan.page();
+    boolean firstPage =
+        page.iterating()
+            && Long.compareUnsigned(request.consistency().guaranteeTimestamp(), 2) <= 0;
+    // Without a limit every candidate is returned.
+    var counts =
+        page.limit() < 0
+            ? new Requery.Counts(0, 0)
+            : new Requery.Counts(page.depth() * collection.meta().vchannels().size(), page.limit());
+    return new Requery(reads, context, collection, plan.partitions(), guarantee)
+        .run(
+            counts,
+            List.of(),
+            plan.outputs().fieldIds(),
+            fields -> read(context, collection, plan, guarantee, fields))
+        .thenCompose(found ->
+            respond(
+                context,
+                collection,
+                plan,
+                found,
+                firstPage ? ShardReader.latestReadTs(found.replies()) : HybridTs.ZERO));
+  }
+
+  private CompletableFuture<AggregationExecutor.RowResult> read(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      ReadRequest.Guarantee guarantee,
+      List<FieldId> fields) {
+    Page page = plan.page();
+    return reads
+        .readAll(
+            context,
+            collection,
+            plan.partitions(),
+            (route, shard) ->
+                new ReadRequest.Query(
+                        scope(collection, plan, shard),
+                        guarantee,
+                        plan.filter().text(),
+                        fields,
+                        page.depth())
+                    .withOutputLimit(reads.maxOutputBytes()))
+        .thenCompose(replies ->
+            reads
+                .mergeRows(context, collection, replies, page.offset(), page.limit())
+                .thenApply(rows -> new AggregationExecutor.RowResult(rows, replies)));
+  }
+
+  private CompletableFuture<QueryReply> respond(
+      CallContext context,
+      CachedCollection collection,
+      Plan plan,
+      AggregationExecutor.RowResult found,
+      HybridTs sessionTs) {
+    return reads
+        .steps()
+        .respond(
+            context,
+            collection,
+            "query",
+            found.rows(),
+            plan.outputs(),
+            () ->
+                new QueryReply(
+                    collection.meta().name(),
+                    OutputColumns.build(collection, plan.outputs(), plan.times(), found.rows()),
+                    plan.outputs().names(),
+                    collection.primaryKey().name(),
+                    sessionTs,
+                    ShardReader.longestWait(found.replies())));
+  }
+}

@@ -1,0 +1,94 @@
+package io.elanus.role.proxy.quota;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.service.DataCoordService.StoredSize;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// What was seen of the cluster at one time: properties of databases, bytes of stored segments, and
+/// the share of the memory in use.
+///
+/// Immutable.
+record UsageSnapshot(Map<String, DatabaseMeta> databases, Sizes sizes, double memoryUsage) {
+  static final UsageSnapshot NONE = new UsageSnapshot(Map.of(), Sizes.of(List.of()), 0);
+
+  /// Bytes at each level.
+  record Sizes(
+      long cluster,
+      Map<String, Long> databases,
+      Map<CollectionId, Long> collections,
+      Map<PartitionId, Long> partitions) {
+    static Sizes of(List<StoredSize> stored) {
+      long cluster = 0;
+      Map<String, Long> databases = new TreeMap<>();
+      Map<CollectionId, Long> collections = new TreeMap<>();
+      Map<PartitionId, Long> partitions = new TreeMap<>();
+      for (StoredSize size : stored) {
+        cluster += size.bytes();
+        databases.merge(size.database(), size.bytes(), Long::sum);
+        collections.merge(size.collectionId(), size.bytes(), Long::sum);
+        partitions.merge(size.partitionId(), size.bytes(), Long::sum);
+      }
+      return new Sizes(cluster, databases, collections, partitions);
+    }
+  }
+
+  /// A property of a database; null when it has none.
+  @Nullable String property(String database, String key) {
+    DatabaseMeta meta = databases.get(database);
+    return meta == null ? null : meta.properties().get(key);
+  }
+
+  /// Why stored data leaves no room for more in these; null when there is room.
+  @Nullable String diskQuotaViolation(
+      QuotaConfig.DiskQuotas quotas,
+      String database,
+      @Nullable CollectionMeta collection,
+      List<PartitionId> requested) {
+    if (isFull(sizes.cluster(), quotas.cluster(), null)) {
+      return "cluster disk quota exceeded";
+    }
+    boolean full =
+        isFull(
+            sizes.databases().getOrDefault(database, 0L),
+            quotas.database(),
+            property(database, "database.diskQuota.mb"));
+    if (collection != null) {
+      full |=
+          isFull(
+              sizes.collections().getOrDefault(collection.id(), 0L),
+              quotas.collection(),
+              collection.options().properties().get("collection.diskProtection.diskQuota.mb"));
+      String partitionOverride =
+          collection.options().properties().get("partition.diskProtection.diskQuota.mb");
+      for (PartitionId partition : requested) {
+        full |=
+            isFull(
+                sizes.partitions().getOrDefault(partition, 0L),
+                quotas.partition(),
+                partitionOverride);
+      }
+    }
+    return full ? "disk quota exceeded" : null;
+  }
+
+  /// `overrideMb` is a property in MB that goes before the setting.
+  private static boolean isFull(long bytes, double settingMb, @Nullable String overrideMb) {
+    double quota = parseOrDefault(overrideMb, settingMb);
+    return quota >= 0 && bytes >= quota * (1 << 20);
+  }
+
+  /// A property as a number; one that is none says nothing.
+  static double parseOrDefault(@Nullable String text, double defaultValue) {
+    try {
+      return text == null ? defaultValue : Double.parseDouble(text.strip());
+    } catch (NumberFormatException e) {
+      return defaultValue;
+    }
+  }
+}

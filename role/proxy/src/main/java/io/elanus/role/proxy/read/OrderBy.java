@@ -1,0 +1,54 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.error.DbException;
+import io.elanus.role.proxy.validation.RequestParams;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/// One element of `order_by_fields`.
+///
+/// Immutable.
+///
+/// @param name a field, a JSON path or an aggregate, not yet resolved against the schema
+public record OrderBy(String name, boolean descending, boolean nullsFirst) {
+
+  /// `order_by_fields`, as `field[:direction[:nulls]]` with commas; empty without any. `errorVerb`
+  /// stands before the legal directions in the error about another one.
+  public static List<OrderBy> parseAll(Map<String, String> params, String errorVerb) {
+    return RequestParams.getList(params, "order_by_fields").stream()
+        .map(text -> parse(text, errorVerb))
+        .toList();
+  }
+
+  private static OrderBy parse(String text, String errorVerb) {
+    int pathEnd = text.lastIndexOf(']') + 1; // Keys of a JSON place may hold a colon.
+    String[] parts = text.substring(pathEnd).split(":", -1);
+    parts[0] = text.substring(0, pathEnd) + parts[0];
+    String name = parts[0].strip();
+    String direction = parts.length < 2 ? "" : parts[1].strip().toLowerCase(Locale.ROOT);
+    boolean descending =
+        switch (direction) {
+          case "", "asc", "ascending" -> false;
+          case "desc", "descending" -> true;
+          default ->
+              throw DbException.invalid(
+                  "invalid order direction '"
+                      + direction
+                      + "' for field '"
+                      + name
+                      + "', "
+                      + errorVerb
+                      + " 'asc' or 'desc'");
+        };
+    String nulls = parts.length < 3 ? "" : parts[2].strip().toLowerCase(Locale.ROOT);
+    return switch (nulls) {
+      case "" -> new OrderBy(name, descending, descending);
+      case "nulls_first" -> new OrderBy(name, descending, true);
+      case "nulls_last" -> new OrderBy(name, descending, false);
+      default ->
+          throw DbException.invalid(
+              "invalid null ordering '" + nulls + "', must be 'nulls_first' or 'nulls_last'");
+    };
+  }
+}

@@ -1,0 +1,88 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.plan.PartitionKeyValues;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.wire.meta.PartitionMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/// Resolves the partitions that a search or query reads, and verifies its target collection.
+///
+/// Thread-safe: stateless.
+public final class ReadScopes {
+  private ReadScopes() {}
+
+  /// Ids of the partitions that a read names; empty for all.
+  public static List<PartitionId> resolvePartitions(
+      CachedCollection collection, ReadTarget target) {
+    if (target.partitions().isEmpty()) {
+      return List.of();
+    }
+    if (collection.partitionKey() != null) {
+      throw DbException.invalid(
+          "not support manually specifying the partition names if partition key mode is used");
+    }
+    List<PartitionId> ids = new ArrayList<>();
+    for (String name : target.partitions()) {
+      NameValidator.checkPartition(name, false);
+      var partition = collection.meta().partition(name);
+      if (partition == null) {
+        throw DbException.invalid("partition name " + name + " not found");
+      }
+      if (!ids.contains(partition.id())) {
+        ids.add(partition.id());
+      }
+    }
+    return ids;
+  }
+
+  /// With a partition key, the partitions that can hold matches of a filter that pins its values;
+  /// else `partitions` as they are.
+  public static List<PartitionId> prunePartitions(
+      CachedCollection collection, FilterPlan filter, List<PartitionId> partitions) {
+    FieldSchema key = collection.partitionKey();
+    PrimaryKeys keyValues = key == null ? null : PartitionKeyValues.of(filter.expr(), key);
+    if (keyValues == null || keyValues.size() == 0) {
+      return partitions;
+    }
+    List<PartitionMeta> hashed = collection.hashedPartitions();
+    Set<PartitionId> ids = new TreeSet<>();
+    for (int bucket : KeyHashing.buckets(keyValues, hashed.size())) {
+      ids.add(hashed.get(bucket).id());
+    }
+    return List.copyOf(ids);
+  }
+
+  /// Iterators name the collection that their first page came from.
+  public static void checkCollectionId(CachedCollection collection, Map<String, String> params) {
+    String text = RequestParams.getString(params, "collection_id");
+    if (text.isEmpty()) {
+      return;
+    }
+    Long id = RequestParams.tryParseLong(text);
+    if (id == null) {
+      throw DbException.invalid(
+          "parse collection_id failed", "int value for collection_id", "collection_id");
+    }
+    if (id > 0 && id != collection.id().value()) {
+      throw DbException.invalid(
+          "collection id:"
+              + id
+              + " in the request is not consistent to that in the context, alias or database may"
+              + " have been changed: "
+              + collection.id());
+    }
+  }
+}

@@ -1,0 +1,122 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.loop.Threads;
+import io.elanus.base.work.Execution;
+import io.elanus.base.work.FairPool;
+import io.elanus.engine.expr.parse.FilterSizeEstimator;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.OutputLimit;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/// Runs the proxy's own work on a read, before and after the shards: cancellable, within the
+/// request's memory, and off the network threads unless it is small.
+///
+/// Thread-safe.
+public final class ReadStepRunner implements AutoCloseable {
+  private static final int QUEUE_CAPACITY = 4096;
+  private static final long INLINE_BYTES = 256 << 10;
+
+  /// The key, score and position of a merged row.
+  private static final long ROW_BYTES = 20;
+
+  private final FairPool pool;
+  private final long maxOutputBytes;
+
+  public ReadStepRunner(Threads threads, long maxOutputBytes) {
+    this.pool =
+        new FairPool(
+            threads, "proxy/reduce", Runtime.getRuntime().availableProcessors(), QUEUE_CAPACITY);
+    this.maxOutputBytes = maxOutputBytes;
+  }
+
+  /// Runs a step that parses `filters` and plans a request.
+  public <T> CompletableFuture<T> plan(
+      CallContext context, CachedCollection collection, List<String> filters, Supplier<T> step) {
+    long bytes = 0;
+    boolean mayBeSlow = false;
+    for (String filter : filters) {
+      bytes += FilterSizeEstimator.of(filter);
+      mayBeSlow |= FilterSizeEstimator.mayHaveRegex(filter);
+    }
+    return run(context, collection.id(), bytes, !mayBeSlow && bytes <= INLINE_BYTES, step);
+  }
+
+  /// Runs a step that builds or applies an analyzer outside any collection.
+  <T> CompletableFuture<T> analyze(CallContext context, long expectedBytes, Supplier<T> step) {
+    return run(
+        context,
+        AnalyzerTask.class,
+        Math.min(expectedBytes, context.memory().pool().guaranteedBytes()),
+        false,
+        step);
+  }
+
+  /// Runs a step that merges or reorders `rows` rows without reading their fields.
+  public <T> CompletableFuture<T> merge(
+      CallContext context, CachedCollection collection, long rows, Supplier<T> step) {
+    return run(context, collection, ROW_BYTES * rows, 0, step);
+  }
+
+  /// Runs a step that ranks, groups or aggregates `inputs` and may read their fields.
+  public <T> CompletableFuture<T> rank(
+      CallContext context, CachedCollection collection, List<RankedRows> inputs, Supplier<T> step) {
+    long rows = 0;
+    long bytes = 0;
+    for (RankedRows input : inputs) {
+      rows += input.keys().size();
+      bytes += input.fetchedBytes();
+    }
+    return run(context, collection, ROW_BYTES * rows, bytes, step);
+  }
+
+  /// Runs the step that builds a response from the `outputs` of the final rows.
+  ///
+  /// @param read `search` or `query`, for the error message
+  /// @throws io.elanus.base.error.DbException error 1100 if the outputs exceed `maxOutputSize`
+  public <T> CompletableFuture<T> respond(
+      CallContext context,
+      CachedCollection collection,
+      String read,
+      RankedRows rows,
+      OutputPlan outputs,
+      Supplier<T> step) {
+    RankedRows.Size size = rows.measure(outputs.fields());
+    new OutputLimit(read, maxOutputBytes).check(size.bytes());
+    long keyBytes = outputs.primaryKey() ? 8L * rows.keys().size() : 0;
+    return run(
+        context,
+        collection,
+        size.copiedBytes() + keyBytes,
+        Math.max(size.bytes(), rows.fetchedBytes()),
+        step);
+  }
+
+  /// Memory that the step does not release stays reserved until the request ends.
+  private <T> CompletableFuture<T> run(
+      CallContext context,
+      CachedCollection collection,
+      long expectedBytes,
+      long readBytes,
+      Supplier<T> step) {
+    return run(
+        context, collection.id(), expectedBytes, expectedBytes + readBytes <= INLINE_BYTES, step);
+  }
+
+  private <T> CompletableFuture<T> run(
+      CallContext context, Object lane, long expectedBytes, boolean inline, Supplier<T> step) {
+    Execution execution = context.execution(pool, lane);
+    CompletableFuture<T> result =
+        inline ? execution.run(expectedBytes, step) : execution.submit(expectedBytes, step);
+    return execution.finishAfter(result, _ -> execution.usedBytes());
+  }
+
+  @Override
+  public void close() {
+    pool.close();
+  }
+}

@@ -1,0 +1,32 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.reduce.RankedRows;
+import java.util.stream.IntStream;
+
+/// The hits of one search, merged over all shards.
+///
+/// Immutable.
+///
+/// @param metric the metric of the searched index, which defines the order of the scores
+/// @param readTs the latest read timestamp of any shard
+public record ReducedHits(
+    RankedRows hits, MetricType metric, SearchReply.Stats stats, HybridTs readTs)
+    implements Requery.Result<ReducedHits> {
+  @Override
+  public RankedRows rows() {
+    return hits;
+  }
+
+  @Override
+  public ReducedHits withRows(RankedRows rows) {
+    return new ReducedHits(rows, metric, stats, readTs);
+  }
+
+  /// Returns the best `count` hits of a search with a single query.
+  public ReducedHits first(int count) {
+    return withRows(hits.take(IntStream.range(0, count).toArray()));
+  }
+}

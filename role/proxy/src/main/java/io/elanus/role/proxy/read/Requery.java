@@ -1,0 +1,230 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.KeyFilter;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Fetches output fields for the final rows only, when fetching them with every candidate could
+/// waste much: in hybrid searches, behind an offset and over many shards.
+///
+/// The rows are read again by primary key, each at the timestamp at which it was ranked. A key that
+/// several rows share does not identify the ranked one, so the read is then repeated with all
+/// fields.
+///
+/// Immutable; serves one request.
+public record Requery(
+    ShardReader reads,
+    CallContext context,
+    CachedCollection collection,
+    List<PartitionId> partitions,
+    ReadRequest.Guarantee guarantee) {
+  /// Below this upper bound of wasted bytes a second round trip costs more than it saves.
+  private static final long MIN_WASTE_BYTES = 16 << 20;
+
+  private static final int UNBOUNDED_VALUE_BYTES = 64 << 10;
+  private static final int FILTER_CHARS = 64 << 10;
+  private static final int NUMBER_CHARS = 21;
+
+  /// A boxed key in the map of requested keys.
+  private static final long ENTRY_BYTES = 96;
+
+  /// The final rows of a read, with whatever else its response needs.
+  public interface Result<T> {
+    RankedRows rows();
+
+    T withRows(RankedRows rows);
+  }
+
+  /// Upper bounds of the rows that the shards return together, and of those in the response.
+  public record Counts(long candidates, long returned) {}
+
+  /// Keys that are read from one shard at one timestamp.
+  private static final class Batch {
+    final int index;
+    final Origin origin;
+    final List<Integer> hits = new ArrayList<>();
+    long chars;
+
+    Batch(int index, Origin origin) {
+      this.index = index;
+      this.origin = origin;
+    }
+  }
+
+  private record Origin(VChannel shard, HybridTs readTs) {}
+
+  private record Plan(List<Batch> batches, List<String> filters, int[] batchOf) {}
+
+  /// Runs `read` with the fields that it should fetch, and returns its result with all of them.
+  ///
+  /// @param ranking the fields needed to choose the final rows
+  /// @param outputs the fields needed of the final rows
+  public <T extends Result<T>> CompletableFuture<T> run(
+      Counts counts,
+      List<FieldId> ranking,
+      List<FieldId> outputs,
+      Function<List<FieldId>, CompletableFuture<T>> read) {
+    List<FieldId> all = new ArrayList<>(outputs);
+    for (FieldId field : ranking) {
+      if (!all.contains(field)) {
+        all.add(field);
+      }
+    }
+    List<FieldId> deferred = new ArrayList<>(outputs);
+    deferred.removeAll(ranking);
+    if (!isWorthwhile(counts, deferred)) {
+      return read.apply(all);
+    }
+    return read.apply(ranking)
+        .thenCompose(result ->
+            fetch(result.rows(), deferred)
+                .thenCompose(rows ->
+                    rows.isPresent()
+                        ? CompletableFuture.completedFuture(result.withRows(rows.get()))
+                        : read.apply(all)));
+  }
+
+  private boolean isWorthwhile(Counts counts, List<FieldId> deferred) {
+    long surplus = counts.candidates - counts.returned;
+    if (surplus <= 0) {
+      return false;
+    }
+    double rowBytes = 0;
+    for (FieldId id : deferred) {
+      rowBytes += maxBytes(Objects.requireNonNull(collection.schema().field(id)));
+    }
+    return counts.candidates * rowBytes > reads.maxOutputBytes()
+        || (surplus > counts.returned && surplus * rowBytes > MIN_WASTE_BYTES);
+  }
+
+  private static double maxBytes(FieldSchema field) {
+    return switch (field.type()) {
+      case VARCHAR -> field.maxLengthBytes();
+      case ARRAY, ARRAY_OF_VECTOR -> field.maxCapacity() * maxBytes(field.element());
+      default ->
+          field.type().isVariableWidth()
+              ? UNBOUNDED_VALUE_BYTES
+              : field.type().widthBytes(field.dim());
+    };
+  }
+
+  /// Returns `rows` with `fields`, or nothing unless each key has exactly one row.
+  private CompletableFuture<Optional<RankedRows>> fetch(RankedRows rows, List<FieldId> fields) {
+    int size = rows.keys().size();
+    if (size == 0) {
+      return CompletableFuture.completedFuture(Optional.of(rows));
+    }
+    return reads
+        .steps()
+        .merge(context, collection, size, () -> plan(rows))
+        .thenCompose(plan ->
+            readBatches(plan, null)
+                .thenCompose(counts ->
+                    isOneToOne(plan, counts)
+                        ? fetch(rows, fields, plan)
+                        : CompletableFuture.completedFuture(Optional.empty())));
+  }
+
+  private CompletableFuture<Optional<RankedRows>> fetch(
+      RankedRows rows, List<FieldId> fields, Plan plan) {
+    return readBatches(plan, fields)
+        .thenCompose(replies ->
+            reads
+                .steps()
+                .merge(
+                    context,
+                    collection,
+                    rows.keys().size(),
+                    () ->
+                        isOneToOne(plan, replies)
+                            ? Optional.of(
+                                rows.withFields(
+                                    replies.stream().map(ReadReply.Rows.class::cast).toList(),
+                                    plan.batchOf))
+                            : Optional.empty()));
+  }
+
+  private Plan plan(RankedRows rows) {
+    List<Batch> batches = new ArrayList<>();
+    Map<Origin, Batch> open = new HashMap<>();
+    Map<List<Object>, Batch> requested = new HashMap<>();
+    int[] batchOf = new int[rows.keys().size()];
+    for (int hit = 0; hit < batchOf.length; hit++) {
+      ReadReply.Cost cost = rows.originOf(hit);
+      Origin origin = new Origin(cost.waited().vchannel(), cost.readTs());
+      Object key = rows.keys().keyAt(hit);
+      Batch batch = requested.get(List.of(origin, key));
+      if (batch == null) {
+        batch = open.get(origin);
+        if (batch == null || batch.chars >= FILTER_CHARS) {
+          batch = new Batch(batches.size(), origin);
+          batches.add(batch);
+          open.put(origin, batch);
+        }
+        long chars = key instanceof String text ? text.length() + 3L : NUMBER_CHARS;
+        WorkScope.reserve(ENTRY_BYTES + 2 * chars);
+        batch.chars += chars;
+        batch.hits.add(hit);
+        requested.put(List.of(origin, key), batch);
+      }
+      batchOf[hit] = batch.index;
+    }
+    WorkScope.release(ENTRY_BYTES * requested.size());
+    List<String> filters = new ArrayList<>();
+    for (Batch batch : batches) {
+      int[] hits = batch.hits.stream().mapToInt(Integer::intValue).toArray();
+      filters.add(KeyFilter.expression(collection.primaryKey(), rows.keys().take(hits)));
+    }
+    return new Plan(batches, filters, batchOf);
+  }
+
+  /// Reads `fields` for every batch, or counts its rows if they are null.
+  private CompletableFuture<List<ReadReply>> readBatches(
+      Plan plan, @Nullable List<FieldId> fields) {
+    List<CompletableFuture<ReadReply>> calls = new ArrayList<>();
+    for (Batch batch : plan.batches) {
+      var scope = new ReadRequest.Scope(batch.origin.shard, collection.id(), partitions, false);
+      var batchGuarantee = new ReadRequest.Guarantee(guarantee.guaranteeTs(), batch.origin.readTs);
+      String filter = plan.filters.get(batch.index);
+      calls.add(
+          reads.readOne(
+              context,
+              collection,
+              fields == null
+                  ? new ReadRequest.Count(scope, batchGuarantee, filter)
+                  : new ReadRequest.Query(scope, batchGuarantee, filter, fields, -1)
+                      .withOutputLimit(reads.maxOutputBytes())));
+    }
+    return CompletableFuture.allOf(calls.toArray(CompletableFuture[]::new))
+        .thenApply(_ -> calls.stream().map(CompletableFuture::join).toList());
+  }
+
+  private static boolean isOneToOne(Plan plan, List<ReadReply> replies) {
+    return plan.batches.stream()
+        .allMatch(batch -> batch.hits.size() == rowsIn(replies.get(batch.index)));
+  }
+
+  private static long rowsIn(ReadReply reply) {
+    return reply instanceof ReadReply.Counted counted
+        ? counted.rows()
+        : ((ReadReply.Rows) reply).keys().size();
+  }
+}

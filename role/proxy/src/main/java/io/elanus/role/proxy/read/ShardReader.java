@@ -1,0 +1,299 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.CollectionRoute;
+import io.elanus.role.proxy.consistency.GuaranteeTs;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.context.RequestRetrier;
+import io.elanus.role.proxy.reduce.QueryReduce;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+
+/// Reads of all shards of a collection: who serves them, at what time, again when one has moved.
+///
+/// Thread-safe.
+public final class ShardReader {
+  private final ProxyDeps deps;
+
+  private final ReadStepRunner steps;
+
+  public ShardReader(ProxyDeps deps, ReadStepRunner steps) {
+    this.deps = deps;
+    this.steps = steps;
+  }
+
+  public ReadStepRunner steps() {
+    return steps;
+  }
+
+  /// Returns the limit for reads whose fields are returned to the client. Intermediate results are
+  /// bounded by the memory budget only.
+  public long maxOutputBytes() {
+    return deps.config().requests().maxOutputBytes();
+  }
+
+  /// The guarantee of a read; asks for a timestamp only when the level needs one. A page of an
+  /// iterator also pins its snapshot, or renews the pin (rule C-08).
+  public CompletableFuture<ReadRequest.Guarantee> guarantee(
+      CallContext context,
+      CachedCollection collection,
+      Consistency consistency,
+      boolean iterating) {
+    CompletableFuture<ReadRequest.Guarantee> resolved =
+        resolve(context, collection, consistency, iterating);
+    if (!iterating) {
+      return resolved;
+    }
+    // A first page takes a second timestamp: no compaction planned before the pin reaches that one.
+    return resolved
+        .thenCompose(snapshot ->
+            deps.services()
+                .data()
+                .pinReads(
+                    context,
+                    new DataCoordService.PinReads(
+                        collection.id(), Objects.requireNonNull(snapshot.readTs()))))
+        .thenCompose(_ -> resolve(context, collection, consistency, true))
+        .thenApply(
+            snapshot -> new ReadRequest.Guarantee(snapshot.guaranteeTs(), snapshot.readTs(), true));
+  }
+
+  private CompletableFuture<ReadRequest.Guarantee> resolve(
+      CallContext context,
+      CachedCollection collection,
+      Consistency consistency,
+      boolean iterating) {
+    ConsistencyLevel level = collection.meta().options().consistency();
+    HybridTs schemaTs = collection.meta().updateTs();
+    GuaranteeTs guarantees = deps.guarantees();
+    if (!GuaranteeTs.needsFreshTimestamp(consistency, level, iterating)) {
+      return CompletableFuture.completedFuture(
+          guarantees.guarantee(consistency, level, iterating, HybridTs.ZERO, schemaTs));
+    }
+    return deps.timestamps()
+        .next(context)
+        .thenApply(now -> guarantees.guarantee(consistency, level, iterating, now, schemaTs));
+  }
+
+  /// A read at this very moment (rule C-07).
+  public CompletableFuture<ReadRequest.Guarantee> freshGuarantee(
+      CallContext context, CachedCollection collection) {
+    return deps.timestamps()
+        .next(context)
+        .thenApply(now -> GuaranteeTs.at(now, collection.meta().updateTs()));
+  }
+
+  /// Asks every shard and answers in shard order. `request` makes the read of one shard; with a
+  /// moved shard, or one that is being loaded, the route is looked up again and all shards are
+  /// asked once more, so that an answer never mixes two routes.
+  public CompletableFuture<List<ReadReply>> readAll(
+      CallContext context,
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
+    return deps.retry()
+        .onRoutingErrorOrLoading(
+            context, () -> readOnce(context, collection, partitions, _ -> true, request));
+  }
+
+  /// Like [#readAll] for the one shard that `request` names.
+  CompletableFuture<ReadReply> readOne(
+      CallContext context, CachedCollection collection, ReadRequest request) {
+    ReadRequest.Scope scope = request.scope();
+    return deps.retry()
+        .onRoutingErrorOrLoading(
+            context,
+            () ->
+                readOnce(
+                    context,
+                    collection,
+                    scope.partitions(),
+                    scope.vchannel()::equals,
+                    (_, _) -> request))
+        .thenApply(List::getFirst);
+  }
+
+  /// All rows of `shards` that pass a filter, by key, with the fields `outputs`. What is written
+  /// for them follows at once: this waits for no load, after which they may be others.
+  public CompletableFuture<RankedRows> readRows(
+      CallContext context,
+      CachedCollection collection,
+      Set<VChannel> shards,
+      List<PartitionId> partitions,
+      ReadRequest.Guarantee guarantee,
+      String filter,
+      List<FieldId> outputs) {
+    BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request =
+        (route, shard) ->
+            new ReadRequest.Query(
+                new ReadRequest.Scope(shard.vchannel(), collection.id(), partitions, false),
+                guarantee,
+                filter,
+                outputs,
+                -1);
+    return deps.retry()
+        .onRoutingError(
+            context, () -> readOnce(context, collection, partitions, shards::contains, request))
+        .thenCompose(replies -> mergeRows(context, collection, replies, 0, -1));
+  }
+
+  /// Merges the rows of all shards by key.
+  public CompletableFuture<RankedRows> mergeRows(
+      CallContext context,
+      CachedCollection collection,
+      List<ReadReply> replies,
+      long offset,
+      long limit) {
+    List<ReadReply.Rows> rows = new ArrayList<>(replies.size());
+    long count = 0;
+    for (ReadReply reply : replies) {
+      Invariant.check(reply instanceof ReadReply.Rows, "a query was answered by %s", reply);
+      ReadReply.Rows shard = (ReadReply.Rows) reply;
+      rows.add(shard);
+      count += shard.keys().size();
+    }
+    return steps.merge(context, collection, count, () -> QueryReduce.merge(rows, offset, limit));
+  }
+
+  private CompletableFuture<List<ReadReply>> readOnce(
+      CallContext context,
+      CachedCollection collection,
+      List<PartitionId> partitions,
+      Predicate<VChannel> shardFilter,
+      BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
+    context.cancellation().check();
+    return route(context, collection, partitions)
+        .thenCompose(route -> {
+          CompletableFuture<List<ReadReply>> replies = send(context, route, shardFilter, request);
+          return replies.whenComplete((response, failure) -> {
+            if (failure != null && RequestRetrier.isRoutingError(failure)) {
+              deps.caches().routes().invalidateIfSame(collection.id(), route);
+            }
+          });
+        });
+  }
+
+  /// The route of a collection whose partitions are loaded; a cached route that misses some is
+  /// looked up again before the caller is refused.
+  private CompletableFuture<CollectionRoute> route(
+      CallContext context, CachedCollection collection, List<PartitionId> partitions) {
+    return deps.caches()
+        .routes()
+        .get(context, collection.id())
+        .thenCompose(route -> {
+          if (route.loadedPartitions().containsAll(partitions)) {
+            return CompletableFuture.completedFuture(route);
+          }
+          deps.caches().routes().invalidateIfSame(collection.id(), route);
+          return deps.caches()
+              .routes()
+              .get(context, collection.id())
+              .thenApply(fresh -> checkLoaded(fresh, partitions));
+        });
+  }
+
+  private static CollectionRoute checkLoaded(CollectionRoute route, List<PartitionId> partitions) {
+    for (PartitionId partition : partitions) {
+      if (!route.loadedPartitions().contains(partition)) {
+        throw DbException.withFields(
+            ErrorCode.PARTITION_NOT_LOADED, "partition", partition.value());
+      }
+    }
+    return route;
+  }
+
+  private CompletableFuture<List<ReadReply>> send(
+      CallContext context,
+      CollectionRoute route,
+      Predicate<VChannel> shardFilter,
+      BiFunction<CollectionRoute, QueryCoordService.Shard, ReadRequest> request) {
+    List<QueryCoordService.Shard> shards = route.shards();
+    List<CompletableFuture<ReadReply>> reads = new ArrayList<>(shards.size());
+    for (QueryCoordService.Shard shard : shards) {
+      if (shardFilter.test(shard.vchannel())) {
+        reads.add(send(context, shard, request.apply(route, shard)));
+      }
+    }
+    if (reads.size() == 1) {
+      return reads.get(0).thenApply(List::of);
+    }
+    return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
+        .whenComplete((_, failure) -> {
+          if (failure != null) {
+            discard(context, reads);
+          }
+        })
+        .thenApply(done -> {
+          List<ReadReply> replies = new ArrayList<>(reads.size());
+          for (CompletableFuture<ReadReply> read : reads) {
+            replies.add(read.join());
+          }
+          return replies;
+        });
+  }
+
+  /// Releases the memory of the responses of a failed attempt, so that retries do not add up.
+  private static void discard(CallContext context, List<CompletableFuture<ReadReply>> reads) {
+    for (CompletableFuture<ReadReply> read : reads) {
+      if (!read.isCompletedExceptionally()) {
+        context.memory().shrink(read.join().heapBytes());
+      }
+    }
+  }
+
+  /// A leader that is gone is a failed read, after which the route is forgotten.
+  private CompletableFuture<ReadReply> send(
+      CallContext context, QueryCoordService.Shard shard, ReadRequest request) {
+
+    try {
+      return deps.services().delegators().node(shard.leader()).read(context, request);
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /// The latest moment at which a shard was read.
+  public static HybridTs latestReadTs(List<? extends ReadReply> replies) {
+    HybridTs latest = HybridTs.ZERO;
+    for (ReadReply reply : replies) {
+      latest = HybridTs.max(latest, reply.cost().readTs());
+    }
+    return latest;
+  }
+
+  /// When each shard was read, for another read at the same moment.
+  public static Map<VChannel, HybridTs> readTimestamps(List<? extends ReadReply> replies) {
+    Map<VChannel, HybridTs> readTimestamps = new TreeMap<>();
+    for (ReadReply reply : replies) {
+      readTimestamps.put(reply.cost().waited().vchannel(), reply.cost().readTs());
+    }
+    return readTimestamps;
+  }
+
+  /// The wait of the shard that waited longest for its guarantee.
+  public static ReadReply.Wait longestWait(List<? extends ReadReply> replies) {
+    return ReadReply.Wait.longest(replies.stream().map(reply -> reply.cost().waited()).toList());
+  }
+}

@@ -1,0 +1,94 @@
+package io.elanus.role.proxy.read;
+
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.time.TimestampText;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.StringEncodedTypes;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.validation.RequestParams;
+import java.time.DateTimeException;
+import java.time.OffsetDateTime;
+import java.time.ZoneId;
+import java.time.temporal.ChronoField;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/// How one request sees time: the zone of what it says and is told without an offset, and the parts
+/// of a date to answer in place of its text, if it asked for parts.
+///
+/// Immutable.
+public record TimestampOptions(ZoneId zone, List<ChronoField> timeFields) {
+
+  /// By the keys `timezone` and `time_fields`; the collection's zone without the first.
+  public static TimestampOptions of(CachedCollection collection, Map<String, String> params) {
+    List<ChronoField> timeFields = new ArrayList<>();
+    for (String name : RequestParams.getString(params, "time_fields").split("[, ]+", -1)) {
+      if (!name.isEmpty()) {
+        timeFields.add(parseField(name));
+      }
+    }
+    String zone = RequestParams.getString(params, PropertyKeys.TIMEZONE);
+    return new TimestampOptions(zone.isEmpty() ? collection.meta().zone() : zone(zone), timeFields);
+  }
+
+  private static ZoneId zone(String name) {
+    try {
+      return ZoneId.of(name);
+    } catch (DateTimeException e) {
+      throw DbException.invalid("unknown or invalid IANA Time Zone ID: " + name).causedBy(e);
+    }
+  }
+
+  private static ChronoField parseField(String name) {
+    return switch (name.toLowerCase(Locale.ROOT)) {
+      case "year" -> ChronoField.YEAR;
+      case "month" -> ChronoField.MONTH_OF_YEAR;
+      case "day" -> ChronoField.DAY_OF_MONTH;
+      case "hour" -> ChronoField.HOUR_OF_DAY;
+      case "minute" -> ChronoField.MINUTE_OF_HOUR;
+      case "second" -> ChronoField.SECOND_OF_MINUTE;
+      case "microsecond" -> ChronoField.MICRO_OF_SECOND;
+      default ->
+          throw DbException.invalid(
+              "unsupported field for extraction: "
+                  + name
+                  + ", fields should be seprated by ',' or ' '");
+    };
+  }
+
+  /// A stored column as the client gets it.
+  public NamedColumn format(FieldSchema field, Column stored) {
+    if (field.type() == DataType.TIMESTAMPTZ && !timeFields.isEmpty()) {
+      return new NamedColumn(
+          field.name(), false, DataType.ARRAY, extractFields(stored), DataType.INT64);
+    }
+    return NamedColumn.of(
+        field,
+        field.type().isStringEncoded() ? StringEncodedTypes.formatColumn(stored, zone) : stored);
+  }
+
+  private Column extractFields(Column stored) {
+    ColumnBuilder out = new ColumnBuilder(DataType.ARRAY, 0, stored.rows());
+    for (int i = 0; i < stored.rows(); i++) {
+      if (stored.isNull(i)) {
+        out.addNull();
+        continue;
+      }
+      OffsetDateTime time = TimestampText.toDateTime(stored.integerAt(i), zone);
+      ArrayRows.Writer values = new ArrayRows.Writer(DataType.INT64);
+      for (ChronoField timeField : timeFields) {
+        values.addInteger(time.getLong(timeField));
+      }
+      out.addBytes(values.finish());
+    }
+    return out.build();
+  }
+}

@@ -1,0 +1,178 @@
+package io.elanus.role.proxy.reduce;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.InvariantViolation;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.work.WorkScope;
+import io.elanus.wire.service.ReadReply;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/// Hits in their final order, with their fields still where the shards put them.
+///
+/// Arrays belong to the record. Immutable otherwise.
+public record RankedRows(int[] counts, PrimaryKeys keys, float[] scores, Source source) {
+
+  /// Where the rows' fields are.
+  public static final class Source {
+    private final RowReferences references;
+    private final List<ColumnBatch> fields;
+
+    private final List<ReadReply.Cost> origins;
+
+    /// The fields that were fetched after the ranking, if any.
+    private final @Nullable Source deferred;
+
+    /// `origins` tells for each batch of `fields` where and when it was read.
+    Source(RowReferences references, List<ColumnBatch> fields, List<ReadReply.Cost> origins) {
+      this(references, fields, origins, null);
+    }
+
+    private Source(
+        RowReferences references,
+        List<ColumnBatch> fields,
+        List<ReadReply.Cost> origins,
+        @Nullable Source deferred) {
+      this.references = references;
+      this.fields = fields;
+      this.origins = origins;
+      this.deferred = deferred;
+    }
+
+    private Source take(int[] rows) {
+      return new Source(
+          references.take(rows), fields, origins, deferred == null ? null : deferred.take(rows));
+    }
+
+    private Source sourceOf(FieldId field) {
+      return deferred != null && deferred.fields.getFirst().column(field) != null ? deferred : this;
+    }
+
+    List<ReadReply.Cost> origins() {
+      return origins;
+    }
+
+    RowReferences references() {
+      return references;
+    }
+
+    List<ColumnBatch> fields() {
+      return fields;
+    }
+  }
+
+  /// The same hits with other scores.
+  public RankedRows withScores(float[] newScores) {
+    return new RankedRows(counts, keys, newScores, source);
+  }
+
+  /// Of several hits of a key only the first one of each query.
+  public RankedRows distinctByKey() {
+    int[] rows = new int[scores.length];
+    int[] kept = new int[counts.length];
+    int row = 0;
+    int size = 0;
+    for (int query = 0; query < counts.length; query++) {
+      WorkScope.checkCancelled();
+      Set<Object> seen = new HashSet<>();
+      for (int end = row + counts[query]; row < end; row++) {
+        if (seen.add(keys.keyAt(row))) {
+          rows[size++] = row;
+          kept[query]++;
+        }
+      }
+    }
+    return take(Arrays.copyOf(rows, size), kept);
+  }
+
+  /// Some rows of a query's answer, in the order given.
+  public RankedRows take(int[] rows) {
+    return take(rows, new int[] {rows.length});
+  }
+
+  /// Some rows in the order given, `counts` of them for each query.
+  public RankedRows take(int[] rows, int[] counts) {
+    WorkScope.reserve(12L * rows.length);
+    float[] taken = new float[scores.length == 0 ? 0 : rows.length];
+    for (int i = 0; i < taken.length; i++) {
+      taken[i] = scores[rows[i]];
+    }
+    return new RankedRows(counts, keys.take(rows), taken, source.take(rows));
+  }
+
+  /// The values of `field` for all hits, in order.
+  public Column column(FieldSchema field) {
+    Source fieldSource = source.sourceOf(field.id());
+    return fieldSource.references.column(field, fieldSource.fields);
+  }
+
+  /// The size of some fields of all hits, and the part of it that [#column] has to copy.
+  public record Size(long bytes, long copiedBytes) {}
+
+  /// Measures fields without copying them.
+  public Size measure(List<FieldSchema> fields) {
+    long bytes = 0;
+    long copied = 0;
+    for (FieldSchema field : fields) {
+      Source fieldSource = source.sourceOf(field.id());
+      Size size = fieldSource.references.measure(field.id(), fieldSource.fields);
+      bytes += size.bytes;
+      copied += size.copiedBytes;
+    }
+    return new Size(bytes, copied);
+  }
+
+  /// Returns the size of all fields that the shards returned for the ranking.
+  public long fetchedBytes() {
+    long bytes = 0;
+    for (ColumnBatch batch : source.fields) {
+      bytes += batch.sizeBytes();
+    }
+    return bytes;
+  }
+
+  /// Returns the shard and the timestamp at which a hit was read.
+  public ReadReply.Cost originOf(int hit) {
+    return source.origins.get(source.references.sourceAt(hit));
+  }
+
+  /// Returns these hits with more fields. Hit `i` is the row with its key in
+  /// `replies.get(replyOf[i])`; there is at least one reply.
+  public RankedRows withFields(List<ReadReply.Rows> replies, int[] replyOf) {
+    RowReferences references = new RowReferences(replyOf.length);
+    for (int hit = 0; hit < replyOf.length; hit++) {
+      references.add(replyOf[hit], rowOf(hit, replies.get(replyOf[hit]).keys()));
+    }
+    Source deferred =
+        new Source(references, replies.stream().map(ReadReply.Rows::fields).toList(), List.of());
+    return new RankedRows(
+        counts,
+        keys,
+        scores,
+        new Source(source.references, source.fields, source.origins, deferred));
+  }
+
+  private int rowOf(int hit, PrimaryKeys sorted) {
+    int low = 0;
+    int high = sorted.size() - 1;
+    while (low <= high) {
+      int middle = (low + high) >>> 1;
+      int order = PrimaryKeys.compare(sorted, middle, keys, hit);
+      if (order == 0) {
+        return middle;
+      }
+      if (order < 0) {
+        low = middle + 1;
+      } else {
+        high = middle - 1;
+      }
+    }
+    throw new InvariantViolation("a shard left out key " + keys.keyAt(hit));
+  }
+}

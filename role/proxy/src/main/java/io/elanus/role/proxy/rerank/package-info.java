@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.role.proxy.rerank;
+
+import org.jspecify.annotations.NullMarked;

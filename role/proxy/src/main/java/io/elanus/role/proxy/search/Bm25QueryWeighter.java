@@ -1,0 +1,61 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.error.Invariant;
+import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Weighs the terms of BM25 queries. All shards are first asked how many rows they have and how
+/// many with each term, and the sums go into the one query that all of them get: a row's score is
+/// the same whatever shard or segment it is in (decision 0011).
+///
+/// Thread-safe.
+final class Bm25QueryWeighter {
+  private final ShardReader reads;
+
+  Bm25QueryWeighter(ShardReader reads) {
+    this.reads = reads;
+  }
+
+  /// A plan whose queries are counted terms, as one whose queries are weights.
+  CompletableFuture<SearchPlan> applyWeights(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      ReadRequest.Guarantee guarantee) {
+    int[] terms = TermStatistics.termsOf(plan.queries());
+    SearchPlan.Options options = plan.options();
+    return reads
+        .readAll(
+            context,
+            collection,
+            options.partitions(),
+            (route, shard) ->
+                new ReadRequest.CountTerms(
+                    new ReadRequest.Scope(
+                        shard.vchannel(),
+                        collection.id(),
+                        options.partitions(),
+                        options.ignoreGrowing()),
+                    guarantee,
+                    plan.field().id(),
+                    terms))
+        .thenApply(replies -> combineStatistics(plan, terms, replies));
+  }
+
+  private static SearchPlan combineStatistics(
+      SearchPlan plan, int[] terms, List<ReadReply> replies) {
+    TermStatistics total = new TermStatistics(terms);
+    for (ReadReply reply : replies) {
+      Invariant.check(reply instanceof ReadReply.TermCounts, "terms were answered by %s", reply);
+      ReadReply.TermCounts counts = (ReadReply.TermCounts) reply;
+      total.add(counts.rows(), counts.length(), counts.rowsWithTerm());
+    }
+    return plan.withBm25Weights(total.applyIdf(plan.queries()), total.averageLength());
+  }
+}

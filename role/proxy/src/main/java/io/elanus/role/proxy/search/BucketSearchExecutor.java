@@ -1,0 +1,107 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.read.OutputColumns;
+import io.elanus.role.proxy.read.ReadStepRunner;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.reduce.BucketTree;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Searches that are answered with buckets of hits: a grouping search by all fields that make
+/// buckets on any level, whose hits are then put into them.
+///
+/// Thread-safe.
+final class BucketSearchExecutor {
+  private final SearchExecutor executor;
+  private final ReadStepRunner steps;
+
+  BucketSearchExecutor(SearchExecutor executor, ReadStepRunner steps) {
+    this.executor = executor;
+    this.steps = steps;
+  }
+
+  /// `plan` is that of the search without its buckets.
+  CompletableFuture<SearchReply> run(
+      CallContext context,
+      CachedCollection collection,
+      SearchRequest request,
+      SearchPlan plan,
+      BucketPlan buckets,
+      ReadRequest.Guarantee guarantee) {
+    OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
+    return executor
+        .search(
+            context,
+            collection,
+            toGroupingSearch(plan, buckets),
+            buckets.fieldsToFetch(outputs),
+            guarantee)
+        .thenCompose(merged ->
+            steps.rank(
+                context,
+                collection,
+                List.of(merged.hits()),
+                () -> buildReply(collection, request, plan, buckets, outputs, merged)));
+  }
+
+  private static SearchReply buildReply(
+      CachedCollection collection,
+      SearchRequest request,
+      SearchPlan plan,
+      BucketPlan buckets,
+      OutputPlan outputs,
+      ReducedHits merged) {
+    TimestampOptions times = TimestampOptions.of(collection, request.params());
+    List<NamedColumn> columns = OutputColumns.build(collection, outputs, times, merged.hits());
+    BucketTree tree =
+        new BucketTree(
+            buckets.levels(),
+            merged.hits(),
+            columns,
+            collection.schema(),
+            plan.window().roundDigits());
+    return new SearchReply(
+        collection.meta().name(),
+        new int[plan.nq()],
+        PrimaryKeys.of(new long[0]),
+        new float[0],
+        new SearchReply.Fields(
+            List.of(),
+            outputs.names(),
+            collection.primaryKey().name(),
+            0,
+            List.of(),
+            null,
+            List.of(),
+            tree.buckets(merged.metric())),
+        merged.stats(),
+        new SearchReply.Paging(HybridTs.ZERO, null, 0));
+  }
+
+  private static SearchPlan toGroupingSearch(SearchPlan plan, BucketPlan buckets) {
+    if (plan.field().type() == DataType.ARRAY_OF_VECTOR) {
+      throw DbException.invalid(
+          "group by is not supported for multi-search-multi on embedding list fields", "", "");
+    }
+    return new SearchPlan(
+        plan.field(),
+        plan.queries(),
+        plan.filter(),
+        new SearchPlan.Window(buckets.groups(), 0, -1),
+        plan.options(),
+        null,
+        buckets.grouping());
+  }
+}

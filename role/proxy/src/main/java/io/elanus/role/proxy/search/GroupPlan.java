@@ -1,0 +1,173 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.engine.expr.eval.GroupKey;
+import io.elanus.engine.expr.parse.FieldNames;
+import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// How a search groups its hits: by what, and how many a group has at most. A group always gets as
+/// many as there are, so `strict_group_size` has nothing to add.
+///
+/// Immutable.
+public record GroupPlan(GroupKey key, int size) {
+
+  /// Null when the parameters ask for no groups.
+  public static @Nullable GroupPlan parse(
+      Map<String, String> params, CollectionSchema schema, long maxSize) {
+    String name = RequestParams.getString(params, "group_by_field").strip();
+    int size = size(params, maxSize);
+    List<String> names =
+        name.isEmpty() ? RequestParams.getList(params, "group_by_fields") : List.of(name);
+    if (names.size() > 1) {
+      return ofFields(names, size, schema);
+    }
+    if (names.isEmpty()) {
+      return null;
+    }
+    name = names.getFirst();
+    FieldSchema field = schema.field(name);
+    if (field != null && field.type() != DataType.JSON) {
+      return new GroupPlan(new GroupKey(field, List.of(), null, false), size);
+    }
+    FieldRef fieldRef =
+        resolveJsonPath(
+            name, RequestParams.getString(params, IndexParamKeys.JSON_PATH).strip(), schema);
+    return new GroupPlan(
+        new GroupKey(
+            fieldRef.field(),
+            fieldRef.path(),
+            jsonType(RequestParams.getString(params, "json_type")),
+            RequestParams.isTrue(params, "strict_cast")),
+        size);
+  }
+
+  private static GroupPlan ofFields(List<String> names, int size, CollectionSchema schema) {
+    List<FieldSchema> fields = new ArrayList<>();
+    for (String name : names) {
+      FieldSchema field = schema.field(name);
+      if (field == null || field.type() == DataType.JSON) {
+        if (field == null && schema.dynamicField() == null) {
+          throw fieldNotFound(name);
+        }
+        throw DbException.invalid(
+            "group_by with json path is not supported for multi-field group_by, field:" + name);
+      }
+      fields.add(field);
+    }
+    return new GroupPlan(keyOf(fields), size);
+  }
+
+  /// A key of scalar fields.
+  static GroupKey keyOf(List<FieldSchema> fields) {
+    return new GroupKey(
+        fields.getFirst(), List.of(), null, false, fields.subList(1, fields.size()));
+  }
+
+  private static DbException fieldNotFound(String name) {
+    return DbException.verbatim(
+            ErrorCode.FIELD_NOT_FOUND,
+            "groupBy field not found in schema: field not found[field=" + name + "]")
+        .asInput();
+  }
+
+  private static int size(Map<String, String> params, long maxSize) {
+    String text = params.get("group_size");
+    if (text == null) {
+      return 1;
+    }
+    Long size = RequestParams.tryParseLong(text);
+    if (size == null) {
+      throw DbException.invalid("failed to parse input group size:" + text);
+    }
+    if (size <= 0) {
+      throw DbException.invalid(
+          "input group size:" + size + " is negative, failed to do search_groupby");
+    }
+    if (size > maxSize) {
+      throw DbException.invalid(
+          "input group size:" + size + " exceeds configured max group size:" + maxSize);
+    }
+    return size.intValue();
+  }
+
+  /// A JSON field, a place in one, or a dynamic key. `json_path` names its field once more.
+  private static FieldRef resolveJsonPath(String name, String jsonPath, CollectionSchema schema) {
+    String head = name.split("\\[", 2)[0].strip();
+    if (schema.field(head) == null && schema.dynamicField() == null) {
+      throw fieldNotFound(name);
+    }
+    if (jsonPath.isEmpty()) {
+      return FieldNames.resolve(name, schema);
+    }
+    FieldRef fieldRef = FieldNames.resolve(jsonPath, schema);
+    FieldSchema field = schema.field(head);
+    if (field == null ? !fieldRef.field().isDynamic() : !field.id().equals(fieldRef.id())) {
+      throw DbException.invalid("fieldID not match with field name");
+    }
+    return fieldRef;
+  }
+
+  private static @Nullable DataType jsonType(String name) {
+    for (DataType type : DataType.values()) {
+      if (type.wireName().equals(name)) {
+        checkType(type);
+        return type;
+      }
+    }
+    return null; // An unknown name counts as none.
+  }
+
+  /// Refuses fields that have no groups, with code 2000.
+  void checkTypes() {
+    for (FieldSchema field : key.fields()) {
+      if (field.type() != DataType.JSON) {
+        checkType(field.type());
+      }
+    }
+  }
+
+  static void checkType(DataType type) {
+    if (!type.isGroupable()) {
+      String name = type.name();
+      String displayName =
+          name.endsWith("_VECTOR")
+              ? "VECTOR_" + name.substring(0, name.length() - "_VECTOR".length())
+              : name;
+      throw DbException.verbatim(
+              ErrorCode.SEGCORE, "unsupported data type " + displayName + " for group by operator")
+          .asInput();
+    }
+  }
+
+  /// What asks a shard for the best hit of each group.
+  ReadRequest.Grouping bestHitPerGroup() {
+    return grouping(null);
+  }
+
+  /// What asks a shard for the hits of groups that are known.
+  ReadRequest.Grouping hitsOfGroups(ReadRequest.Groups groups) {
+    return grouping(groups);
+  }
+
+  private ReadRequest.Grouping grouping(ReadRequest.@Nullable Groups groups) {
+    return new ReadRequest.Grouping(
+        key.field(),
+        key.path(),
+        key.jsonType(),
+        key.strict(),
+        key.others(),
+        groups == null ? 1 : size,
+        groups);
+  }
+}

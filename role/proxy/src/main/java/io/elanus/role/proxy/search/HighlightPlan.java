@@ -1,0 +1,254 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.work.WorkScope;
+import io.elanus.common.ingest.JsonText;
+import io.elanus.engine.text.analyzer.Analyzer;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.function.Bm25Function;
+import io.elanus.engine.text.highlight.Highlighter;
+import io.elanus.engine.text.token.Token;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.read.PrimaryKeyColumns;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.validation.RequestParams;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.databind.JsonNode;
+
+/// The fragments that a search shows of its hits: which fields' terms are marked in, for each of
+/// the queries (search contract, section 9).
+///
+/// Immutable.
+final class HighlightPlan {
+  static final HighlightPlan NONE =
+      new HighlightPlan(
+          new Highlighter(List.of(""), List.of(""), new Highlighter.FragmentOptions(0, 0, 0)),
+          List.of());
+
+  private final Highlighter highlighter;
+  private final List<HighlightedField> fields;
+
+  /// `termsByQuery` are the terms of each query, none when only `commonTerms` count.
+  private record HighlightedField(
+      FieldSchema field,
+      FieldAnalyzer analyzer,
+      @Nullable FieldSchema analyzerNames,
+      List<Set<String>> termsByQuery,
+      Set<String> commonTerms) {
+    Set<String> terms(int query) {
+      if (termsByQuery.isEmpty()) {
+        return commonTerms;
+      }
+      Set<String> terms = new HashSet<>(commonTerms);
+      terms.addAll(termsByQuery.get(query));
+      return terms;
+    }
+  }
+
+  private HighlightPlan(Highlighter highlighter, List<HighlightedField> fields) {
+    this.highlighter = highlighter;
+    this.fields = fields;
+  }
+
+  /// What the request asks for; error 1100 for what can't be.
+  static HighlightPlan parse(CachedCollection collection, SearchRequest request) {
+    Map<String, String> params = request.highlighter();
+    if (params == null) {
+      return NONE;
+    }
+    Highlighter highlighter =
+        new Highlighter(
+            tags(params, "pre_tags", "<em>"),
+            tags(params, "post_tags", "</em>"),
+            new Highlighter.FragmentOptions(
+                number(params, "fragment_size", 100, 1),
+                number(params, "fragment_offset", 0, 0),
+                number(params, "num_of_fragments", 5, 0)));
+    Map<String, HighlightedField> fields = new LinkedHashMap<>();
+    if (RequestParams.getBoolean(params, "highlight_search_text")) {
+      HighlightedField highlighted = forSearchText(collection, request);
+      fields.put(highlighted.field.name(), highlighted);
+    }
+    for (JsonNode query : array(params, "highlight_query")) {
+      String name = text(query, "field");
+      HighlightedField highlighted = fields.get(name);
+      if (highlighted == null) {
+        highlighted = resolveField(collection, name, List.of());
+        fields.put(name, highlighted);
+      }
+      if (!text(query, "type").equals("TextMatch")) {
+        throw DbException.invalid(
+            "unmarshal highlight queries failed: invalid highlight query type: "
+                + text(query, "type"));
+      }
+      highlighted.commonTerms.addAll(
+          terms(highlighted.analyzer.defaultAnalyzer(), text(query, "text")));
+    }
+    return new HighlightPlan(highlighter, List.copyOf(fields.values()));
+  }
+
+  private static HighlightedField forSearchText(
+      CachedCollection collection, SearchRequest request) {
+    if (!RequestParams.getString(request.params(), IndexParamKeys.METRIC_TYPE).equals("BM25")) {
+      // The contract's text names no metric.
+      throw DbException.invalid(
+          "Search highlight only support with metric type \"BM25\" but was: ");
+    }
+    FieldSchema searched = SearchPlanner.annsField(collection, request.params());
+    if (!(collection.functions().of(searched) instanceof Bm25Function function)) {
+      throw DbException.described(
+          ErrorCode.SERVICE_INTERNAL,
+          "Search with highlight failed, input field of BM25 annsField not found");
+    }
+    Analyzer analyzer =
+        function.queryAnalyzer(RequestParams.getString(request.params(), SearchPlan.ANALYZER_NAME));
+    List<Set<String>> termsByQuery = new ArrayList<>();
+    for (String text : QueryVectors.decodeStrings(request.queries(), function.type())) {
+      termsByQuery.add(terms(analyzer, text));
+    }
+    return resolveField(collection, function.input().name(), termsByQuery);
+  }
+
+  private static HighlightedField resolveField(
+      CachedCollection collection, String name, List<Set<String>> termsByQuery) {
+    FieldSchema field = collection.schema().field(name);
+    if (field == null) {
+      throw DbException.invalid("highlight field not found in schema: " + name);
+    }
+    if (!FieldAnalyzer.isEnabled(field)) {
+      throw DbException.invalid("get highlight failed, the highlight field not found, " + name);
+    }
+    FieldAnalyzer analyzer = FieldAnalyzer.of(field);
+    analyzer.loadFiles(); // Hits are marked on event loops.
+    String byField = analyzer.byField();
+    return new HighlightedField(
+        field,
+        analyzer,
+        byField == null ? null : collection.schema().field(byField),
+        termsByQuery,
+        new HashSet<>());
+  }
+
+  private static Set<String> terms(Analyzer analyzer, String text) {
+    Set<String> terms = new HashSet<>();
+    analyzer.tokens(text).stream().map(Token::term).forEach(terms::add);
+    return terms;
+  }
+
+  private static JsonNode array(Map<String, String> params, String key) {
+    try {
+      JsonNode node = JsonText.mapper().readTree(params.getOrDefault(key, "[]"));
+      if (node.isArray()) {
+        return node;
+      }
+    } catch (JacksonException e) {
+      throw notAnArray(key).causedBy(e);
+    }
+    throw notAnArray(key);
+  }
+
+  private static DbException notAnArray(String key) {
+    return DbException.invalid("unmarshal " + key + " as json array failed");
+  }
+
+  private static List<String> tags(Map<String, String> params, String key, String defaultValue) {
+    if (!params.containsKey(key)) {
+      return List.of(defaultValue);
+    }
+    List<String> tags = new ArrayList<>();
+    for (JsonNode tag : array(params, key)) {
+      if (!tag.isString()) {
+        throw notAnArray(key);
+      }
+      tags.add(tag.stringValue());
+    }
+    if (tags.isEmpty()) {
+      throw DbException.invalid(key + " cannot be empty list");
+    }
+    return tags;
+  }
+
+  private static int number(Map<String, String> params, String key, int defaultValue, int min) {
+    String text = params.get(key);
+    if (text == null) {
+      return defaultValue;
+    }
+    Long number = RequestParams.tryParseLong(text);
+    if (number == null || number < min) {
+      throw DbException.invalid("invalid " + key + ": " + text);
+    }
+    return (int) Math.min(number, 1 << 30);
+  }
+
+  private static String text(JsonNode query, String key) {
+    JsonNode value = query.get(key);
+    if (value == null) {
+      throw DbException.invalid(
+          "unmarshal highlight queries failed: must set `" + key + "` in query");
+    }
+    if (!value.isString()) {
+      throw DbException.invalid("unmarshal highlight queries failed: `" + key + "` must be string");
+    }
+    return value.stringValue();
+  }
+
+  /// The fields that have to be fetched besides `outputs`, which get them too.
+  void addFields(List<FieldId> outputs) {
+    for (HighlightedField highlighted : fields) {
+      add(outputs, highlighted.field);
+      if (highlighted.analyzerNames != null) {
+        add(outputs, highlighted.analyzerNames);
+      }
+    }
+  }
+
+  private static void add(List<FieldId> outputs, FieldSchema field) {
+    if (!field.isPrimaryKey() && !outputs.contains(field.id())) {
+      outputs.add(field.id());
+    }
+  }
+
+  /// The fragments of each hit, field by field.
+  List<SearchReply.Highlight> highlight(RankedRows hits) {
+    List<SearchReply.Highlight> out = new ArrayList<>();
+    for (HighlightedField highlighted : fields) {
+      Column texts = column(hits, highlighted.field);
+      Column names =
+          highlighted.analyzerNames == null ? null : column(hits, highlighted.analyzerNames);
+      List<List<String>> fragments = new ArrayList<>();
+      for (int query = 0; query < hits.counts().length; query++) {
+        Set<String> terms = highlighted.terms(query);
+        for (int hit = 0; hit < hits.counts()[query]; hit++) {
+          WorkScope.checkCancelled();
+          int row = fragments.size();
+          String name = names == null || names.isNull(row) ? "" : names.stringAt(row);
+          fragments.add(
+              highlighter.fragments(
+                  texts.isNull(row) ? "" : texts.stringAt(row),
+                  highlighted.analyzer.named(name),
+                  terms));
+        }
+      }
+      out.add(new SearchReply.Highlight(highlighted.field.name(), fragments));
+    }
+    return out;
+  }
+
+  private static Column column(RankedRows hits, FieldSchema field) {
+    return field.isPrimaryKey() ? PrimaryKeyColumns.of(field, hits.keys()) : hits.column(field);
+  }
+}

@@ -1,0 +1,339 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.api.HybridSearchRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.read.OutputColumns;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.read.Requery;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.reduce.Fusion;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.reduce.SearchReduce;
+import io.elanus.role.proxy.rerank.BoostParser;
+import io.elanus.role.proxy.rerank.ModelReranker;
+import io.elanus.role.proxy.rerank.RerankerParser;
+import io.elanus.role.proxy.validation.RequestParams;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Several searches over one collection, read at the same guarantee, fused into one ranking.
+///
+/// Thread-safe.
+public final class HybridSearchTask {
+  private static final int MAX_SEARCHES = 1024;
+
+  private final ProxyDeps deps;
+  private final ShardReader reads;
+  private final SearchExecutor executor;
+  private final ModelReranker modelReranker;
+  private final SearchPlanner planner;
+
+  public HybridSearchTask(ProxyDeps deps, ShardReader reads, SearchPlanner planner) {
+    this.deps = deps;
+    this.reads = reads;
+    this.executor = new SearchExecutor(reads);
+    this.modelReranker = new ModelReranker(deps.models().reranker(), reads.steps());
+    this.planner = planner;
+  }
+
+  private record RerankPlan(
+      int limit,
+      int offset,
+      int roundDigits,
+      Fusion.Scorer scorer,
+      @Nullable GroupPlan grouping,
+      Fusion.ScoreMode groupScore,
+      @Nullable SearchOrder order) {
+    RankedRows fuse(List<Fusion.Input> inputs, int nq) {
+      Fusion.Grouping grouped =
+          grouping == null
+              ? null
+              : new Fusion.Grouping(grouping.key(), grouping.size(), groupScore);
+      if (order == null) {
+        return Fusion.fuse(inputs, scorer, nq, new Fusion.Page(offset, limit, grouped));
+      }
+      Fusion.Page whole = new Fusion.Page(0, offset + limit, grouped);
+      return order.page(Fusion.fuse(inputs, scorer, nq, whole), grouping, offset, limit);
+    }
+  }
+
+  public CompletableFuture<SearchReply> run(CallContext context, HybridSearchRequest request) {
+    return deps.resolveCollection(
+            context, request.target().database(), request.target().collection())
+        .thenCompose(collection ->
+            QueryEmbedder.embed(deps, collection, request.searches(), context.deadline())
+                .thenApply(request::withSearches)
+                .thenCompose(prepared ->
+                    deps.runInlineOrOnPool(
+                        context, collection, 0, () -> run(context, collection, prepared))));
+  }
+
+  private CompletableFuture<SearchReply> run(
+      CallContext context, CachedCollection collection, HybridSearchRequest request) {
+    OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
+    RerankPlan rerank = planRerank(collection, request);
+    List<String> filters = BoostParser.filters(request.functionScore());
+    request.searches().forEach(subSearch -> filters.add(subSearch.target().filter()));
+    return reads
+        .steps()
+        .plan(context, collection, filters, () -> planSearches(collection, request, rerank))
+        .thenCompose(searches -> read(context, collection, request, outputs, rerank, searches));
+  }
+
+  private CompletableFuture<SearchReply> read(
+      CallContext context,
+      CachedCollection collection,
+      HybridSearchRequest request,
+      OutputPlan outputs,
+      RerankPlan rerank,
+      List<SearchPlan> searches) {
+    List<FieldId> ranking = SearchTask.rankingFields(rerank.scorer(), rerank.order());
+    long perShard = searches.stream().mapToLong(plan -> plan.maxHits(plan.window().depth())).sum();
+    var counts =
+        new Requery.Counts(
+            perShard * collection.meta().vchannels().size(),
+            searches.getFirst().maxHits(rerank.limit()));
+    TimestampOptions times = TimestampOptions.of(collection, request.rankParams());
+    return reads
+        .guarantee(context, collection, request.consistency(), false)
+        .thenCompose(guarantee ->
+            new Requery(reads, context, collection, partitions(searches), guarantee)
+                .run(
+                    counts,
+                    ranking,
+                    outputs.fieldIds(),
+                    fields ->
+                        searchAll(context, collection, searches, fields, guarantee)
+                            .thenCompose(all -> fuse(context, collection, searches, rerank, all))))
+        .thenCompose(fused ->
+            reads
+                .steps()
+                .respond(
+                    context,
+                    collection,
+                    "search",
+                    fused.rows(),
+                    outputs,
+                    () -> buildReply(collection, searches, outputs, rerank, times, fused)));
+  }
+
+  /// Returns the partitions that any of the searches reads; empty for all.
+  private static List<PartitionId> partitions(List<SearchPlan> searches) {
+    return searches.stream().anyMatch(plan -> plan.options().partitions().isEmpty())
+        ? List.of()
+        : searches.stream()
+            .flatMap(plan -> plan.options().partitions().stream())
+            .distinct()
+            .toList();
+  }
+
+  private List<SearchPlan> planSearches(
+      CachedCollection collection, HybridSearchRequest request, RerankPlan rerank) {
+    List<SearchPlan> searches = new ArrayList<>();
+    ReadRequest.Boosting boosting =
+        BoostParser.parse(request.functionScore(), collection, Map.of());
+    for (SearchRequest subSearch : request.searches()) {
+      SearchPlan plan =
+          planner
+              .plan(
+                  collection,
+                  inheritPartitions(subSearch, request.target().partitions()),
+                  (long) rerank.limit() + rerank.offset(),
+                  rerank.grouping())
+              .withBoosting(boosting);
+      if (plan.iterator() != null) {
+        throw DbException.invalid("search iterator is not supported in hybrid search");
+      }
+      if (!searches.isEmpty() && searches.get(0).nq() != plan.nq()) {
+        throw DbException.invalid(
+            "sub search requests should have the same nq", searches.get(0).nq(), plan.nq());
+      }
+      searches.add(plan);
+    }
+    return searches;
+  }
+
+  /// Partitions named for the whole search count for every part that names none.
+  private static SearchRequest inheritPartitions(SearchRequest subSearch, List<String> partitions) {
+    ReadTarget target = subSearch.target();
+    if (partitions.isEmpty() || !target.partitions().isEmpty()) {
+      return subSearch;
+    }
+    return new SearchRequest(
+        new ReadTarget(
+            target.database(),
+            target.collection(),
+            partitions,
+            target.filter(),
+            target.templates(),
+            target.outputFields()),
+        subSearch.queries(),
+        subSearch.params(),
+        subSearch.consistency());
+  }
+
+  private CompletableFuture<List<ReducedHits>> searchAll(
+      CallContext context,
+      CachedCollection collection,
+      List<SearchPlan> searches,
+      List<FieldId> fields,
+      ReadRequest.Guarantee guarantee) {
+    List<CompletableFuture<ReducedHits>> running = new ArrayList<>();
+    for (SearchPlan plan : searches) {
+      running.add(executor.search(context, collection, plan, fields, guarantee));
+    }
+    return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
+        .thenApply(done -> {
+          List<ReducedHits> merged = new ArrayList<>();
+          for (CompletableFuture<ReducedHits> result : running) {
+            merged.add(result.join());
+          }
+          return merged;
+        });
+  }
+
+  private record Fused(RankedRows rows, SearchReply.Stats stats) implements Requery.Result<Fused> {
+    @Override
+    public Fused withRows(RankedRows newRows) {
+      return new Fused(newRows, stats);
+    }
+  }
+
+  private CompletableFuture<Fused> fuse(
+      CallContext context,
+      CachedCollection collection,
+      List<SearchPlan> searches,
+      RerankPlan rerank,
+      List<ReducedHits> all) {
+    List<RankedRows> inputs = all.stream().map(ReducedHits::hits).toList();
+    return modelReranker
+        .rescore(context, collection, rerank.scorer(), all)
+        .thenCompose(scored ->
+            reads
+                .steps()
+                .rank(
+                    context,
+                    collection,
+                    inputs,
+                    () -> fuseHits(collection, searches, rerank, scored)));
+  }
+
+  private static Fused fuseHits(
+      CachedCollection collection,
+      List<SearchPlan> searches,
+      RerankPlan rerank,
+      List<ReducedHits> merged) {
+    List<Fusion.Input> inputs = new ArrayList<>();
+    List<ReadReply.Wait> waits = new ArrayList<>();
+    long rows = 0;
+    boolean elementLevel = isElementLevel(collection, searches);
+    for (int i = 0; i < merged.size(); i++) {
+      ReducedHits result = merged.get(i);
+      boolean areElements = searches.get(i).isElementLevel();
+      RankedRows hits =
+          areElements && !elementLevel ? result.hits().distinctByKey() : result.hits();
+      inputs.add(Fusion.Input.of(hits, result.metric(), elementLevel));
+      rows += result.stats().searchedRows();
+      waits.add(result.stats().longestWait());
+    }
+    return new Fused(
+        rerank.fuse(inputs, searches.get(0).nq()),
+        new SearchReply.Stats(rows, ReadReply.Wait.longest(waits)));
+  }
+
+  private static SearchReply buildReply(
+      CachedCollection collection,
+      List<SearchPlan> searches,
+      OutputPlan outputs,
+      RerankPlan rerank,
+      TimestampOptions times,
+      Fused result) {
+    RankedRows fused = result.rows();
+    boolean elementLevel = isElementLevel(collection, searches);
+    SearchReduce.round(fused.scores(), rerank.roundDigits());
+    return new SearchReply(
+        collection.meta().name(),
+        fused.counts(),
+        fused.keys(),
+        fused.scores(),
+        new SearchReply.Fields(
+            OutputColumns.build(collection, outputs, times, fused),
+            outputs.names(),
+            collection.primaryKey().name(),
+            SearchTask.maxOf(fused.counts()),
+            SearchTask.groupColumns(rerank.grouping(), times, fused),
+            elementLevel ? fused.column(CollectionSchema.ELEMENT) : null,
+            List.of(),
+            List.of()),
+        result.stats(),
+        new SearchReply.Paging(HybridTs.ZERO, null, 0));
+  }
+
+  /// Whether all searches find elements of one struct: then these are ranked. Otherwise rows are,
+  /// an element standing for its row.
+  private static boolean isElementLevel(CachedCollection collection, List<SearchPlan> searches) {
+    return searches.stream().allMatch(SearchPlan::isElementLevel)
+        && searches.stream()
+                .map(plan -> collection.schema().structOf(plan.field()))
+                .distinct()
+                .count()
+            == 1;
+  }
+
+  private RerankPlan planRerank(CachedCollection collection, HybridSearchRequest request) {
+    int count = request.searches().size();
+    if (count < 1 || count > MAX_SEARCHES) {
+      throw DbException.invalid(
+          "maximum of ann search requests is " + MAX_SEARCHES + ", but got " + count);
+    }
+    Map<String, String> params = request.rankParams();
+    String limitText = params.get("limit");
+    if (limitText == null) {
+      throw DbException.of(ErrorCode.PARAMETER_MISSING, "limit not found in rank_params");
+    }
+    Long limit = RequestParams.getLong(params, "limit");
+    Long offset = RequestParams.getLong(params, "offset");
+    long from = offset == null ? 0 : offset;
+    long size = limit == null ? 0 : limit;
+    deps.config().limits(collection).checkWindow(from, size);
+    Fusion.Scorer scorer =
+        RerankerParser.parseFunctions(request.functionScore(), collection.schema(), count);
+    return new RerankPlan(
+        (int) size,
+        (int) from,
+        SearchPlanner.roundDigits(params),
+        scorer == null ? RerankerParser.parseStrategy(params, count) : scorer,
+        GroupPlan.parse(params, collection.schema(), deps.config().requests().maxGroupSize()),
+        groupScore(params),
+        SearchOrder.parse(params, collection.schema()));
+  }
+
+  private static Fusion.ScoreMode groupScore(Map<String, String> params) {
+    String name = params.getOrDefault("rank_group_scorer", "max");
+    return switch (name) {
+      case "max" -> Fusion.ScoreMode.MAX;
+      case "sum" -> Fusion.ScoreMode.SUM;
+      case "avg" -> Fusion.ScoreMode.AVG;
+      default ->
+          throw DbException.invalid("input group scorer type: " + name + " is not supported!");
+    };
+  }
+}

@@ -1,0 +1,54 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.time.Deadline;
+import io.elanus.common.inference.TextEmbeddings;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Searches by texts in a field that a model's service fills: the service makes vectors of them
+/// first. Searches by vectors stay as they are.
+///
+/// Thread-safe: stateless.
+final class QueryEmbedder {
+  private QueryEmbedder() {}
+
+  static CompletableFuture<SearchRequest> embed(
+      ProxyDeps deps, CachedCollection collection, SearchRequest request, Deadline deadline) {
+    SearchRequest.Queries queries = request.queries();
+    if (queries.type() != DataType.VARCHAR) {
+      return CompletableFuture.completedFuture(request);
+    }
+    FieldSchema field = SearchPlanner.annsField(collection, request.params());
+    FunctionSchema function = TextEmbeddings.functionOf(collection.schema(), field);
+    if (function == null) {
+      return CompletableFuture.completedFuture(request);
+    }
+    List<String> texts = QueryVectors.decodeStrings(queries, FunctionType.TEXT_EMBEDDING);
+    return deps.models()
+        .embeddings()
+        .embed(function, field, texts, true, deadline)
+        .thenApply(vectors ->
+            request.withQueries(
+                new SearchRequest.Queries(field.type(), vectors, queries.declaredCount())));
+  }
+
+  /// The same for each part of a hybrid search.
+  static CompletableFuture<List<SearchRequest>> embed(
+      ProxyDeps deps,
+      CachedCollection collection,
+      List<SearchRequest> requests,
+      Deadline deadline) {
+    List<CompletableFuture<SearchRequest>> all = new ArrayList<>(requests.size());
+    requests.forEach(request -> all.add(embed(deps, collection, request, deadline)));
+    return CompletableFuture.allOf(all.toArray(CompletableFuture[]::new))
+        .thenApply(_ -> all.stream().map(CompletableFuture::join).toList());
+  }
+}

@@ -1,0 +1,106 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.common.ingest.VectorValues;
+import io.elanus.role.proxy.api.SearchRequest;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Objects;
+
+/// Query vectors as searches carry them.
+///
+/// Thread-safe: stateless.
+final class QueryVectors {
+  private QueryVectors() {}
+
+  /// The queries as a column of the field's type, or for single elements of a field of lists of the
+  /// elements' type, one a row; error 1100 when one is not a vector of the field. Fields of FLOAT16
+  /// and BFLOAT16 numbers take float32 vectors too.
+  static Column decode(SearchRequest.Queries queries, FieldSchema field) {
+    DataType actual = queries.type();
+    boolean elementLevel =
+        field.type() == DataType.ARRAY_OF_VECTOR && actual != DataType.ARRAY_OF_VECTOR;
+    DataType expected = elementLevel ? field.arrayElement() : field.type();
+    boolean isRounded = actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
+    if (actual != expected && !isRounded) {
+      throw planError(
+          "vector type must be the same, field "
+              + field.name()
+              + " - type "
+              + field.type().wireName()
+              + ", search info type "
+              + actual.wireName());
+    }
+    if (actual == DataType.ARRAY_OF_VECTOR) {
+      return decodeEmbeddingLists(queries, field);
+    }
+    int bytes = actual.isVariableWidth() ? 0 : actual.widthBytes(field.dim());
+    ColumnBuilder out = new ColumnBuilder(actual, field.dim(), queries.values().size());
+    for (byte[] blob : queries.values()) {
+      if (!actual.isVariableWidth() && blob.length != bytes) {
+        throw planError(
+            "vector dimension mismatch, expected vector size(byte) "
+                + bytes
+                + ", actual "
+                + blob.length);
+      }
+      out.addBytes(blob);
+    }
+    Column vectors = out.build();
+    VectorValues.check(vectors);
+    return isRounded ? VectorValues.toHalfPrecision(vectors, expected) : vectors;
+  }
+
+  private static Column decodeEmbeddingLists(SearchRequest.Queries queries, FieldSchema field) {
+    DataType expected = field.arrayElement();
+    DataType actual = Objects.requireNonNullElse(queries.elementType(), expected);
+    boolean isRounded = actual == DataType.FLOAT_VECTOR && VectorValues.isHalfPrecision(expected);
+    if (actual != expected && !isRounded) {
+      throw planError(
+          "vector type must be the same, field "
+              + field.name()
+              + " - lists of "
+              + expected.wireName()
+              + ", search info lists of "
+              + actual.wireName());
+    }
+    int width = actual.widthBytes(field.dim());
+    ColumnBuilder out =
+        new ColumnBuilder(DataType.ARRAY_OF_VECTOR, field.dim(), queries.values().size());
+    for (byte[] blob : queries.values()) {
+      if (blob.length % width != 0) {
+        throw planError(
+            "vector dimension mismatch, expected a multiple of "
+                + width
+                + " bytes, actual "
+                + blob.length);
+      }
+      out.addBytes(blob);
+    }
+    Column lists = out.build();
+    VectorValues.check(lists.elements(actual));
+    return isRounded ? VectorValues.listsToHalfPrecision(lists, expected) : lists;
+  }
+
+  /// The queries of a search by what a function of this type makes of texts; error 1100 for
+  /// vectors.
+  static List<String> decodeStrings(SearchRequest.Queries queries, FunctionType function) {
+    if (queries.type() != DataType.VARCHAR) {
+      throw DbException.invalid(
+          "please provide varchar/text for "
+              + function.wireName()
+              + " Function based search, got "
+              + queries.type().wireName());
+    }
+    return queries.values().stream().map(text -> new String(text, StandardCharsets.UTF_8)).toList();
+  }
+
+  private static DbException planError(String message) {
+    return DbException.invalid("failed to create query plan: " + message);
+  }
+}

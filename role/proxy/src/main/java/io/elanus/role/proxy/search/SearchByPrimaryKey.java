@@ -1,0 +1,184 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.text.function.TextFunction;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.KeyFilter;
+import io.elanus.role.proxy.read.ReadScopes;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/// Searches by primary keys: the vectors that are stored under them, or the texts that a function
+/// made vectors of, are the queries, in the order of the keys (search contract, section 11).
+///
+/// Thread-safe.
+final class SearchByPrimaryKey {
+  private final ProxyDeps deps;
+  private final ShardReader reads;
+
+  SearchByPrimaryKey(ProxyDeps deps, ShardReader reads) {
+    this.deps = deps;
+    this.reads = reads;
+  }
+
+  /// A search for the vectors that were found; `hasVector` says for each key whether its row has
+  /// one. `longestWait` is how long finding them did.
+  record Resolved(SearchRequest request, boolean[] hasVector, ReadReply.Wait longestWait) {
+    boolean isEmpty() {
+      return request.queries().values().isEmpty();
+    }
+
+    /// The answer when there is nothing to search with.
+    SearchReply emptyReply(CachedCollection collection) {
+      return new SearchReply(
+          collection.meta().name(),
+          new int[hasVector.length],
+          PrimaryKeys.of(new long[0]),
+          new float[0],
+          new SearchReply.Fields(
+              List.of(),
+              SearchPlanner.outputs(collection, request.target()).names(),
+              collection.primaryKey().name(),
+              0,
+              List.of(),
+              null,
+              List.of(),
+              List.of()),
+          new SearchReply.Stats(0, longestWait),
+          new SearchReply.Paging(HybridTs.ZERO, null, 0));
+    }
+
+    /// The hits of the vectors as those of the keys: a row without a vector has none.
+    SearchReply alignWithKeys(SearchReply reply) {
+      int[] counts = new int[hasVector.length];
+      int next = 0;
+      for (int i = 0; i < counts.length; i++) {
+        counts[i] = hasVector[i] ? reply.counts()[next++] : 0;
+      }
+      return reply.withCounts(counts);
+    }
+  }
+
+  /// The request with queries instead of `keys`; error 1100 when a key is twice there or has no
+  /// row.
+  CompletableFuture<Resolved> resolve(
+      CallContext context, CachedCollection collection, SearchRequest request, PrimaryKeys keys) {
+    FieldSchema primary = collection.primaryKey();
+    boolean textKeys = primary.type() != DataType.INT64;
+    if (textKeys != keys instanceof PrimaryKeys.Strings) {
+      throw DbException.invalid(
+          "primary key is " + (textKeys ? "varchar" : "int64") + ", but IDs type mismatch",
+          textKeys ? "string IDs" : "int64 IDs",
+          "got other type");
+    }
+    Map<Object, Integer> queryOf = new HashMap<>();
+    for (int i = 0; i < keys.size(); i++) {
+      queryOf.put(keys.keyAt(i), i);
+    }
+    if (queryOf.size() < keys.size()) {
+      throw DbException.invalid("duplicate IDs found in search request");
+    }
+    deps.config().limits(collection).checkNq(keys.size());
+    FieldSchema searched = SearchPlanner.annsField(collection, request.params());
+    TextFunction function = collection.functions().of(searched);
+    FieldSchema field = function == null ? searched : function.input();
+    if (field.type() == DataType.ARRAY_OF_VECTOR) {
+      throw DbException.invalid("array of vector is not supported for search by IDs");
+    }
+    List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
+    return reads
+        .guarantee(context, collection, request.consistency(), false)
+        .thenCompose(guarantee ->
+            reads.readAll(
+                context,
+                collection,
+                partitions,
+                (route, shard) ->
+                    new ReadRequest.Query(
+                        new ReadRequest.Scope(shard.vchannel(), collection.id(), partitions, false),
+                        guarantee,
+                        KeyFilter.expression(primary, keys),
+                        List.of(field.id()),
+                        -1)))
+        .thenCompose(replies ->
+            reads
+                .mergeRows(context, collection, replies, 0, -1)
+                .thenCompose(rows ->
+                    reads
+                        .steps()
+                        .rank(
+                            context,
+                            collection,
+                            List.of(rows),
+                            () -> vectors(field, keys, queryOf, rows)))
+                .thenApply(vectors ->
+                    toResolved(
+                        request, field, keys.size(), vectors, ShardReader.longestWait(replies))));
+  }
+
+  private static Resolved toResolved(
+      SearchRequest request,
+      FieldSchema field,
+      int keys,
+      Map<Integer, byte[]> vectors,
+      ReadReply.Wait longestWait) {
+    boolean[] hasVector = new boolean[keys];
+    vectors.keySet().forEach(key -> hasVector[key] = true);
+    return new Resolved(
+        request.withQueries(
+            new SearchRequest.Queries(field.type(), List.copyOf(vectors.values()), vectors.size())),
+        hasVector,
+        longestWait);
+  }
+
+  /// The vectors by the places of their keys, without the rows that have none.
+  private static Map<Integer, byte[]> vectors(
+      FieldSchema field, PrimaryKeys keys, Map<Object, Integer> queryOf, RankedRows rows) {
+    Map<Integer, byte[]> vectors = new TreeMap<>();
+    Column column = rows.column(field);
+    WorkScope.reserve(2 * column.sizeBytes()); // As arrays here, then as the column of queries.
+    for (int row = 0; row < rows.keys().size(); row++) {
+      Integer query = queryOf.remove(rows.keys().keyAt(row));
+      if (query != null && !column.isNull(row)) {
+        vectors.put(query, vectorAt(column, row));
+      }
+    }
+    if (!queryOf.isEmpty()) {
+      List<Object> missing = new ArrayList<>();
+      for (int i = 0; i < keys.size(); i++) {
+        if (queryOf.containsKey(keys.keyAt(i))) {
+          missing.add(keys.keyAt(i));
+        }
+      }
+      throw DbException.invalid(
+          "some of the provided primary key IDs do not exist: missing IDs = " + missing);
+    }
+    return vectors;
+  }
+
+  private static byte[] vectorAt(Column column, int row) {
+    return column.offsets() == null
+        ? column.sliceAt(row).toArray(ValueLayout.JAVA_BYTE)
+        : column.bytesAt(row);
+  }
+}

@@ -1,0 +1,123 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.id.FieldId;
+import io.elanus.engine.text.function.Bm25Function;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.read.ReadStepRunner;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.reduce.SearchReduce;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+
+/// Executes a [SearchPlan] and merges the hits of the shards. A plain search takes one round trip;
+/// BM25 weighting, grouping and ties at the end of an iterator page add further rounds.
+///
+/// Thread-safe.
+final class SearchExecutor {
+  /// The initial top-k of a search for all hits with the same score.
+  private static final int INITIAL_TIE_DEPTH = 16_384;
+
+  private final ReadStepRunner steps;
+  private final ShardSearcher shards;
+  private final GroupingSearchExecutor grouped;
+  private final Bm25QueryWeighter weights;
+
+  SearchExecutor(ShardReader reads) {
+    this.steps = reads.steps();
+    this.shards = new ShardSearcher(reads);
+    this.grouped = new GroupingSearchExecutor(shards, steps);
+    this.weights = new Bm25QueryWeighter(reads);
+  }
+
+  /// Runs a planned search and merges its shards.
+  CompletableFuture<ReducedHits> search(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      List<FieldId> outputs,
+      ReadRequest.Guarantee guarantee) {
+    return collection.functions().of(plan.field()) instanceof Bm25Function
+        ? weights
+            .applyWeights(context, collection, plan, guarantee)
+            .thenCompose(
+                weighted -> searchVectors(context, collection, weighted, outputs, guarantee))
+        : searchVectors(context, collection, plan, outputs, guarantee);
+  }
+
+  private CompletableFuture<ReducedHits> searchVectors(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      List<FieldId> outputs,
+      ReadRequest.Guarantee guarantee) {
+    GroupPlan grouping = plan.grouping();
+    if (grouping != null) {
+      return grouped.run(context, collection, plan, grouping, outputs, guarantee);
+    }
+    return shards
+        .search(context, collection, plan, outputs, shard -> guarantee, null)
+        .thenCompose(responses ->
+            steps.merge(
+                context,
+                collection,
+                SearchReduce.count(responses.hits()),
+                () ->
+                    responses.toReducedHits(
+                        SearchReduce.merge(
+                            responses.hits(),
+                            responses.metric(),
+                            plan.nq(),
+                            plan.window().offset(),
+                            plan.window().topK()))));
+  }
+
+  /// The same as [#search], or the next page of an iterator.
+  CompletableFuture<ReducedHits> searchPage(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      List<FieldId> outputs,
+      ReadRequest.Guarantee guarantee) {
+    SearchIterator iterator = plan.iterator();
+    if (iterator == null || plan.nq() != 1) {
+      return search(context, collection, plan, outputs, guarantee);
+    }
+    SearchPlan deeper = plan.forPage(iterator, iterator.batchSize() + 1);
+    return search(context, collection, deeper, outputs, guarantee)
+        .thenCompose(merged -> {
+          float[] scores = merged.hits().scores();
+          int end = iterator.pageEnd(scores);
+          if (end > 0 || scores.length == 0) {
+            return CompletableFuture.completedFuture(merged.first(end));
+          }
+          SearchPlan ties =
+              plan.forPage(
+                  iterator.forTies(scores[0]), Math.max(INITIAL_TIE_DEPTH, 2 * scores.length));
+          return searchAllTies(context, collection, ties, outputs, guarantee);
+        });
+  }
+
+  /// Reads deeper until the hits of one score are complete: the next page starts behind that score.
+  private CompletableFuture<ReducedHits> searchAllTies(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan ties,
+      List<FieldId> outputs,
+      ReadRequest.Guarantee guarantee) {
+    int depth = ties.window().topK();
+    return search(context, collection, ties, outputs, guarantee)
+        .thenCompose(merged -> {
+          if (merged.hits().scores().length < depth) {
+            return CompletableFuture.completedFuture(merged);
+          }
+          context.memory().shrink(merged.hits().fetchedBytes());
+          SearchPlan deeper =
+              ties.forPage(Objects.requireNonNull(ties.iterator()), Math.multiplyExact(4, depth));
+          return searchAllTies(context, collection, deeper, outputs, guarantee);
+        });
+  }
+}

@@ -1,0 +1,88 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.expr.json.JsonSortKeys;
+import io.elanus.engine.expr.parse.FieldNames;
+import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.role.proxy.read.OrderBy;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.reduce.RowOrder;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// `order_by_fields` of a search: the best hits are found as ever and then answered in the order of
+/// fields, JSON places or dynamic keys (expression contract, section 10).
+///
+/// Immutable.
+record SearchOrder(List<Key> keys) {
+  record Key(FieldRef fieldRef, OrderBy order) {}
+
+  /// Null when the parameters ask for no order.
+  static @Nullable SearchOrder parse(Map<String, String> params, CollectionSchema schema) {
+    List<Key> keys = new ArrayList<>();
+    for (OrderBy order : OrderBy.parseAll(params, "expected")) {
+      keys.add(new Key(fieldRef(order.name(), schema), order));
+    }
+    return keys.isEmpty() ? null : new SearchOrder(keys);
+  }
+
+  private static FieldRef fieldRef(String name, CollectionSchema schema) {
+    FieldSchema field = schema.field(name);
+    if (field != null && !field.type().isOrderable()) {
+      throw DbException.invalid(
+          "order_by field '"
+              + name
+              + "' has unsortable type "
+              + field.type().wireName()
+              + "; supported types: bool, int8/16/32/64, float, double, string, varchar; for JSON"
+              + " fields use path syntax like field[\"key\"]");
+    }
+    try {
+      FieldRef fieldRef = FieldNames.resolve(name, schema);
+      if (fieldRef.path().isEmpty() || fieldRef.isJson()) {
+        return fieldRef;
+      }
+    } catch (DbException e) {
+      throw fieldNotFound(name).causedBy(e);
+    }
+    throw DbException.invalid("order_by field '" + name + "' has brackets but is not a JSON type");
+  }
+
+  private static DbException fieldNotFound(String name) {
+    return DbException.invalid("order_by field '" + name + "' does not exist in collection schema");
+  }
+
+  /// Adds the fields to fetch.
+  void addFields(List<FieldId> fields) {
+    for (Key key : keys) {
+      if (!fields.contains(key.fieldRef.id())) {
+        fields.add(key.fieldRef.id());
+      }
+    }
+  }
+
+  /// Of every query's hits those behind the first `offset`, at most `limit`, in order; equal ones
+  /// stay in the order of their scores. Groups stay whole and are ordered by their best hit.
+  RankedRows page(RankedRows hits, @Nullable GroupPlan grouping, int offset, int limit) {
+    List<RowOrder.SortKey> sortKeys = new ArrayList<>();
+    for (Key key : keys) {
+      Column values = hits.column(key.fieldRef.field());
+      boolean descending = key.order.descending();
+      if (key.fieldRef.isJson()) {
+        for (Column part : JsonSortKeys.of(values, key.fieldRef.path())) {
+          sortKeys.add(new RowOrder.SortKey(part, descending, key.order.nullsFirst()));
+        }
+      } else {
+        sortKeys.add(new RowOrder.SortKey(values, descending, key.order.nullsFirst()));
+      }
+    }
+    Column groups = grouping == null ? null : grouping.key().valuesOf(hits::column);
+    return RowOrder.page(hits, sortKeys, groups, offset, limit);
+  }
+}

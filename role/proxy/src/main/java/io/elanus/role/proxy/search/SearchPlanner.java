@@ -1,0 +1,296 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.base.schema.StructSchema;
+import io.elanus.engine.expr.tree.Expr;
+import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.text.function.TextFunction;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.plan.TenantIsolation;
+import io.elanus.role.proxy.read.ReadScopes;
+import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.validation.ReadLimits;
+import io.elanus.role.proxy.validation.RequestParams;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/// Validates search requests and turns them into [SearchPlan]s.
+///
+/// Thread-safe.
+public final class SearchPlanner {
+
+  private static final Set<String> HINTS = Set.of("iterative_filter", "disable");
+
+  private final ProxyConfig config;
+  private final SearchParamsCache paramsCache = new SearchParamsCache();
+  private final Rng rng;
+
+  public SearchPlanner(ProxyConfig config, Rng rng) {
+    this.config = config;
+
+    this.rng = rng;
+  }
+
+  /// The plan of a search of its own.
+  SearchPlan plan(CachedCollection collection, SearchRequest request) {
+    GroupPlan grouping =
+        GroupPlan.parse(request.params(), collection.schema(), config.requests().maxGroupSize());
+    return plan(collection, request, 0, grouping);
+  }
+
+  /// `hybridDepth` is limit + offset of the hybrid search that this one belongs to, 0 for none;
+  /// only such a search has its grouping from elsewhere.
+  SearchPlan plan(
+      CachedCollection collection,
+      SearchRequest request,
+      long hybridDepth,
+      @Nullable GroupPlan grouping) {
+    Map<String, String> params = request.params();
+    checkSupported(params, hybridDepth > 0);
+    ReadLimits limits = config.limits(collection);
+    List<PartitionId> partitions = ReadScopes.resolvePartitions(collection, request.target());
+    ReadScopes.checkCollectionId(collection, params);
+    int queryCount = request.queries().values().size();
+    limits.checkNq(
+        request.queries().declaredCount() == 0 ? queryCount : request.queries().declaredCount());
+    boolean iterating = RequestParams.isTrue(params, "iterator");
+    SearchPlan.Window window = window(params, limits, iterating, hybridDepth);
+    SearchIterator iterator = SearchIterator.parse(params, iterating, window.offset(), limits, rng);
+    if (iterator != null) {
+      window = new SearchPlan.Window(iterator.batchSize(), 0, window.roundDigits());
+    }
+    FieldSchema field = annsField(collection, params);
+    if (grouping != null) {
+      checkGrouping(params, iterating, field);
+      grouping.checkTypes();
+    }
+    boolean elementLevel =
+        field.type() == DataType.ARRAY_OF_VECTOR
+            && request.queries().type() != DataType.ARRAY_OF_VECTOR;
+    if (elementLevel) {
+      checkElementSearch(collection, iterating && iterator == null, grouping);
+    } else if (field.type() == DataType.ARRAY_OF_VECTOR) {
+      checkEmbeddingListSearch(params, iterating, grouping);
+    }
+    FilterPlan filter =
+        collection
+            .filters()
+            .withZone(TimestampOptions.of(collection, params).zone())
+            .forQuery(request.target().filter(), request.target().templates());
+    checkElementFilter(filter, elementLevel ? collection.schema().structOf(field) : null);
+    checkIsolation(collection, filter);
+    partitions = ReadScopes.prunePartitions(collection, filter, partitions);
+    TextFunction function = collection.functions().of(field);
+    Column queries =
+        function == null
+            ? QueryVectors.decode(request.queries(), field)
+            : function.encodeQueries(
+                QueryVectors.decodeStrings(request.queries(), function.type()),
+                RequestParams.getString(params, SearchPlan.ANALYZER_NAME));
+    long declared = request.queries().declaredCount();
+    if (declared != 0 && declared != queryCount) {
+      throw DbException.invalid(
+          "nq does not match the number of query vectors", declared, queryCount);
+    }
+    Map<String, String> searchParams =
+        new TreeMap<>(paramsCache.parse(RequestParams.getString(params, "params")));
+    checkHints(params, searchParams);
+    if (searchParams.containsKey("element_scope")) {
+      throw DbException.of(ErrorCode.UNIMPLEMENTED, "element_scope is not supported yet");
+    }
+    boolean ignoreGrowing = ignoresGrowing(params, searchParams);
+    return new SearchPlan(
+        field,
+        queries,
+        filter,
+        window,
+        new SearchPlan.Options(
+            partitions,
+            ignoreGrowing,
+            iterating,
+            RequestParams.getString(params, IndexParamKeys.METRIC_TYPE),
+            searchParams,
+            null),
+        iterator,
+        grouping);
+  }
+
+  private static void checkGrouping(
+      Map<String, String> params, boolean iterating, FieldSchema field) {
+    if (iterating) {
+      throw DbException.invalid("Not allowed to do groupBy when doing iteration");
+    }
+    if (RequestParams.getString(params, "params").contains("radius")) {
+      throw DbException.invalid("Not allowed to do range-search when doing search-group-by");
+    }
+    if (field.type() == DataType.BINARY_VECTOR) {
+      throw DbException.verbatim(
+              ErrorCode.SEGCORE,
+              "not support search_group_by operation based on binary vector column")
+          .asInput();
+    }
+  }
+
+  /// What searches by lists of vectors may not ask for.
+  private static void checkEmbeddingListSearch(
+      Map<String, String> params, boolean iterating, @Nullable GroupPlan grouping) {
+    boolean isRange = RequestParams.getString(params, "params").contains("radius");
+    String subject = isRange ? "range search" : iterating ? "search iterator" : "group by";
+    if (isRange || iterating || grouping != null) {
+      throw DbException.invalid(
+          subject + " is not supported for multi-search-multi on embedding list fields", "", "");
+    }
+  }
+
+  /// What searches by single elements of structs may not ask for.
+  private static void checkElementSearch(
+      CachedCollection collection, boolean isLegacyIterator, @Nullable GroupPlan grouping) {
+    if (isLegacyIterator) {
+      throw DbException.invalid(
+          "legacy search iterator is not supported for element-level search; use search iterator"
+              + " v2",
+          "",
+          "");
+    }
+    if (grouping != null && !grouping.key().fields().equals(List.of(collection.primaryKey()))) {
+      throw DbException.invalid(
+          "only group by primary key is supported for element-level search", "", "");
+    }
+  }
+
+  /// `struct` has the elements that are searched; null when rows are.
+  private static void checkElementFilter(FilterPlan filter, @Nullable StructSchema struct) {
+    Expr.Match elementFilter = ExprAnalysis.elementFilter(filter.expr());
+    if (elementFilter != null
+        && (struct == null || !struct.name().equals(elementFilter.struct()))) {
+      throw DbException.invalid(
+          "element_filter is only supported for element-level search on vector sub-fields of the"
+              + " same struct array; use MATCH_ANY/MATCH_* for row-level vector search");
+    }
+  }
+
+  /// The planner chooses how to filter; the hints of the contract are accepted, others refused.
+  private static void checkHints(Map<String, String> params, Map<String, String> searchParams) {
+    String outer = RequestParams.getString(params, "hints");
+    String inner = searchParams.remove("hints");
+    String hints = !outer.isEmpty() || inner == null ? outer : inner.replace("\"", "");
+    if (!hints.isEmpty() && !HINTS.contains(hints) && !searchParams.containsKey("radius")) {
+      throw DbException.invalid("hints: " + hints + " not supported");
+    }
+  }
+
+  private static boolean ignoresGrowing(
+      Map<String, String> params, Map<String, String> searchParams) {
+    String inner = searchParams.remove("ignore_growing");
+    return RequestParams.isTrue(params, "ignore_growing")
+        || (inner != null && inner.replace("\"", "").equalsIgnoreCase("true"));
+  }
+
+  private static void checkSupported(Map<String, String> params, boolean inHybrid) {
+    if (inHybrid && !RequestParams.getString(params, "order_by_fields").isEmpty()) {
+      throw DbException.invalid(
+          "order_by_fields belongs to the hybrid search, not to one of its searches");
+    }
+  }
+
+  static OutputPlan outputs(CachedCollection collection, ReadTarget target) {
+    for (String name : target.outputFields()) {
+      if (name.strip().equalsIgnoreCase("count(*)")) {
+        throw DbException.invalid("aggregates are not supported in search request");
+      }
+    }
+    return OutputPlan.of(target.outputFields(), collection.schema());
+  }
+
+  private static SearchPlan.Window window(
+      Map<String, String> params, ReadLimits limits, boolean iterating, long hybridDepth) {
+    String text = params.get("topk");
+    Long topK = text == null ? null : RequestParams.tryParseLong(text);
+    if (topK == null && hybridDepth <= 0) {
+      throw text == null
+          ? DbException.of(ErrorCode.PARAMETER_MISSING, "topk is required")
+          : DbException.invalid("topk [" + text + "] is invalid");
+    }
+    if (topK == null) {
+      topK = hybridDepth;
+    }
+    if (!limits.isValidTopK(topK)) {
+      if (!iterating) {
+        limits.checkTopK("topk", topK);
+      }
+      topK = limits.maxTopK();
+    }
+    long offset = 0;
+    if (hybridDepth <= 0) {
+      Long supplied = RequestParams.getLong(params, "offset");
+      offset = supplied == null ? 0 : supplied;
+      if (offset != 0) {
+        limits.checkTopK("offset", offset);
+      }
+    }
+    limits.checkTopK("offset+topk", topK + offset);
+    return new SearchPlan.Window(topK.intValue(), (int) offset, roundDigits(params));
+  }
+
+  static int roundDigits(Map<String, String> params) {
+    String text = params.get("round_decimal");
+    if (text == null) {
+      return -1;
+    }
+    Long digits = RequestParams.tryParseLong(text);
+    if (digits == null || digits < -1 || digits > 6) {
+      throw DbException.invalid(
+          "round_decimal [" + text + "] is invalid, should be -1 or an integer in range [0, 6]");
+    }
+    return digits.intValue();
+  }
+
+  static FieldSchema annsField(CachedCollection collection, Map<String, String> params) {
+    String name = RequestParams.getString(params, "anns_field");
+    if (name.isEmpty()) {
+      List<FieldSchema> vectors = collection.vectorFields();
+      if (vectors.size() > 1) {
+        throw DbException.invalid(
+            "multiple anns_fields exist, please specify a anns_field in search_params");
+      }
+      return vectors.get(0);
+    }
+    FieldSchema field = collection.schema().field(name);
+    if (field == null) {
+      throw DbException.invalid(
+          "failed to create query plan: failed to get field schema by name: "
+              + "fieldName("
+              + name
+              + ") not found");
+    }
+    if (!field.type().isVector()) {
+      throw DbException.invalid(
+          "failed to create query plan: field (" + name + ") to search is not of vector data type");
+    }
+    return field;
+  }
+
+  private static void checkIsolation(CachedCollection collection, FilterPlan filter) {
+    FieldSchema key = collection.partitionKey();
+    if (key == null || !collection.isEnabled(PropertyKeys.PARTITION_KEY_ISOLATION)) {
+      return;
+    }
+    TenantIsolation.check(filter.expr(), key);
+  }
+}

@@ -1,0 +1,306 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.FunctionScore;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.OutputPlan;
+import io.elanus.role.proxy.read.OutputColumns;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.read.Requery;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.read.TimestampOptions;
+import io.elanus.role.proxy.reduce.Fusion;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.role.proxy.reduce.SearchReduce;
+import io.elanus.role.proxy.rerank.BoostParser;
+import io.elanus.role.proxy.rerank.ModelReranker;
+import io.elanus.role.proxy.rerank.RerankerParser;
+import io.elanus.wire.service.CallContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// One vector search: plan, guarantee, shards, reduce.
+///
+/// Thread-safe.
+public final class SearchTask {
+
+  private final ProxyDeps deps;
+  private final ShardReader reads;
+  private final SearchPlanner planner;
+  private final SearchExecutor executor;
+  private final BucketSearchExecutor bucketExecutor;
+  private final SearchByPrimaryKey byPrimaryKey;
+  private final ModelReranker modelReranker;
+
+  public SearchTask(ProxyDeps deps, ShardReader reads, SearchPlanner planner) {
+    this.deps = deps;
+    this.reads = reads;
+    this.planner = planner;
+    this.byPrimaryKey = new SearchByPrimaryKey(deps, reads);
+    this.executor = new SearchExecutor(reads);
+    this.bucketExecutor = new BucketSearchExecutor(executor, reads.steps());
+    this.modelReranker = new ModelReranker(deps.models().reranker(), reads.steps());
+  }
+
+  public CompletableFuture<SearchReply> run(CallContext context, SearchRequest request) {
+    return deps.resolveCollection(
+            context, request.target().database(), request.target().collection())
+        .thenCompose(collection -> {
+          PrimaryKeys keys = request.keys();
+          return keys == null
+              ? embedAndRun(context, collection, request)
+              : byPrimaryKey
+                  .resolve(context, collection, request, keys)
+                  .thenCompose(resolved ->
+                      resolved.isEmpty()
+                          ? CompletableFuture.completedFuture(resolved.emptyReply(collection))
+                          : embedAndRun(context, collection, resolved.request())
+                              .thenApply(resolved::alignWithKeys));
+        });
+  }
+
+  private CompletableFuture<SearchReply> embedAndRun(
+      CallContext context, CachedCollection collection, SearchRequest request) {
+    return QueryEmbedder.embed(deps, collection, request, context.deadline())
+        .thenCompose(prepared ->
+            deps.runInlineOrOnPool(
+                context, collection, 0, () -> run(context, collection, prepared)));
+  }
+
+  private CompletableFuture<SearchReply> run(
+      CallContext context, CachedCollection collection, SearchRequest request) {
+    if (request.buckets() != null) {
+      return runAggregation(context, collection, request);
+    }
+    OutputPlan outputs = SearchPlanner.outputs(collection, request.target());
+    FunctionScore functions = request.functionScore();
+    List<String> filters = BoostParser.filters(functions);
+    filters.add(request.target().filter());
+    record Planned(HighlightPlan highlights, SearchPlan plan) {}
+    return reads
+        .steps()
+        .plan(
+            context,
+            collection,
+            filters,
+            () ->
+                new Planned(
+                    HighlightPlan.parse(collection, request),
+                    planner
+                        .plan(collection, request)
+                        .withBoosting(
+                            BoostParser.parse(
+                                functions, collection, request.target().templates()))))
+        .thenCompose(planned ->
+            execute(context, collection, request, outputs, planned.highlights(), planned.plan()));
+  }
+
+  private CompletableFuture<SearchReply> execute(
+      CallContext context,
+      CachedCollection collection,
+      SearchRequest request,
+      OutputPlan outputs,
+      HighlightPlan highlights,
+      SearchPlan plan) {
+    Fusion.Scorer scorer =
+        RerankerParser.parseFunctions(request.functionScore(), collection.schema(), 1);
+    if (scorer != null && plan.options().iterating()) {
+      throw DbException.invalid("rerank functions are not supported in a search iterator");
+    }
+    SearchOrder order = SearchOrder.parse(request.params(), collection.schema());
+    GroupPlan grouping = plan.grouping();
+    if (order != null && grouping != null && !grouping.key().others().isEmpty()) {
+      throw DbException.invalid(
+          "order_by_fields is not supported with multi-field group_by_fields");
+    }
+    if (order != null && plan.options().iterating()) {
+      throw DbException.invalid("order_by is not supported when using search iterator");
+    }
+    List<FieldId> fields = outputs.fieldIds();
+    highlights.addFields(fields);
+    var counts =
+        new Requery.Counts(
+            plan.maxHits(plan.window().depth()) * collection.meta().vchannels().size(),
+            plan.maxHits(plan.window().topK()));
+    return reads
+        .guarantee(context, collection, request.consistency(), plan.options().iterating())
+        .thenCompose(guarantee ->
+            new Requery(reads, context, collection, plan.options().partitions(), guarantee)
+                .run(
+                    counts,
+                    rankingFields(scorer, order),
+                    fields,
+                    fetched ->
+                        scorer == null && order == null
+                            ? executor.searchPage(context, collection, plan, fetched, guarantee)
+                            : executor
+                                .search(
+                                    context, collection, plan.forReranking(), fetched, guarantee)
+                                .thenCompose(
+                                    all -> rank(context, collection, plan, scorer, order, all))))
+        .thenCompose(merged ->
+            reads
+                .steps()
+                .respond(
+                    context,
+                    collection,
+                    "search",
+                    merged.hits(),
+                    outputs,
+                    () -> buildReply(collection, plan, outputs, request, merged, highlights)));
+  }
+
+  private CompletableFuture<ReducedHits> rank(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      Fusion.@Nullable Scorer scorer,
+      @Nullable SearchOrder order,
+      ReducedHits all) {
+    return modelReranker
+        .rescore(context, collection, scorer, List.of(all))
+        .thenCompose(scored ->
+            reads
+                .steps()
+                .rank(
+                    context,
+                    collection,
+                    List.of(all.hits()),
+                    () -> rerankAndOrder(plan, scorer, order, scored.getFirst())));
+  }
+
+  private CompletableFuture<SearchReply> runAggregation(
+      CallContext context, CachedCollection collection, SearchRequest request) {
+    int nq = request.queries().values().size();
+    BucketPlan buckets = Objects.requireNonNull(BucketPlan.parse(request, collection.schema(), nq));
+    return reads
+        .steps()
+        .plan(
+            context,
+            collection,
+            List.of(request.target().filter()),
+            () -> planner.plan(collection, request))
+        .thenCompose(plan ->
+            reads
+                .guarantee(context, collection, request.consistency(), false)
+                .thenCompose(guarantee ->
+                    bucketExecutor.run(context, collection, request, plan, buckets, guarantee)));
+  }
+
+  /// The page of `plan` out of all its hits, by another score or in another order.
+  private static ReducedHits rerankAndOrder(
+      SearchPlan plan,
+      Fusion.@Nullable Scorer scorer,
+      @Nullable SearchOrder order,
+      ReducedHits merged) {
+    if (order == null) {
+      return scorer == null ? merged : rerank(plan, scorer, merged);
+    }
+    ReducedHits whole = scorer == null ? merged : rerank(plan.forReranking(), scorer, merged);
+    SearchPlan.Window window = plan.window();
+    RankedRows hits = order.page(whole.hits(), plan.grouping(), window.offset(), window.topK());
+    return new ReducedHits(hits, whole.metric(), whole.stats(), whole.readTs());
+  }
+
+  /// Returns the fields that a scorer or an order looks at.
+  static List<FieldId> rankingFields(Fusion.@Nullable Scorer scorer, @Nullable SearchOrder order) {
+    List<FieldId> fields = new ArrayList<>();
+    FieldSchema scored = scorer == null ? null : scorer.field();
+    if (scored != null) {
+      fields.add(scored.id());
+    }
+    if (order != null) {
+      order.addFields(fields);
+    }
+    return fields;
+  }
+
+  private static ReducedHits rerank(SearchPlan plan, Fusion.Scorer scorer, ReducedHits merged) {
+    GroupPlan grouping = plan.grouping();
+    Fusion.Grouping grouped =
+        grouping == null
+            ? null
+            : new Fusion.Grouping(grouping.key(), grouping.size(), Fusion.ScoreMode.MAX);
+    RankedRows hits =
+        Fusion.fuse(
+            List.of(Fusion.Input.of(merged.hits(), merged.metric(), plan.isElementLevel())),
+            scorer,
+            plan.nq(),
+            new Fusion.Page(plan.window().offset(), plan.window().topK(), grouped));
+    return new ReducedHits(hits, merged.metric(), merged.stats(), merged.readTs());
+  }
+
+  private static SearchReply buildReply(
+      CachedCollection collection,
+      SearchPlan plan,
+      OutputPlan outputs,
+      SearchRequest request,
+      ReducedHits merged,
+      HighlightPlan highlights) {
+    RankedRows hits = merged.hits();
+    TimestampOptions times = TimestampOptions.of(collection, request.params());
+    SearchIterator iterator = plan.iterator();
+    float bound = iterator == null ? 0 : iterator.boundAfter(hits.scores(), merged.metric());
+    SearchReduce.round(hits.scores(), plan.window().roundDigits());
+    boolean firstPage =
+        plan.options().iterating()
+            && Long.compareUnsigned(request.consistency().guaranteeTimestamp(), 2) <= 0;
+    return new SearchReply(
+        collection.meta().name(),
+        hits.counts(),
+        hits.keys(),
+        hits.scores(),
+        new SearchReply.Fields(
+            OutputColumns.build(collection, outputs, times, hits),
+            outputs.names(),
+            collection.primaryKey().name(),
+            maxOf(hits.counts()),
+            groupColumns(plan.grouping(), times, hits),
+            plan.isElementLevel() ? hits.column(CollectionSchema.ELEMENT) : null,
+            highlights.highlight(hits),
+            List.of()),
+        merged.stats(),
+        new SearchReply.Paging(
+            firstPage ? merged.readTs() : HybridTs.ZERO,
+            iterator == null ? null : iterator.token(),
+            bound));
+  }
+
+  /// The values of each hit that made its group, a column for each field; none without groups.
+  static List<NamedColumn> groupColumns(
+      @Nullable GroupPlan grouping, TimestampOptions times, RankedRows hits) {
+    if (grouping == null) {
+      return List.of();
+    }
+    FieldSchema first = grouping.key().field();
+    if (first.type() == DataType.JSON) {
+      Column values = grouping.key().valuesOf(hits::column);
+      return List.of(new NamedColumn(first.name(), false, values));
+    }
+    return grouping.key().fields().stream()
+        .map(field -> times.format(field, hits.column(field)))
+        .toList();
+  }
+
+  static int maxOf(int[] counts) {
+    int max = 0;
+    for (int count : counts) {
+      max = Math.max(max, count);
+    }
+    return max;
+  }
+}

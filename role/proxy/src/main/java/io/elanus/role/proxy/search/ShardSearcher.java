@@ -1,0 +1,172 @@
+package io.elanus.role.proxy.search;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.MetricType;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.cache.CollectionRoute;
+import io.elanus.role.proxy.read.ReducedHits;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.reduce.RankedRows;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.OutputLimit;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// Sends one round of a planned search to every shard. The request is completed here with the
+/// metric and the scoring parameters of the field's index, which are known only once the collection
+/// is routed.
+///
+/// Thread-safe.
+final class ShardSearcher {
+
+  /// Parameters of an index that change scores, so that segments without one need them too.
+  private static final Map<MetricType, List<String>> SCORING_PARAMS =
+      Map.of(
+          MetricType.BM25, List.of("bm25_k1", "bm25_b"),
+          MetricType.MHJACCARD, List.of("mh_lsh_band", "mh_element_bit_width"));
+
+  private final ShardReader reads;
+
+  ShardSearcher(ShardReader reads) {
+    this.reads = reads;
+  }
+
+  /// What all shards answered to a search.
+  record Responses(List<ReadReply.Hits> hits, MetricType metric) {
+    ReducedHits toReducedHits(RankedRows ranked) {
+      long searched = 0;
+      for (ReadReply.Hits shard : hits) {
+        searched += shard.searchedRows();
+      }
+      return new ReducedHits(
+          ranked,
+          metric,
+          new SearchReply.Stats(searched, ShardReader.longestWait(hits)),
+          ShardReader.latestReadTs(hits));
+    }
+  }
+
+  /// Asks all shards, each with a guarantee of its own.
+  CompletableFuture<Responses> search(
+      CallContext context,
+      CachedCollection collection,
+      SearchPlan plan,
+      List<FieldId> outputs,
+      Function<VChannel, ReadRequest.Guarantee> guarantee,
+      ReadRequest.@Nullable Grouping grouping) {
+    MetricType[] metric = new MetricType[1];
+    return reads
+        .readAll(
+            context,
+            collection,
+            plan.options().partitions(),
+            (route, shard) -> {
+              Map<String, String> index = indexParams(plan, route);
+              metric[0] = metric(plan, index);
+              if (grouping != null) {
+                checkGroupingSupported(index);
+              }
+              return new ReadRequest.Search(
+                  new ReadRequest.Scope(
+                      shard.vchannel(),
+                      collection.id(),
+                      plan.options().partitions(),
+                      plan.options().ignoreGrowing()),
+                  guarantee.apply(shard.vchannel()),
+                  plan.filter().text(),
+                  target(plan, metric[0], index),
+                  outputs,
+                  grouping,
+                  plan.options().boosting(),
+                  new OutputLimit("search", reads.maxOutputBytes()));
+            })
+        .thenApply(replies -> new Responses(hits(replies), metric[0]));
+  }
+
+  private static ReadRequest.Search.Target target(
+      SearchPlan plan, MetricType metric, Map<String, String> index) {
+    SearchIterator iterator = plan.iterator();
+    Map<String, String> params = plan.options().params();
+    if (metric == MetricType.MHJACCARD && plan.options().iterating()) {
+      throw DbException.verbatim(ErrorCode.UNEXPECTED, "minhash does not support iterator")
+          .asInput();
+    }
+    if (plan.options().iterating()) {
+      // Pages are cut by score, so a row that an approximate search misses would never come.
+      params = new TreeMap<>(params);
+      params.put(ReadRequest.Search.Target.EXHAUSTIVE, "true");
+    }
+    List<String> scoringKeys = SCORING_PARAMS.getOrDefault(metric, List.of());
+    if (!scoringKeys.isEmpty()) {
+      params = new TreeMap<>(params);
+      for (String key : scoringKeys) {
+        params.put(key, index.getOrDefault(key, ""));
+      }
+    }
+    return new ReadRequest.Search.Target(
+        plan.field().id(),
+        metric,
+        plan.queries(),
+        plan.window().depth(),
+        iterator == null ? params : iterator.pageParams(params, metric, plan.window().depth()));
+  }
+
+  private static Map<String, String> indexParams(SearchPlan plan, CollectionRoute route) {
+    IndexMeta index = route.index(plan.field().id());
+    if (index == null) {
+      throw DbException.verbatim(
+              ErrorCode.SEGCORE,
+              "field index of the field: "
+                  + plan.field().name()
+                  + " is not loaded, please reload the collection")
+          .asInput();
+    }
+    return index.buildParams();
+  }
+
+  /// The metric of the field's index; error 1100 when the client claims another one.
+  private static MetricType metric(SearchPlan plan, Map<String, String> index) {
+    MetricType metric = IndexParamKeys.metricType(index);
+    String requested = plan.options().metric();
+    boolean isEmbeddingList =
+        plan.field().type() == DataType.ARRAY_OF_VECTOR && !plan.isElementLevel();
+    boolean differs = !requested.isEmpty() && !requested.equalsIgnoreCase(metric.name());
+    if (differs || isEmbeddingList != metric.isMaxSim()) {
+      throw DbException.invalid("fail to search: metric type not match", metric.name(), requested);
+    }
+    return metric;
+  }
+
+  /// The contract has no groups over this index: its codes give no order to go on in.
+  private static void checkGroupingSupported(Map<String, String> index) {
+    if ("IVF_PQ".equals(index.get(IndexParamKeys.INDEX_TYPE))) {
+      throw DbException.verbatim(
+              ErrorCode.SEGCORE, "Failed to group_by, current index:IVF_PQ doesn't support")
+          .asInput();
+    }
+  }
+
+  private static List<ReadReply.Hits> hits(List<ReadReply> replies) {
+    List<ReadReply.Hits> hits = new ArrayList<>(replies.size());
+    for (ReadReply reply : replies) {
+      Invariant.check(reply instanceof ReadReply.Hits, "a search was answered by %s", reply);
+      hits.add((ReadReply.Hits) reply);
+    }
+    return hits;
+  }
+}

@@ -1,0 +1,33 @@
+package io.elanus.role.proxy.validation;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+
+/// Analyzer parameters of VARCHAR fields (analyzer contract, sections 1 and 6). They are looked at
+/// only where they are used, as Milvus does it.
+///
+/// Thread-safe: stateless.
+final class AnalyzerValidator {
+  private AnalyzerValidator() {}
+
+  static void check(FieldSchema field) {
+    if (field.type() != DataType.VARCHAR || !FieldAnalyzer.isMatchEnabled(field)) {
+      return;
+    }
+    if (!FieldAnalyzer.isEnabled(field)) {
+      throw DbException.invalid(
+          "field "
+              + field.name()
+              + " which has enable_match or is input of BM25 function must also enable_analyzer");
+    }
+    if (field.typeParams().containsKey(FieldAnalyzer.MULTI_PARAMS)) {
+      throw DbException.invalid(
+          "multi analyzer now only support for bm25, but now field "
+              + field.name()
+              + " enable match");
+    }
+    FieldAnalyzer.of(field);
+  }
+}

@@ -1,0 +1,417 @@
+package io.elanus.role.proxy.validation;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.schema.TypeParamKeys;
+import io.elanus.common.ingest.JsonText;
+import io.elanus.common.ingest.StructRows;
+import io.elanus.engine.expr.parse.FieldNames;
+import io.elanus.engine.expr.tree.FieldRef;
+import io.elanus.engine.index.vector.IndexParams;
+import io.elanus.engine.index.vector.IndexType;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/// Parameters of a new index: AUTOINDEX, defaults, checks (index contract, sections 1 to 3).
+///
+/// Vector indexes are those of [IndexType]. Lists of vectors are searched exactly, whatever index
+/// they have. Scalar indexes change no result: all types are one structure, so that they differ in
+/// the fields that they take only.
+///
+/// Thread-safe: stateless.
+public final class IndexParamsResolver {
+
+  private static final String AUTOINDEX = "AUTOINDEX";
+  private static final String PARAMS = "params";
+
+  /// What DescribeIndex always has beside `params`.
+  private static final Set<String> OUTER =
+      Set.of(IndexParamKeys.INDEX_TYPE, IndexParamKeys.METRIC_TYPE);
+
+  private static final Set<String> SCALAR =
+      new TreeSet<>(
+          List.of(
+              "INVERTED",
+              "BITMAP",
+              "STL_SORT",
+              "Asceneding",
+              "TRIE",
+              "Trie",
+              "marisa-trie",
+              "NGRAM",
+              "RTREE"));
+
+  private IndexParamsResolver() {}
+
+  /// What the client gave, as DescribeIndex echoes it, and what is built.
+  public record Resolved(Map<String, String> userParams, Map<String, String> buildParams) {}
+
+  /// Resolves parameters for `field`, which may lie in a JSON object `params`; error 1100 (or 1101)
+  /// as the contract says, 10 for what isn't there yet.
+  public static Resolved resolve(FieldSchema field, Map<String, String> supplied) {
+    String inner = supplied.get(PARAMS);
+    Map<String, String> nested = inner == null || inner.isBlank() ? Map.of() : members(inner);
+    Map<String, String> params = new TreeMap<>(supplied);
+    params.remove(PARAMS);
+    params.putAll(nested);
+    params.remove(TypeParamKeys.DIM);
+    params.remove(TypeParamKeys.MAX_LENGTH);
+    params.values().removeIf(String::isEmpty);
+    Resolved resolved = field.type().isVector() ? vector(field, params) : scalar(field, params);
+    Map<String, String> user = resolved.userParams();
+    if (inner == null || AUTOINDEX.equals(user.get(IndexParamKeys.INDEX_TYPE))) {
+      return resolved;
+    }
+    Map<String, String> echo = new TreeMap<>(user);
+    echo.keySet().removeIf(key -> nested.containsKey(key) && !OUTER.contains(key));
+    echo.put(PARAMS, inner);
+    return new Resolved(echo, resolved.buildParams());
+  }
+
+  private static Map<String, String> members(String json) {
+    Map<String, String> members = JsonText.members(json);
+    if (members == null) {
+      throw DbException.invalid("index params should be a JSON object, got " + json);
+    }
+    members.replaceAll((key, value) -> JsonText.unquote(value));
+    return members;
+  }
+
+  private static Resolved vector(FieldSchema field, Map<String, String> params) {
+    String type = IndexParamKeys.indexType(params);
+    Map<String, String> user = params;
+    boolean isEmbedding =
+        field.type() == DataType.FLOAT_VECTOR || field.type() == DataType.INT8_VECTOR;
+    if (field.flags().functionOutput() && !isEmbedding) {
+      boolean isText = field.type() == DataType.SPARSE_FLOAT_VECTOR;
+      String metric = isText ? "BM25" : "MHJACCARD";
+      checkFunctionMetric(
+          isText ? "BM25" : "MinHash", metric, params.get(IndexParamKeys.METRIC_TYPE));
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
+    }
+    Map<String, String> build = new TreeMap<>(params);
+    if (type.isEmpty() || type.equals(AUTOINDEX)) {
+      user = autoindex(field, params);
+      build = new TreeMap<>(user);
+    }
+    String metric = build.get(IndexParamKeys.METRIC_TYPE);
+    if (metric == null || metric.isEmpty()) {
+      throw DbException.invalid(
+          "metric type not set for vector index", "valid index params", "invalid index params");
+    }
+    metric = metric.toUpperCase(Locale.ROOT);
+    build.put(IndexParamKeys.METRIC_TYPE, metric);
+    checkMetric(field, metric);
+    String name = IndexParamKeys.indexType(build);
+    IndexType known = IndexType.ofName(name);
+    if (known == null) {
+      throw unknownVectorType(field, name);
+    }
+    if (field.type() == DataType.ARRAY_OF_VECTOR) {
+      Map<String, String> ofElements = new TreeMap<>(build);
+      ofElements.put(IndexParamKeys.METRIC_TYPE, MetricType.ofName(metric).elementMetric().name());
+      IndexParams.validateBuild(known, field.arrayElement(), field.dim(), ofElements);
+    } else {
+      IndexParams.validateBuild(known, field.type(), field.dim(), build);
+    }
+    fillDefaults(known, build);
+    return new Resolved(user, build);
+  }
+
+  /// Lists are compared as a whole or by their vectors.
+  private static @Nullable String listMetricFault(DataType element, String name) {
+    for (MetricType metric : MetricType.values()) {
+      if (metric.name().equals(name) && IndexParams.fits(element, metric.elementMetric())) {
+        return null;
+      }
+    }
+    String kind = element == DataType.BINARY_VECTOR ? "binary" : "float";
+    return "array of vector with " + kind + " element type does not support metric type: " + name;
+  }
+
+  private static void checkFunctionMetric(
+      String function, String metric, @Nullable String supplied) {
+    if (supplied != null && !supplied.equals(metric)) {
+      throw DbException.invalid(
+          String.format(
+              Locale.ROOT,
+              "index metric type of %s function output field must be %s, got %s",
+              function,
+              metric,
+              supplied));
+    }
+  }
+
+  private static Map<String, String> autoindex(FieldSchema field, Map<String, String> params) {
+    int named = params.containsKey(IndexParamKeys.INDEX_TYPE) ? 1 : 0;
+    int extra = params.size() - named;
+    boolean metricOnly =
+        extra == 0 || (extra == 1 && params.containsKey(IndexParamKeys.METRIC_TYPE));
+    if (!metricOnly) {
+      throw DbException.invalid("only metric type can be passed when use AutoIndex");
+    }
+    Map<String, String> user = new TreeMap<>();
+    user.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
+    user.put(
+        IndexParamKeys.METRIC_TYPE,
+        params.getOrDefault(IndexParamKeys.METRIC_TYPE, defaultMetric(field)));
+    return user;
+  }
+
+  private static String defaultMetric(FieldSchema field) {
+    return switch (field.type()) {
+      case BINARY_VECTOR -> "HAMMING";
+      case SPARSE_FLOAT_VECTOR -> "IP";
+      case ARRAY_OF_VECTOR ->
+          field.arrayElement() == DataType.BINARY_VECTOR ? "MAX_SIM_HAMMING" : "MAX_SIM_COSINE";
+      default -> "COSINE";
+    };
+  }
+
+  private static void checkMetric(FieldSchema field, String metric) {
+    String message =
+        field.type() == DataType.ARRAY_OF_VECTOR
+            ? listMetricFault(field.arrayElement(), metric)
+            : IndexParams.metricFault(field.type(), metric);
+    if (message != null) {
+      throw DbException.invalid(message, "valid index params", "invalid index params");
+    }
+    if (metric.equals("BM25") && !field.flags().functionOutput()) {
+      throw DbException.invalid("only BM25 Function output field support BM25 metric type");
+    }
+  }
+
+  private static DbException unknownVectorType(FieldSchema field, String name) {
+    if (SCALAR.contains(name)) {
+      return DbException.invalid(
+          "data type " + field.type().wireName() + " can't build with this index " + name);
+    }
+    return DbException.invalid("", "valid index", "invalid index type: " + name);
+  }
+
+  private static void fillDefaults(IndexType type, Map<String, String> build) {
+    var parsed = IndexParams.parseBuild(type, build);
+    switch (type.resolved()) {
+      case HNSW -> {
+        build.put("M", Integer.toString(parsed.m()));
+        build.put("efConstruction", Integer.toString(parsed.efConstruction()));
+      }
+      case IVF_FLAT -> build.put("nlist", Integer.toString(parsed.nlist()));
+      default -> {}
+    }
+    if ("BM25".equals(build.get(IndexParamKeys.METRIC_TYPE))) {
+      build.putIfAbsent("bm25_k1", "1.2");
+      build.putIfAbsent("bm25_b", "0.75");
+    }
+    if ("MHJACCARD".equals(build.get(IndexParamKeys.METRIC_TYPE))) {
+      build.putIfAbsent("mh_lsh_band", "1");
+      build.putIfAbsent("mh_element_bit_width", "8");
+    }
+  }
+
+  private static Resolved scalar(FieldSchema field, Map<String, String> params) {
+    Map<String, String> build = new TreeMap<>(params);
+    String type = IndexParamKeys.indexType(params);
+    Map<String, String> user = params;
+    if (type.isEmpty() || type.equals(AUTOINDEX)) {
+      user = new TreeMap<>(params);
+      user.put(IndexParamKeys.INDEX_TYPE, AUTOINDEX);
+      type = defaultScalar(scalarOf(field));
+      build.put(IndexParamKeys.INDEX_TYPE, type);
+    } else {
+      checkScalar(field, type, params);
+    }
+    if (field.type() == DataType.JSON) {
+      checkJson(type, params);
+    }
+    return new Resolved(user, build);
+  }
+
+  /// The index parameters with their `json_path`, written as in filters (`field["a"]["b"]`,
+  /// `field`, `key`), as a JSON pointer with `~` and `/` escaped; none for the whole field. Error
+  /// 1100 for a path that leads elsewhere than into `field`.
+  public static Map<String, String> withPointer(
+      Map<String, String> buildParams, FieldSchema field, CollectionSchema schema) {
+    String path = buildParams.get(IndexParamKeys.JSON_PATH);
+    if (path == null) {
+      return buildParams;
+    }
+    FieldRef fieldRef = FieldNames.resolve(path, schema);
+    if (!fieldRef.id().equals(field.id())) {
+      throw DbException.invalid("json_path " + path + " is not in field " + field.name());
+    }
+    Map<String, String> build = new TreeMap<>(buildParams);
+    build.remove(IndexParamKeys.JSON_PATH);
+    if (!fieldRef.path().isEmpty()) {
+      build.put(
+          IndexParamKeys.JSON_PATH,
+          fieldRef.path().stream()
+              .map(IndexParamsResolver::escaped)
+              .collect(Collectors.joining("/", "/", "")));
+    }
+    return build;
+  }
+
+  private static String escaped(String key) {
+    return key.replace("~", "~0").replace("/", "~1");
+  }
+
+  /// The type that an index sees: of an ARRAY field, its elements'.
+  private static DataType scalarOf(FieldSchema field) {
+    return field.type() == DataType.ARRAY ? field.arrayElement() : field.type();
+  }
+
+  private static String defaultScalar(DataType type) {
+    return switch (type) {
+      case BOOL -> "BITMAP";
+      case JSON -> "INVERTED";
+      case TIMESTAMPTZ -> "STL_SORT";
+      case GEOMETRY -> "RTREE";
+      case INT8,
+          INT16,
+          INT32,
+          INT64,
+          FLOAT,
+          DOUBLE,
+          VARCHAR,
+          STRING,
+          ARRAY,
+          TEXT,
+          BINARY_VECTOR,
+          FLOAT_VECTOR,
+          FLOAT16_VECTOR,
+          BFLOAT16_VECTOR,
+          SPARSE_FLOAT_VECTOR,
+          INT8_VECTOR,
+          ARRAY_OF_VECTOR,
+          ARRAY_OF_STRUCT ->
+          "HYBRID";
+    };
+  }
+
+  private static void checkScalar(FieldSchema field, String type, Map<String, String> params) {
+    if (!SCALAR.contains(type)) {
+      boolean vectorType = IndexType.ofName(type) != null;
+      throw DbException.invalid(
+          "",
+          "valid index",
+          vectorType
+              ? "index " + type + " only supports vector data type"
+              : "invalid index type: " + type);
+    }
+    DataType data = field.type();
+    boolean isSorted = type.equals("STL_SORT") && StructRows.structOf(field.name()) != null;
+    if (data == DataType.ARRAY && (type.equals("INVERTED") || type.equals("BITMAP") || isSorted)) {
+      data = field.arrayElement();
+    }
+    boolean number = data.isInteger() || data.isFloating();
+    boolean text = data == DataType.VARCHAR;
+    boolean valid =
+        switch (type) {
+          case "INVERTED" -> data == DataType.BOOL || number || text || data == DataType.JSON;
+          case "BITMAP" ->
+              data == DataType.BOOL || data.isInteger() || text || data == DataType.JSON;
+          case "STL_SORT", "Asceneding" ->
+              (data.isOrderable() && data != DataType.BOOL) || data == DataType.JSON;
+          case "RTREE" -> data == DataType.GEOMETRY;
+          case "TRIE", "Trie", "marisa-trie" -> text;
+          case "NGRAM" -> text || data == DataType.JSON;
+          default -> false;
+        };
+    if (!valid) {
+      throw DbException.invalid(scalarFault(field, type));
+    }
+    if (type.equals("BITMAP") && field.isPrimaryKey()) {
+      throw DbException.invalid("create bitmap index on primary key not supported");
+    }
+    if (type.equals("NGRAM")) {
+      checkGrams(params);
+    }
+  }
+
+  private static String scalarFault(FieldSchema field, String type) {
+    return switch (type) {
+      case "INVERTED" -> "INVERTED are not supported on " + field.type().wireName() + " field";
+      case "BITMAP" ->
+          "bitmap index are only supported on bool, int, string"
+              + (field.type() == DataType.ARRAY ? " for array field" : " and array field");
+      case "STL_SORT", "Asceneding" ->
+          "STL_SORT are only supported on numeric, varchar or timestamptz field, got "
+              + field.type().wireName();
+      case "TRIE", "Trie", "marisa-trie" -> "TRIE are only supported on varchar field";
+      case "NGRAM" -> "Ngram index can only be created on VARCHAR or JSON field";
+      default ->
+          type + " index can only be built on geometry field, got " + field.type().wireName();
+    };
+  }
+
+  private static void checkGrams(Map<String, String> params) {
+    if (!params.containsKey("min_gram") || !params.containsKey("max_gram")) {
+      throw DbException.of(
+          ErrorCode.PARAMETER_MISSING, "Ngram index must specify both min_gram and max_gram");
+    }
+    int min = gram(params, "min_gram");
+    int max = gram(params, "max_gram");
+    if (min <= 0 || min > max) {
+      throw DbException.invalid(
+          "invalid min_gram or max_gram value for Ngram index, min_gram: "
+              + min
+              + ", max_gram: "
+              + max);
+    }
+  }
+
+  private static int gram(Map<String, String> params, String name) {
+    String value = params.getOrDefault(name, "");
+    try {
+      return Integer.parseInt(value);
+    } catch (NumberFormatException e) {
+      throw DbException.invalid(name + " for Ngram index must be an integer, got: " + value);
+    }
+  }
+
+  /// Which types of values an index over JSON may hold; those that aren't here take all.
+  private static final Map<String, Set<String>> JSON_CASTS =
+      Map.of(
+          "NGRAM", Set.of("VARCHAR"),
+          "BITMAP", Set.of("BOOL", "VARCHAR"),
+          "STL_SORT", Set.of("DOUBLE", "VARCHAR"));
+
+  private static void checkJson(String type, Map<String, String> params) {
+    String supplied = params.get(IndexParamKeys.JSON_CAST_TYPE);
+    if (supplied == null) {
+      throw DbException.of(ErrorCode.PARAMETER_MISSING, "json index must specify cast type");
+    }
+    String cast = supplied.strip().toUpperCase(Locale.ROOT);
+    Set<String> casts =
+        Set.of("BOOL", "DOUBLE", "VARCHAR", "ARRAY_BOOL", "ARRAY_DOUBLE", "ARRAY_VARCHAR", "JSON");
+    if (!casts.contains(cast)) {
+      throw DbException.invalid("json_cast_type " + supplied + " is not supported");
+    }
+    if (!JSON_CASTS.getOrDefault(type, casts).contains(cast)) {
+      throw DbException.invalid(
+          type.equals("NGRAM")
+              ? "JSON field with ngram index only supports VARCHAR cast type, got: " + cast
+              : "json_cast_type " + cast + " is not supported for index " + type);
+    }
+    String function = params.get("json_cast_function");
+    if (function != null && !function.strip().equalsIgnoreCase("STRING_TO_DOUBLE")) {
+      throw DbException.invalid("json_cast_function " + function + " is not supported");
+    }
+    if (function != null && !cast.equals("DOUBLE")) {
+      throw DbException.invalid(
+          "json_cast_function " + function + " is not supported for json_cast_type " + cast);
+    }
+  }
+}

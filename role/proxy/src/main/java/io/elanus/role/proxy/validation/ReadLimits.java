@@ -1,0 +1,60 @@
+package io.elanus.role.proxy.validation;
+
+import io.elanus.base.error.DbException;
+
+/// Ranges of `nq`, `topk`, `offset` and their sum (limits contract, section 3).
+///
+/// Immutable.
+public record ReadLimits(long maxNq, long maxTopK, long maxWindow) {
+  private static final ReadLimits LARGE = new ReadLimits(16384, 1_000_000, 1_000_000);
+
+  /// The limits of a collection whose `query_mode` is `large_topk`.
+  public ReadLimits forLargeTopK() {
+    return new ReadLimits(maxNq, LARGE.maxTopK, LARGE.maxWindow);
+  }
+
+  public void checkNq(long nq) {
+    if (nq <= 0 || nq > maxNq) {
+      String inner =
+          "nq (number of search vector per search request) should be in range [1, "
+              + maxNq
+              + "], but got "
+              + nq
+              + ": invalid parameter";
+      throw DbException.invalid("nq [" + nq + "] is invalid, " + inner);
+    }
+  }
+
+  public boolean isValidTopK(long topK) {
+    return topK > 0 && topK <= maxTopK;
+  }
+
+  /// `parameter` names the parameter: `topk`, `offset`, `offset+topk`.
+  public void checkTopK(String parameter, long value) {
+    if (!isValidTopK(value)) {
+      throw DbException.invalid(
+          parameter + " [" + value + "] is invalid, " + topKErrorMessage(value));
+    }
+  }
+
+  public String topKErrorMessage(long value) {
+    return "it should be in range [1, " + maxTopK + "], but got " + value + ": invalid parameter";
+  }
+
+  /// Limit and offset of a query or a hybrid search.
+  public void checkWindow(long offset, long limit) {
+    String message = null;
+    if (offset < 0) {
+      message = "offset [" + offset + "] is invalid, should be gte than 0";
+    } else if (limit <= 0) {
+      message = "limit [" + limit + "] is invalid, should be greater than 0";
+    } else if (offset + limit <= 0 || offset + limit > maxWindow) {
+      message =
+          "(offset+limit) should be in range [1, " + maxWindow + "], but got " + (offset + limit);
+    }
+    if (message != null) {
+      throw DbException.invalid(
+          "invalid max query result window, " + message + ": invalid parameter");
+    }
+  }
+}

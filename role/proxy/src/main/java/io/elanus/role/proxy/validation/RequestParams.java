@@ -1,0 +1,83 @@
+package io.elanus.role.proxy.validation;
+
+import io.elanus.base.config.Booleans;
+import io.elanus.base.error.DbException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/// Values out of the key-value pairs of `search_params` and `query_params`.
+///
+/// Thread-safe: stateless.
+public final class RequestParams {
+  private RequestParams() {}
+
+  /// A whole number; null when the key is absent. Error 1100 when it is no number.
+  public static @Nullable Long getLong(Map<String, String> params, String key) {
+    String text = params.get(key);
+    if (text == null) {
+      return null;
+    }
+    Long value = tryParseLong(text);
+    if (value == null) {
+      throw DbException.invalid(key + " [" + text + "] is invalid");
+    }
+    return value;
+  }
+
+  public static @Nullable Long tryParseLong(String text) {
+    try {
+      return text.startsWith("0x")
+          ? Long.parseLong(text.substring(2), 16)
+          : Long.parseLong(text.strip());
+    } catch (NumberFormatException e) {
+      return null;
+    }
+  }
+
+  /// A finite number, or null.
+  public static @Nullable Double tryParseDouble(String text) {
+    try {
+      double value = Double.parseDouble(text);
+      return Double.isFinite(value) ? value : null;
+    } catch (NumberFormatException e) {
+      return null;
+    }
+  }
+
+  /// Returns false if the flag is absent or not a boolean.
+  public static boolean isTrue(Map<String, String> params, String key) {
+    return Booleans.isTrue(params.get(key));
+  }
+
+  /// A flag that must be readable when it is there.
+  public static boolean getBoolean(Map<String, String> params, String key) {
+    String text = params.get(key);
+    if (text == null) {
+      return false;
+    }
+    if (Booleans.isTrue(text)) {
+      return true;
+    }
+    if (Booleans.isFalse(text)) {
+      return false;
+    }
+    throw DbException.invalid("parse " + key + " failed", "true or false", text);
+  }
+
+  public static String getString(Map<String, String> params, String key) {
+    return params.getOrDefault(key, "");
+  }
+
+  /// Returns the non-blank elements of a comma-separated value, stripped of whitespace.
+  public static List<String> getList(Map<String, String> params, String key) {
+    List<String> elements = new ArrayList<>();
+    for (String element : getString(params, key).split(",", -1)) {
+      if (!element.isBlank()) {
+        elements.add(element.strip());
+      }
+    }
+    return elements;
+  }
+}

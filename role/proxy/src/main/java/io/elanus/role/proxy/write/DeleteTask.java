@@ -1,0 +1,127 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.expr.tree.ExprAnalysis;
+import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.plan.FilterPlan;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.service.CallContext;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/// Deletes rows. A filter that only names keys goes straight to the log, loaded or not; any other
+/// one is read first, at a fresh timestamp whatever the level (rule C-07), and what it found is
+/// deleted.
+///
+/// Thread-safe.
+public final class DeleteTask {
+  private static final int MAX_PASSES = 8;
+
+  private final ProxyDeps deps;
+  private final WriteSteps steps;
+  private final ShardReader reads;
+  private final WalWriter writer;
+
+  public DeleteTask(ProxyDeps deps, ShardReader reads, WalWriter writer) {
+    this.deps = deps;
+    this.steps = new WriteSteps(deps);
+    this.reads = reads;
+    this.writer = writer;
+  }
+
+  public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Delete request) {
+    NameValidator.checkCollection(request.collection());
+    WalWriter.Write write = writer.begin(context);
+    return steps.withFreshSchema(
+        write, request, 0, collection -> delete(write, collection, request));
+  }
+
+  private CompletableFuture<WriteReply> delete(
+      WalWriter.Write write, CachedCollection collection, WriteRequest.Delete request) {
+    return reads
+        .steps()
+        .plan(
+            write.context(),
+            collection,
+            List.of(request.expression()),
+            () -> collection.filters().forDelete(request.expression(), request.templates()))
+        .thenCompose(filter -> delete(write, collection, request, filter));
+  }
+
+  private CompletableFuture<WriteReply> delete(
+      WalWriter.Write write,
+      CachedCollection collection,
+      WriteRequest.Delete request,
+      FilterPlan filter) {
+    PartitionId partition = Message.Delete.ALL_PARTITIONS;
+    if (!request.partition().isEmpty()) {
+      partition = WriteSteps.resolvePartition(collection, request.partition());
+    }
+    PrimaryKeyLookup lookup = ExprAnalysis.primaryKeyLookup(filter.expr());
+    if (lookup != null && lookup.isExact()) {
+      return append(write, collection, partition, lookup.keys());
+    }
+    return deleteMatches(write, collection, partition, filter.text(), 1, 0);
+  }
+
+  /// With automatic ids an update gives its row a new key, so a row that was skipped may still
+  /// match. Another pass finds it.
+  private CompletableFuture<WriteReply> deleteMatches(
+      WalWriter.Write write,
+      CachedCollection collection,
+      PartitionId partition,
+      String filter,
+      int pass,
+      int deletedBefore) {
+    FilteredDelete delete = new FilteredDelete(deps, reads, write);
+    return delete
+        .run(collection, partition, filter)
+        .thenCompose(timeTick -> {
+          int deleted = deletedBefore + delete.deleted();
+          if (!collection.primaryKey().isAutoId() || !delete.skippedKeys()) {
+            return CompletableFuture.completedFuture(reply(collection, deleted, timeTick));
+          }
+          if (pass == MAX_PASSES) {
+            throw DbException.described(
+                ErrorCode.INCONSISTENT_REQUERY,
+                "deleted " + deleted + " rows, but others kept changing and may remain; retry");
+          }
+          WalWriter.Write next = writer.begin(write.context());
+          return next.execute(
+              _ -> false,
+              () -> deleteMatches(next, collection, partition, filter, pass + 1, deleted));
+        });
+  }
+
+  private CompletableFuture<WriteReply> append(
+      WalWriter.Write write, CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
+    if (keys.size() == 0) {
+      return deps.timestamps().next(write.context()).thenApply(now -> reply(collection, 0, now));
+    }
+    return deps.withMemory(
+            write.context(),
+            collection,
+            WriteFootprint.ofDelete(keys),
+            () -> write.append(RowRouter.deletes(collection, partition, keys)))
+        .thenApply(timeTick -> reply(collection, keys.size(), timeTick));
+  }
+
+  private static WriteReply reply(CachedCollection collection, int deleted, HybridTs timeTick) {
+    PrimaryKeys none =
+        collection.primaryKey().type() == DataType.INT64
+            ? PrimaryKeys.of(new long[0])
+            : PrimaryKeys.of(new String[0]);
+    return new WriteReply(none, 0, deleted, 0, timeTick);
+  }
+}

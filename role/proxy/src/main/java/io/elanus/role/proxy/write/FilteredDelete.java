@@ -1,0 +1,111 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.RowPartitioner;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.wire.message.Message;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.stream.IntStream;
+
+/// One delete by filter: deletes the rows that match, unless they have changed since they were
+/// read.
+///
+/// A retry considers only the keys that matched before, which are the locked ones. For any other
+/// key the delete took effect at the earlier read.
+///
+/// Thread-safe.
+final class FilteredDelete {
+  private final ProxyDeps deps;
+  private final ShardReader reads;
+
+  private final ReadModifyWrite update;
+
+  /// The keys of each shard's latest attempt, in ascending order.
+  private final Map<VChannel, PrimaryKeys> matched = new ConcurrentSkipListMap<>();
+
+  private volatile boolean skippedKeys;
+
+  FilteredDelete(ProxyDeps deps, ShardReader reads, WalWriter.Write write) {
+    this.deps = deps;
+    this.reads = reads;
+
+    this.update = new ReadModifyWrite(deps.retry(), reads, write);
+  }
+
+  /// Returns the largest tick of the delete.
+  CompletableFuture<HybridTs> run(
+      CachedCollection collection, PartitionId partition, String filter) {
+    List<PartitionId> partitions =
+        partition.equals(Message.Delete.ALL_PARTITIONS) ? List.of() : List.of(partition);
+    return update.run(
+        collection,
+        collection.meta().vchannels(),
+        (context, shards, guarantee) ->
+            reads
+                .readRows(context, collection, shards, partitions, guarantee, filter, List.of())
+                .thenCompose(rows ->
+                    deps.withMemory(
+                        context,
+                        collection,
+                        WriteFootprint.ofDelete(rows.keys()),
+                        () ->
+                            CompletableFuture.completedFuture(
+                                messages(collection, partition, shards, rows.keys())))));
+  }
+
+  /// Returns the number of deleted keys, once [#run] has succeeded.
+  int deleted() {
+    return matched.values().stream().mapToInt(PrimaryKeys::size).sum();
+  }
+
+  /// Returns whether a key that matched at first no longer did in a retry.
+  boolean skippedKeys() {
+    return skippedKeys;
+  }
+
+  private Map<VChannel, List<Message>> messages(
+      CachedCollection collection, PartitionId partition, Set<VChannel> shards, PrimaryKeys found) {
+    List<VChannel> channels = collection.meta().vchannels();
+    int[] buckets = KeyHashing.buckets(found, channels.size());
+    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    for (VChannel shard : shards) {
+      int bucket = channels.indexOf(shard);
+      PrimaryKeys keys =
+          found.take(
+              IntStream.range(0, buckets.length).filter(i -> buckets[i] == bucket).toArray());
+      int before = matched.getOrDefault(shard, keys).size();
+      PrimaryKeys remaining = matched.merge(shard, keys, FilteredDelete::intersection);
+      if (remaining.size() < before) {
+        skippedKeys = true;
+      }
+      messages.putAll(RowRouter.deletes(collection, partition, remaining));
+    }
+    return messages;
+  }
+
+  private static PrimaryKeys intersection(PrimaryKeys a, PrimaryKeys b) {
+    RowPartitioner.RowList common = new RowPartitioner.RowList();
+    int i = 0;
+    int j = 0;
+    while (i < a.size() && j < b.size()) {
+      int order = PrimaryKeys.compare(a, i, b, j);
+      if (order == 0) {
+        common.add(i);
+      }
+      i += order <= 0 ? 1 : 0;
+      j += order >= 0 ? 1 : 0;
+    }
+    return a.take(common.toArray());
+  }
+}

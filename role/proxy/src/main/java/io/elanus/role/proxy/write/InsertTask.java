@@ -1,0 +1,107 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.PropertyKeys;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import java.util.concurrent.CompletableFuture;
+
+/// Inserts rows: checks, automatic keys, defaults, hashing, append.
+///
+/// Thread-safe.
+public final class InsertTask {
+
+  private final ProxyDeps deps;
+  private final WriteSteps steps;
+  private final WalWriter writer;
+
+  public InsertTask(ProxyDeps deps, WalWriter writer) {
+    this.deps = deps;
+    this.steps = new WriteSteps(deps);
+    this.writer = writer;
+  }
+
+  public CompletableFuture<WriteReply> run(CallContext context, WriteRequest.Insert request) {
+    NameValidator.checkCollection(request.collection());
+    steps.checkSize(request.columns());
+    WalWriter.Write write = writer.begin(context);
+    return steps.withFreshSchema(
+        write,
+        request,
+        request.schemaTimestamp(),
+        collection ->
+            deps.withMemory(
+                context,
+                collection,
+                WriteFootprint.ofConversion(collection, request.columns()),
+                () ->
+                    deps.runInlineOrOnPool(
+                        context,
+                        collection,
+                        WriteSteps.sizeBytes(request.columns()),
+                        () -> insert(write, collection, request))));
+  }
+
+  private CompletableFuture<WriteReply> insert(
+      WalWriter.Write write, CachedCollection collection, WriteRequest.Insert request) {
+    RowAssembler rows = new RowAssembler(collection.meta(), request.columns(), request.rowCount());
+    FieldSchema key = collection.primaryKey();
+    boolean generate = key.isAutoId();
+    if (generate && rows.has(key)) {
+      if (!collection.isEnabled(PropertyKeys.ALLOW_INSERT_AUTO_ID)) {
+        int fields = collection.schema().fields().size();
+        throw DbException.invalid("more fieldData has pass in", fields, fields + 1);
+      }
+      generate = false;
+    }
+    PartitionId partition = WriteSteps.resolvePartition(collection, request.partition());
+    if (!generate) {
+      return append(write, collection, partition, rows);
+    }
+    rows.checkRowCounts();
+    return WriteSteps.generateKeys(write, request.rowCount(), key)
+        .thenCompose(keys -> {
+          rows.put(key, keys);
+          return append(write, collection, partition, rows);
+        });
+  }
+
+  private CompletableFuture<WriteReply> append(
+      WalWriter.Write write,
+      CachedCollection collection,
+      PartitionId partition,
+      RowAssembler rows) {
+    return steps
+        .completeRows(write.context(), collection, rows)
+        .thenCompose(batch -> {
+          PrimaryKeys keys = WriteSteps.keysOf(collection, batch);
+          return write
+              .append(RowRouter.inserts(collection, partition, batch))
+              .exceptionally(failure -> {
+                throw toClientError(write, WireStatus.classify(failure));
+              })
+              .thenApply(timeTick -> new WriteReply(keys, batch.rows(), 0, 0, timeTick));
+        });
+  }
+
+  /// SDKs resend a rate-limited insert, which would duplicate the rows that other shards accepted.
+  private static DbException toClientError(WalWriter.Write write, DbException error) {
+    return error.code() == ErrorCode.RATE_LIMIT && write.mayBeApplied()
+        ? DbException.described(
+                ErrorCode.SERVICE_INTERNAL,
+                "some of the rows may have been inserted, read them before retrying: "
+                    + error.getMessage())
+            .causedBy(error)
+        : error;
+  }
+}

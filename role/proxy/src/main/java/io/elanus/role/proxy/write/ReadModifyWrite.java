@@ -1,0 +1,131 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.Reservation;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.RequestRetrier;
+import io.elanus.role.proxy.read.ShardReader;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.StreamingService.Precondition;
+import io.elanus.wire.status.WireStatus;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+
+/// One request that writes rows based on what it read, linearizable per key (rule W-13).
+///
+/// The first attempt prepares all shards together, so invalid input writes nothing. A shard that
+/// reports a conflict is then retried on its own: it never holds its lock while waiting for another
+/// shard, and a shard that has committed is never read or written again.
+///
+/// Thread-safe.
+final class ReadModifyWrite {
+  /// The second attempt holds a lock; more are needed only after a failover or an expired lease.
+  private static final int MAX_ATTEMPTS = 10;
+
+  private static final long MIN_LEASE_MS = 1000;
+  private static final long LEASE_PER_ATTEMPT_TIME = 4;
+
+  /// Reads some shards at a timestamp and returns the messages to append to them, if any. The
+  /// messages must write every key whose row they depend on.
+  interface Step {
+    CompletableFuture<Map<VChannel, List<Message>>> prepare(
+        CallContext context, Set<VChannel> shards, ReadRequest.Guarantee guarantee);
+  }
+
+  private record Prepared(Map<VChannel, List<Message>> messages, HybridTs readTs) {}
+
+  private final RequestRetrier retry;
+  private final ShardReader reads;
+  private final WalWriter.Write write;
+  private final Map<VChannel, HybridTs> committed = new ConcurrentSkipListMap<>();
+
+  ReadModifyWrite(RequestRetrier retry, ShardReader reads, WalWriter.Write write) {
+    this.retry = retry;
+    this.reads = reads;
+    this.write = write;
+  }
+
+  /// Runs `step` for those of `shards` that no earlier call has committed, and returns the largest
+  /// tick of all. Fails only once every shard has finished.
+  CompletableFuture<HybridTs> run(
+      CachedCollection collection, Collection<VChannel> shards, Step step) {
+    Set<VChannel> pending = new TreeSet<>(shards);
+    pending.removeAll(committed.keySet());
+    return attempt(collection, pending, step, 1)
+        .thenApply(_ -> Collections.max(committed.values()));
+  }
+
+  private CompletableFuture<Void> attempt(
+      CachedCollection collection, Set<VChannel> shards, Step step, int attempt) {
+    // A retry reuses what the first attempt reserved for the same keys. It must not wait for more,
+    // because the requests that hold the rest may be waiting for its lock.
+    CallContext context =
+        attempt == 1 ? write.context() : write.context().withMemory(Reservation.UNTRACKED);
+    long startNanos = retry.clock().nanoTime();
+    return retry
+        .onStaleSnapshot(() -> prepare(context, collection, shards, step))
+        .thenCompose(prepared -> {
+          long tookMs = Duration.ofNanos(retry.clock().nanoTime() - startNanos).toMillis();
+          Precondition unchanged =
+              new Precondition(
+                  prepared.readTs(),
+                  attempt * (MIN_LEASE_MS + LEASE_PER_ATTEMPT_TIME * tookMs),
+                  attempt > 1);
+          List<CompletableFuture<Void>> commits = new ArrayList<>();
+          for (VChannel shard : shards) {
+            List<Message> messages = prepared.messages().get(shard);
+            if (messages != null) {
+              commits.add(
+                  write
+                      .appendTo(shard, messages, unchanged)
+                      .thenAccept(timeTick -> committed.put(shard, timeTick))
+                      .exceptionallyCompose(
+                          failure -> retryOnConflict(collection, shard, step, attempt, failure)));
+            } else {
+              committed.put(shard, prepared.readTs());
+              if (attempt > 1) {
+                write.unlockKeys(shard);
+              }
+            }
+          }
+          return CompletableFuture.allOf(commits.toArray(CompletableFuture[]::new));
+        });
+  }
+
+  private CompletableFuture<Prepared> prepare(
+      CallContext context, CachedCollection collection, Set<VChannel> shards, Step step) {
+    return reads
+        .freshGuarantee(context, collection)
+        .thenCompose(guarantee ->
+            step.prepare(context, shards, guarantee)
+                .thenApply(messages ->
+                    new Prepared(messages, Objects.requireNonNull(guarantee.readTs()))));
+  }
+
+  private CompletableFuture<Void> retryOnConflict(
+      CachedCollection collection, VChannel shard, Step step, int attempt, Throwable failure) {
+    if (WireStatus.classify(failure).code() != ErrorCode.INCONSISTENT_REQUERY
+        || attempt == MAX_ATTEMPTS) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    return attempt(collection, Set.of(shard), step, attempt + 1)
+        .whenComplete((_, retryFailure) -> {
+          if (retryFailure != null && attempt == 1) {
+            write.unlockKeys(shard);
+          }
+        });
+  }
+}

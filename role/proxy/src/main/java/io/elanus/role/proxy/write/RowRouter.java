@@ -1,0 +1,137 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.RowPartitioner;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.message.Message;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/// Splits rows and keys into the messages of their VChannels: one insert a partition, cut so that
+/// no message grows too large for the log.
+///
+/// Thread-safe: stateless.
+final class RowRouter {
+  static final long MAX_MESSAGE_BYTES = 4L << 20;
+
+  /// A key with its tick and partition, as readers of the message hold it.
+  private static final int DELETE_ENTRY_BYTES = 24;
+
+  private RowRouter() {}
+
+  /// The messages that insert `rows`. `partition` counts unless the collection has a partition key.
+  static Map<VChannel, List<Message>> inserts(
+      CachedCollection collection, PartitionId partition, ColumnBatch rows) {
+    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    for (RowPartitioner.Group group : collection.groups().split(rows, partition)) {
+      addInserts(messages, group.vchannel(), collection, group.partition(), group.rows());
+    }
+    return messages;
+  }
+
+  private static void addInserts(
+      Map<VChannel, List<Message>> messages,
+      VChannel channel,
+      CachedCollection collection,
+      PartitionId partition,
+      ColumnBatch rows) {
+    List<Message> out = messages.computeIfAbsent(channel, c -> new ArrayList<>());
+    if (rows.sizeBytes() > MAX_MESSAGE_BYTES && rows.rows() > 1) {
+      int half = rows.rows() / 2;
+      addInserts(messages, channel, collection, partition, rows.slice(0, half));
+      addInserts(messages, channel, collection, partition, rows.slice(half, rows.rows()));
+      return;
+    }
+    out.add(
+        new Message.Insert(
+            collection.id(),
+            partition,
+            Message.Insert.UNASSIGNED,
+            collection.schema().version(),
+            rows));
+  }
+
+  /// Returns where the delete message that starts at `indexes[from]` ends.
+  private static int endOfMessage(PrimaryKeys keys, int[] indexes, int from) {
+    int to = from;
+    for (long bytes = 0; to < indexes.length && bytes < MAX_MESSAGE_BYTES; to++) {
+      bytes +=
+          DELETE_ENTRY_BYTES
+              + (keys instanceof PrimaryKeys.Strings(String[] values)
+                  ? 3L * values[indexes[to]].length()
+                  : 0);
+    }
+    return to;
+  }
+
+  /// Returns the messages that replace the rows of `oldKeys` with `batch`.
+  static Map<VChannel, List<Message>> upserts(
+      CachedCollection collection, PartitionId partition, PrimaryKeys oldKeys, ColumnBatch batch) {
+    PartitionId deleteFrom =
+        collection.partitionKey() == null ? partition : Message.Delete.ALL_PARTITIONS;
+    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    deletes(collection, deleteFrom, oldKeys)
+        .forEach((channel, deletes) -> messages.put(channel, new ArrayList<>(deletes)));
+    inserts(collection, partition, batch)
+        .forEach((channel, inserts) ->
+            messages.computeIfAbsent(channel, c -> new ArrayList<>()).addAll(inserts));
+    return messages;
+  }
+
+  /// Returns the shards that hold any of `keys`.
+  static Set<VChannel> shardsOf(CachedCollection collection, PrimaryKeys keys) {
+    List<VChannel> channels = collection.meta().vchannels();
+    return Arrays.stream(KeyHashing.buckets(keys, channels.size()))
+        .distinct()
+        .mapToObj(channels::get)
+        .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  /// Returns the indexes of the keys that belong to one of `shards`, in ascending order.
+  static int[] indexesIn(CachedCollection collection, PrimaryKeys keys, Set<VChannel> shards) {
+    List<VChannel> channels = collection.meta().vchannels();
+    int[] buckets = KeyHashing.buckets(keys, channels.size());
+    return IntStream.range(0, buckets.length)
+        .filter(i -> shards.contains(channels.get(buckets[i])))
+        .toArray();
+  }
+
+  /// The messages that delete `keys` in `partition` (or in all of them).
+  static Map<VChannel, List<Message>> deletes(
+      CachedCollection collection, PartitionId partition, PrimaryKeys keys) {
+    List<VChannel> channels = collection.meta().vchannels();
+    int[] shards = KeyHashing.buckets(keys, channels.size());
+    List<RowPartitioner.RowList> perShard = new ArrayList<>();
+    for (int i = 0; i < channels.size(); i++) {
+      perShard.add(new RowPartitioner.RowList());
+    }
+    for (int i = 0; i < shards.length; i++) {
+      perShard.get(shards[i]).add(i);
+    }
+    Map<VChannel, List<Message>> messages = new TreeMap<>();
+    for (int shard = 0; shard < channels.size(); shard++) {
+      int[] indexes = perShard.get(shard).toArray();
+      int to;
+      for (int from = 0; from < indexes.length; from = to) {
+        to = endOfMessage(keys, indexes, from);
+        PrimaryKeys part =
+            to - from == keys.size() ? keys : keys.take(Arrays.copyOfRange(indexes, from, to));
+        messages
+            .computeIfAbsent(channels.get(shard), c -> new ArrayList<>())
+            .add(new Message.Delete(collection.id(), partition, part));
+      }
+    }
+    return messages;
+  }
+}

@@ -1,0 +1,139 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.Columns;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.WellKnownText;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.wire.service.CallContext;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+
+/// Estimates the heap that a write allocates in the proxy in addition to its parsed request.
+///
+/// @param bytes for defaults, nulls, embeddings, keys, and the copies made by routing
+/// @param functionBytes for BM25 and MinHash outputs, which reserve more if they turn out larger
+record WriteFootprint(long bytes, long functionBytes) {
+  /// The shard, partition and index of a row, in lists that grow by doubling.
+  private static final int ROUTING_BYTES = 20;
+
+  private static final int STRING_BYTES = 48;
+
+  /// A boxed key in a hash set.
+  private static final int KEY_SET_BYTES = 80;
+
+  /// Four characters become two doubles, in a buffer that grows by doubling.
+  private static final int GEOMETRY_GROWTH = 8;
+
+  /// A model's vectors exist as floats, as bytes and as a column.
+  private static final int EMBEDDING_COPIES = 3;
+
+  static WriteFootprint of(CachedCollection collection, RowAssembler rows) {
+    CollectionSchema schema = collection.schema();
+    long count = rows.rows();
+    long groups =
+        (long) collection.meta().vchannels().size()
+            * (collection.partitionKey() == null ? 1 : collection.hashedPartitions().size());
+    int routingCopies = groups > 1 ? 1 : 0;
+    // Each message is described twice: here, and as a view of its encoded form.
+    long bytes =
+        ROUTING_BYTES * count
+            + 2L * Columns.OVERHEAD_BYTES * Math.min(groups, count) * (2 + schema.fields().size());
+    long functionBytes = 0;
+    for (FieldSchema field : schema.fields()) {
+      FunctionSchema function = rows.has(field) ? null : schema.functionOf(field);
+      if (function == null) {
+        long size = rows.completeBytes(field);
+        bytes += size * (routingCopies + (rows.isFilledIn(field) ? 1 : 0));
+        if (field.isPrimaryKey() || field.flags().partitionKey()) {
+          bytes +=
+              (1 + routingCopies)
+                  * (size + (field.type().isVariableWidth() ? STRING_BYTES * count : 0));
+        }
+        continue;
+      }
+      long input =
+          rows.completeBytes(Objects.requireNonNull(schema.field(function.inputs().getFirst())));
+      long output =
+          field.type().isVariableWidth() ? input : count * field.type().widthBytes(field.dim());
+      if (function.type() == FunctionType.TEXT_EMBEDDING) {
+        bytes += EMBEDDING_COPIES * (input + output);
+      } else {
+        functionBytes += 2 * output;
+      }
+    }
+    return new WriteFootprint(bytes, functionBytes);
+  }
+
+  /// Returns the bytes needed to route a delete of `keys`.
+  static long ofDelete(PrimaryKeys keys) {
+    return (long) (ROUTING_BYTES + Long.BYTES) * keys.size();
+  }
+
+  /// Returns the bytes needed to convert the given columns to the types of their fields.
+  static long ofConversion(CachedCollection collection, List<NamedColumn> columns) {
+    long bytes = 0;
+    for (NamedColumn supplied : columns) {
+      FieldSchema field = collection.schema().field(supplied.name());
+      if (field != null && field.type() != supplied.column().type()) {
+        bytes +=
+            supplied.column().sizeBytes()
+                * (field.type() == DataType.GEOMETRY ? GEOMETRY_GROWTH : 1);
+        if (field.type() == DataType.GEOMETRY && supplied.column().type() == DataType.VARCHAR) {
+          bytes += largestGeometryBytes(supplied.column());
+        }
+      }
+    }
+    return bytes;
+  }
+
+  /// Shapes are parsed one at a time.
+  private static long largestGeometryBytes(Column wkt) {
+    long largest = 0;
+    for (int row = 0; row < wkt.rows(); row++) {
+      if (!wkt.isNull(row)) {
+        largest = Math.max(largest, WellKnownText.parsedBytes(wkt.stringAt(row)));
+      }
+    }
+    return largest;
+  }
+
+  /// Returns the bytes needed to check an upsert's keys for duplicates and to delete their old
+  /// rows.
+  static long ofReplacedKeys(CachedCollection collection, List<NamedColumn> columns) {
+    return columns.stream()
+        .filter(supplied -> supplied.name().equals(collection.primaryKey().name()))
+        .mapToLong(supplied ->
+            2 * supplied.column().sizeBytes() + (long) KEY_SET_BYTES * supplied.column().rows())
+        .sum();
+  }
+
+  /// Returns the bytes needed to generate `count` primary keys.
+  static long ofGeneratedKeys(FieldSchema key, int count) {
+    return (long) count * (key.type().isVariableWidth() ? STRING_BYTES : Long.BYTES);
+  }
+
+  long totalBytes() {
+    return bytes + functionBytes;
+  }
+
+  /// Returns a callback that uses up `functionBytes`, then grows the request's reservation.
+  LongConsumer functionMeter(CallContext context) {
+    long[] prepaid = {functionBytes};
+    return needed -> {
+      context.cancellation().check();
+      if (needed > prepaid[0]) {
+        context.memory().grow(needed - prepaid[0]);
+      }
+      prepaid[0] = Math.max(0, prepaid[0] - needed);
+    };
+  }
+}

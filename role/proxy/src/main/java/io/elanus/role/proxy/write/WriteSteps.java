@@ -1,0 +1,166 @@
+package io.elanus.role.proxy.write;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.RowAssembler;
+import io.elanus.common.ingest.RowPartitioner;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.cache.CachedCollection;
+import io.elanus.role.proxy.context.ProxyDeps;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.status.WireStatus;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/// The steps that inserts, upserts and deletes share: resolving the schema and the partition,
+/// generating primary keys, and computing defaults and function outputs.
+///
+/// Thread-safe.
+public final class WriteSteps {
+  private final ProxyDeps deps;
+
+  WriteSteps(ProxyDeps deps) {
+    this.deps = deps;
+  }
+
+  void checkSize(List<NamedColumn> columns) {
+    long max = deps.config().requests().maxInsertBytes();
+    if (max >= 0 && sizeBytes(columns) > max) {
+      throw DbException.of(
+          ErrorCode.PARAMETER_TOO_LARGE, "insert request size exceeds maxInsertSize");
+    }
+  }
+
+  public static long sizeBytes(List<NamedColumn> columns) {
+    long bytes = 0;
+    for (NamedColumn column : columns) {
+      bytes += column.column().sizeBytes();
+    }
+    return bytes;
+  }
+
+  /// Runs `work`, which makes `write`, with the collection's schema. While the log says that the
+  /// schema is another one by now (109), which the catalog may learn a little later, the cache is
+  /// refreshed and the work done again. A client that named the schema it means has to decide
+  /// itself, unless a part of its write was taken.
+  CompletableFuture<WriteReply> withFreshSchema(
+      WalWriter.Write write,
+      WriteRequest request,
+      long schemaTimestamp,
+      Function<CachedCollection, CompletableFuture<WriteReply>> work) {
+    return write.execute(
+        error -> isStale(error) && (schemaTimestamp == 0 || write.isPartlyApplied()),
+        () ->
+            deps.resolveCollection(write.context(), request.database(), request.collection())
+                .thenCompose(collection -> {
+                  if (!write.isPartlyApplied()) {
+                    checkSchemaTimestamp(collection, schemaTimestamp);
+                  }
+                  return work.apply(collection)
+                      .whenComplete((_, failure) -> {
+                        if (failure != null && isStale(WireStatus.classify(failure))) {
+                          invalidateSchema(request, collection);
+                        }
+                      });
+                }));
+  }
+
+  private static boolean isStale(DbException error) {
+    return error.code() == ErrorCode.COLLECTION_SCHEMA_MISMATCH;
+  }
+
+  private void invalidateSchema(WriteRequest request, CachedCollection collection) {
+    deps.caches()
+        .collections()
+        .invalidate(request.database(), List.of(request.collection()), collection.id());
+  }
+
+  private static void checkSchemaTimestamp(CachedCollection collection, long clientSchemaTs) {
+    long current = collection.meta().updateTs().value();
+    if (clientSchemaTs != 0 && clientSchemaTs != current) {
+      throw DbException.verbatim(
+          ErrorCode.COLLECTION_SCHEMA_MISMATCH,
+          ErrorCode.COLLECTION_SCHEMA_MISMATCH.text()
+              + "[collection="
+              + collection.meta().name()
+              + "]: schema timestamp "
+              + Long.toUnsignedString(clientSchemaTs)
+              + ", current "
+              + Long.toUnsignedString(current));
+    }
+  }
+
+  /// Reserves the memory for completing and routing the rows, then fills in defaults and the
+  /// outputs of functions.
+  CompletableFuture<ColumnBatch> completeRows(
+      CallContext context, CachedCollection collection, RowAssembler rows) {
+    rows.checkRequiredFields();
+    rows.checkRowCounts();
+    WriteFootprint footprint = WriteFootprint.of(collection, rows);
+    return deps.withMemory(
+            context,
+            collection,
+            footprint.totalBytes(),
+            () ->
+                deps.models()
+                    .embeddings()
+                    .complete(collection.schema(), rows.build(), context.deadline()))
+        .thenCompose(complete ->
+            deps.runInlineOrOnPool(
+                context,
+                collection,
+                0,
+                () ->
+                    CompletableFuture.completedFuture(
+                        deps.runCancellable(
+                            context,
+                            collection,
+                            () ->
+                                collection
+                                    .functions()
+                                    .complete(complete, footprint.functionMeter(context))))));
+  }
+
+  static PrimaryKeys keysOf(CachedCollection collection, ColumnBatch rows) {
+    return PrimaryKeys.ofColumn(RowPartitioner.column(rows, collection.primaryKey()));
+  }
+
+  /// A column of generated keys.
+  static CompletableFuture<Column> generateKeys(WalWriter.Write write, int count, FieldSchema key) {
+    write.context().memory().grow(WriteFootprint.ofGeneratedKeys(key, count));
+    return write
+        .ids(count)
+        .thenApply(range -> RowPartitioner.autoIdColumn(key, range.first(), count));
+  }
+
+  /// Refuses the name of a partition where rows find theirs by a key.
+  static void checkPartitionNameAllowed(CachedCollection collection, String name) {
+    if (collection.partitionKey() != null && !name.isEmpty()) {
+      throw DbException.invalid(
+          "not support manually specifying the partition names if partition key mode is used");
+    }
+  }
+
+  /// The partition that a write names, `_default` when it names none; refused with a partition key.
+  static PartitionId resolvePartition(CachedCollection collection, String name) {
+    checkPartitionNameAllowed(collection, name);
+    if (collection.partitionKey() != null) {
+      return collection.hashedPartitions().get(0).id();
+    }
+    if (name.isEmpty()) {
+      return collection.partitionId(PartitionMeta.DEFAULT_NAME);
+    }
+    NameValidator.checkPartition(name, true);
+    return collection.partitionId(name);
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.role.proxy.write;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,52 @@
+package io.elanus.role.proxy.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.engine.text.token.Token;
+import io.elanus.role.proxy.api.AnalyzerRequest;
+import io.elanus.wire.service.CallContext;
+import java.util.Collections;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class AnalyzerTaskTest {
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+
+  private List<List<Token>> tokens(List<String> texts) {
+    return tokens("", texts);
+  }
+
+  private List<List<Token>> tokens(String params, List<String> texts) {
+    return cluster.threads.await(
+        cluster
+            .proxy()
+            .runAnalyzer(
+                CallContext.background("test")
+                    .withMemory(
+                        new MemoryBudget(96 << 20, 0).pool(MemoryUse.REQUESTS).open("the request")),
+                new AnalyzerRequest(params, "default", "", "", List.of(), texts)));
+  }
+
+  @Test
+  void rejectsInputWhoseTokensExceedMemoryBudget() {
+    assertThat(tokens(List.of("a b c")).getFirst()).hasSize(3);
+    assertThat(tokens(Collections.nCopies(3, "a".repeat(1 << 20)))).hasSize(3);
+    assertThatThrownBy(() -> tokens(List.of("a ".repeat(1 << 20))))
+        .hasMessageContaining(MemoryBudget.SETTING);
+    assertThatThrownBy(() -> tokens(Collections.nCopies(3, "a ".repeat(1 << 19))))
+        .hasMessageContaining(MemoryBudget.SETTING);
+    assertThatThrownBy(() -> tokens(Collections.nCopies(1 << 21, "")))
+        .hasMessageContaining(MemoryBudget.SETTING);
+  }
+
+  @Test
+  void reservesTheWordsThatAMorphologicalTokenizerBuffers() {
+    String params = "{'tokenizer':{'type':'lindera','dict_kind':'ipadic'},'filter':['cncharonly']}";
+
+    assertThatThrownBy(() -> tokens(params.replace('\'', '"'), List.of("a!".repeat(900_000))))
+        .hasMessageContaining(MemoryBudget.SETTING);
+  }
+}

@@ -1,0 +1,301 @@
+package io.elanus.role.proxy.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.config.ConfigBinder;
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.access.AccessConfig;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.PermissionDenied;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.context.ProxyServices;
+import io.elanus.wire.access.Caller;
+import io.elanus.wire.access.Operation;
+import io.elanus.wire.access.Privileges;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.meta.UserMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.CollectionView;
+import io.elanus.wire.service.CatalogService.DatabaseList;
+import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.FindAccess;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.CatalogService.ListDatabases;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.ProxyCacheService.InvalidateCache;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/// Interleaves catalog changes with the requests of a user who has grants on collection `c` only.
+final class AuthorizationTest {
+  private static final String DB = "default";
+  private static final CollectionMeta GRANTED = FakeCluster.collection(0, 1);
+
+  private final FakeCluster cluster = new FakeCluster(GRANTED);
+  private final Map<String, CollectionMeta> names =
+      new TreeMap<>(Map.of("c", GRANTED, "alias", GRANTED, "hidden", other("hidden")));
+  private final TreeMap<String, GrantMeta> grants = new TreeMap<>();
+  private final List<Map<Caller.Name, Long>> ddls = new ArrayList<>();
+  private final Deque<Runnable> beforeLookup = new ArrayDeque<>();
+  private final Deque<Runnable> afterLookup = new ArrayDeque<>();
+  private final ProxyNode node = node();
+  private final ProxyApi proxy = node.clientApi();
+
+  private final class Catalog extends FakeCluster.EmptyCatalog {
+    @Override
+    public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
+      return CompletableFuture.completedFuture(
+          new AccessMeta(
+              Map.of("ann", new UserMeta("ann", "", "", List.of("r"))),
+              Map.of(),
+              grants,
+              Map.of(),
+              Privileges.BUILT_IN));
+    }
+
+    @Override
+    public CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request) {
+      return CompletableFuture.completedFuture(new DatabaseList(List.of()));
+    }
+
+    @Override
+    public CompletableFuture<CollectionView> collection(
+        CallContext context, FindCollection request) {
+      Optional.ofNullable(beforeLookup.poll()).ifPresent(Runnable::run);
+      CollectionMeta found =
+          request.name() != null
+              ? names.get(request.name())
+              : names.values().stream()
+                  .filter(meta -> meta.id().equals(request.id()))
+                  .findAny()
+                  .orElse(null);
+      Optional.ofNullable(afterLookup.poll()).ifPresent(Runnable::run);
+      return found == null
+          ? CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_NOT_FOUND))
+          : CompletableFuture.completedFuture(new CollectionView(found, List.of()));
+    }
+
+    @Override
+    public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+      Long bound = context.caller().boundId(DB, "alias");
+      if (bound != null && bound != Objects.requireNonNull(names.get("alias")).id().value()) {
+        return CompletableFuture.failedFuture(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
+      }
+      ddls.add(context.caller().bindings());
+      return CompletableFuture.completedFuture(new DdlReply(HybridTs.ZERO));
+    }
+  }
+
+  private ProxyNode node() {
+    ProxyServices fakes = cluster.services();
+    ProxyConfig defaults = ProxyConfig.DEFAULT;
+    AccessConfig access =
+        ConfigBinder.bind(
+            AccessConfig.class,
+            Settings.of(Map.of("common.security.authorizationEnabled", "true")));
+    return cluster.node(
+        new ProxyServices(
+            fakes.tso(),
+            new Catalog(),
+            fakes.data(),
+            fakes.query(),
+            fakes.streaming(),
+            fakes.delegators()),
+        new ProxyConfig(
+            defaults.schema(),
+            defaults.requests(),
+            defaults.timing(),
+            defaults.rest(),
+            access,
+            defaults.quotas(),
+            defaults.models()));
+  }
+
+  private static CollectionMeta other(String name) {
+    return new CollectionMeta(
+        new CollectionMeta.Owner(new DatabaseId(1), DB, new CollectionId(8)),
+        new CollectionSchema(name, "", true, 0, GRANTED.schema().fields()),
+        GRANTED.vchannels(),
+        GRANTED.partitions(),
+        GRANTED.options(),
+        HybridTs.ZERO,
+        HybridTs.ZERO);
+  }
+
+  @BeforeEach
+  void grantOwnCollection() {
+    grant("CollectionAdmin", DB, "c");
+  }
+
+  private void grant(String privilege, String database, String collection) {
+    GrantMeta grant =
+        new GrantMeta(
+            "r",
+            new GrantMeta.Scope(database, Privileges.typeOf(privilege), collection),
+            privilege,
+            "root");
+    grants.put(grant.key(), grant);
+    node.invalidate(CallContext.background("test"), InvalidateCache.ACCESS).join();
+  }
+
+  private void reassignName(String name, CollectionMeta target) {
+    names.put(name, target);
+    node.invalidate(
+            CallContext.background("test"), new InvalidateCache(DB, List.of(name), GRANTED.id()))
+        .join();
+  }
+
+  private static CallContext asAnn(String operation) {
+    return CallContext.background("test")
+        .withCaller(new Caller("ann", Operation.of(operation), DB));
+  }
+
+  private CompletableFuture<QueryReply> query(String name) {
+    return proxy.query(
+        asAnn("Query"),
+        new QueryRequest(
+            new ReadTarget(DB, name, List.of(), "id > 0", Map.of(), List.of()),
+            Map.of(),
+            new Consistency(false, ConsistencyLevel.STRONG, 0)));
+  }
+
+  private void assertDenied(CompletableFuture<?> result) {
+    assertThatThrownBy(() -> cluster.threads.await(result)).matches(PermissionDenied::isCauseOf);
+  }
+
+  @Test
+  void readAndItsRetryStayOnTheAuthorizedCollection() {
+    afterLookup.add(() -> reassignName("alias", other("hidden")));
+    cluster.readFailures.add(DbException.of(ErrorCode.INCONSISTENT_REQUERY));
+    cluster.threads.await(query("alias"));
+    assertThat(cluster.reads)
+        .extracting(read -> read.scope().collectionId())
+        .containsOnly(GRANTED.id());
+    assertDenied(query("alias"));
+  }
+
+  @Test
+  void writeAndItsRetryStayOnTheAuthorizedCollection() {
+    afterLookup.add(() -> reassignName("alias", other("hidden")));
+    cluster.appendFailures.add(DbException.of(ErrorCode.COLLECTION_SCHEMA_MISMATCH));
+    ColumnBuilder ids = new ColumnBuilder(DataType.INT64, 0, 1);
+    ids.addInteger(1);
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, 1);
+    vectors.addFloatVector(new float[2], 0);
+    var columns =
+        List.of(
+            new NamedColumn("id", false, ids.build()),
+            new NamedColumn("v", false, vectors.build()));
+    cluster.threads.await(
+        proxy.insert(asAnn("Insert"), new WriteRequest.Insert(DB, "alias", "", columns, 1, 0)),
+        Duration.ofSeconds(10));
+    assertThat(cluster.bodies(Message.Insert.class))
+        .extracting(Message.Insert::collectionId)
+        .containsExactly(GRANTED.id());
+  }
+
+  @Test
+  void grantsOfADroppedCollectionDoNotApplyToItsSuccessor() {
+    beforeLookup.add(() -> {
+      grants.clear();
+      grant("Query", DB, "unrelated");
+      reassignName("c", other("c"));
+    });
+    assertDenied(query("c"));
+  }
+
+  @Test
+  void grantsThatMoveToANameDoNotApplyToItsPreviousOwner() {
+    afterLookup.add(() -> {
+      reassignName("hidden", GRANTED);
+      grant("Query", DB, "hidden");
+    });
+    cluster.threads.await(query("hidden"));
+    assertThat(cluster.reads)
+        .extracting(read -> read.scope().collectionId())
+        .containsOnly(GRANTED.id());
+  }
+
+  @Test
+  void grantOnAnUnusedNameDoesNotApplyToANewAlias() {
+    grant("Query", DB, "unused");
+    afterLookup.add(() -> reassignName("unused", other("hidden")));
+    assertThatThrownBy(() -> cluster.threads.await(query("unused")))
+        .hasMessageContaining("collection not found");
+    assertDenied(query("unused"));
+    assertThat(cluster.reads).isEmpty();
+  }
+
+  @Test
+  void ddlIsAuthorizedAgainWhenItsNameMoved() {
+    DdlRequest request = new DdlRequest.DropPartition(DB, "alias", "p1");
+    afterLookup.add(() -> names.put("alias", other("hidden")));
+    assertDenied(proxy.ddl(asAnn("DropPartition"), request));
+    assertThat(ddls).isEmpty();
+
+    grant("DropPartition", DB, "hidden");
+    names.put("alias", GRANTED);
+    cluster.threads.await(proxy.ddl(asAnn("DropPartition"), request));
+    assertThat(ddls.getFirst()).containsEntry(new Caller.Name(DB, "alias"), GRANTED.id().value());
+  }
+
+  @Test
+  void restoringRequiresCreateCollectionInTheTargetDatabase() {
+    grant("RestoreExternalSnapshot", "*", "*");
+    grant("CreateCollection", DB, "*");
+    DdlRequest restore = new DdlRequest.RestoreSnapshot(DB, "c", "s", "other", "copy");
+    DdlRequest external = new DdlRequest.RestoreExternalSnapshot("uri", "other", "copy");
+    assertDenied(proxy.ddl(asAnn("RestoreSnapshot"), restore));
+    assertDenied(proxy.ddl(asAnn("RestoreExternalSnapshot"), external));
+    grant("CreateCollection", "other", "*");
+    assertDenied(
+        proxy.ddl(
+            asAnn("RestoreSnapshot"),
+            new DdlRequest.RestoreSnapshot(DB, "hidden", "s", "other", "copy")));
+    cluster.threads.await(proxy.ddl(asAnn("RestoreSnapshot"), restore));
+    cluster.threads.await(proxy.ddl(asAnn("RestoreExternalSnapshot"), external));
+    assertThat(ddls).hasSize(2);
+  }
+
+  @Test
+  void deniesByDefault() {
+    grant("DescribeCollection", "*", "*");
+    assertDenied(proxy.precheck(asAnn("NewMethod"), DB));
+    assertDenied(proxy.describeRbac(asAnn("DescribeCollection")));
+    for (CallContext context :
+        List.of(asAnn("NewMethod"), asAnn("GetVersion"), CallContext.background("no caller"))) {
+      assertDenied(proxy.listSegments(context, DB, "c"));
+      assertDenied(proxy.describeRbac(context));
+      assertDenied(proxy.ddl(context, new DdlRequest.DropCollection(DB, "c")));
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.elanus.role.proxy.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.wire.meta.GrantMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DdlRequest;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class DdlTaskTest {
+  private static final CallContext CONTEXT = CallContext.background("test");
+
+  @Test
+  void rejectsMaxLengthOnNonStringField() {
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    DdlRequest longer =
+        new DdlRequest.AlterField("default", "c", "v", Map.of("max_length", "9"), List.of());
+
+    assertThatThrownBy(() -> cluster.proxy().ddl(CONTEXT, longer).join())
+        .hasMessageContaining("v can not modify the maxlength for non-string types");
+    assertThat(cluster.ddls).isEmpty();
+  }
+
+  @Test
+  void restoresGrantsIntoDefaultDatabase() {
+    FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 1));
+    DdlRequest.RestoreRBAC backup = backup("");
+
+    cluster.proxy().ddl(CONTEXT, backup).join();
+
+    assertThat(cluster.ddls).containsExactly(backup("default"));
+  }
+
+  private static DdlRequest.RestoreRBAC backup(String database) {
+    GrantMeta.Scope scope = new GrantMeta.Scope(database, "Collection", "c");
+    return new DdlRequest.RestoreRBAC(
+        List.of(), List.of(), List.of(new GrantMeta("reader", scope, "Search", "root")), List.of());
+  }
+}

@@ -1,0 +1,518 @@
+package io.elanus.role.proxy.node;
+
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.DatabaseId;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.IndexId;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.PChannel;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.inference.InferenceRuntime;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.context.ProxyConfig;
+import io.elanus.role.proxy.context.ProxyServices;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.WalMessage;
+import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.meta.AccessMeta;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.FileResourceMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.ReplicateConfig;
+import io.elanus.wire.meta.ResourceGroupMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.DelegatorService;
+import io.elanus.wire.service.Done;
+import io.elanus.wire.service.NodeLinks;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import io.elanus.wire.service.StreamingService;
+import io.elanus.wire.service.TsoService;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.Proxy;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// The other roles as a proxy's tests need them: one collection, scripted answers, everything that
+/// was asked kept for the test to look at.
+public final class FakeCluster {
+  public static final CollectionId COLLECTION = new CollectionId(7);
+  public static final PartitionId DEFAULT_PARTITION = new PartitionId(70);
+  static final PartitionId OTHER_PARTITION = new PartitionId(71);
+  public static final long FIRST_TS = HybridTs.of(1_000_000, 0).value();
+
+  public final TestThreads threads = new TestThreads();
+  final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+  public final List<WalMessage> appended = new ArrayList<>();
+  public final List<StreamingService.AppendRequest> appends = new ArrayList<>();
+  public final List<ReadRequest> reads = new ArrayList<>();
+  final List<VChannel> unlocked = new ArrayList<>();
+  public final List<HybridTs> pinned = new ArrayList<>();
+  final List<DdlRequest> ddls = new ArrayList<>();
+  final Map<FileResourceMeta, byte[]> files = new HashMap<>();
+  public final Deque<DbException> appendFailures = new ArrayDeque<>();
+
+  /// What is answered to appends that are carried out.
+  public final Deque<DbException> lostAppendResponses = new ArrayDeque<>();
+
+  private final Map<List<Object>, StreamingService.AppendReply> written = new HashMap<>();
+  public final Deque<DbException> readFailures = new ArrayDeque<>();
+  public final Set<NodeId> offlineNodes = new TreeSet<>();
+  public NodeId leader = new NodeId(1);
+  public CollectionMeta meta;
+  public int collectionLookups;
+  public int routeLookups;
+  public long nextTs = FIRST_TS;
+  public long nextId = 5000;
+  public int tsoCalls;
+
+  /// The channel whose ticks are far ahead of the others'.
+  public @Nullable VChannel leadingChannel;
+
+  /// When ids are answered.
+  CompletableFuture<Void> idAllocationGate = CompletableFuture.completedFuture(null);
+
+  int fileReads;
+  String metric = "L2";
+  public String indexType = "HNSW";
+  public boolean loaded = true;
+
+  /// Until then, in nanoseconds of the clock, the collection is being loaded.
+  public long loadingUntilNanos;
+
+  public Function<ReadRequest, ReadReply> reader = FakeCluster::empty;
+
+  public FakeCluster(CollectionMeta meta) {
+    this.meta = meta;
+  }
+
+  public static FieldSchema key(DataType type, boolean auto) {
+    return FieldSchema.of(100, "id", type)
+        .withFlags(new FieldSchema.Flags(true, auto, false, false, false, false, false))
+        .withTypeParams(type == DataType.VARCHAR ? Map.of("max_length", "64") : Map.of());
+  }
+
+  public static FieldSchema vector() {
+    return FieldSchema.of(101, "v", DataType.FLOAT_VECTOR).withTypeParams(Map.of("dim", "2"));
+  }
+
+  public static FieldSchema number() {
+    return FieldSchema.of(102, "n", DataType.INT64)
+        .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+  }
+
+  public static FieldSchema dynamic() {
+    return FieldSchema.of(103, "$meta", DataType.JSON)
+        .withFlags(new FieldSchema.Flags(false, false, false, false, true, false, false));
+  }
+
+  /// A collection `c` with an INT64 key, a vector, a number and dynamic keys.
+  public static CollectionMeta collection(int version, int shards) {
+    return collection(
+        version, shards, List.of(key(DataType.INT64, false), vector(), number(), dynamic()));
+  }
+
+  public static CollectionMeta collection(int version, int shards, List<FieldSchema> fields) {
+    List<VChannel> channels = new ArrayList<>();
+    for (int i = 0; i < shards; i++) {
+      channels.add(VChannel.of(PChannel.of("by-dev-rootcoord-dml", i), COLLECTION, i));
+    }
+    return new CollectionMeta(
+        new CollectionMeta.Owner(new DatabaseId(1), "default", COLLECTION),
+        new CollectionSchema("c", "", true, version, fields),
+        channels,
+        List.of(
+            new PartitionMeta(DEFAULT_PARTITION, "_default", HybridTs.ZERO),
+            new PartitionMeta(OTHER_PARTITION, "p1", HybridTs.ZERO)),
+        new CollectionMeta.Options(ConsistencyLevel.BOUNDED, Map.of()),
+        HybridTs.ZERO,
+        new HybridTs(11 + version));
+  }
+
+  /// Returns the API of a new proxy with the default settings.
+  public ProxyApi proxy() {
+    return node().clientApi();
+  }
+
+  public ProxyNode node() {
+    return node(services(), ProxyConfig.DEFAULT);
+  }
+
+  public ProxyNode node(ProxyServices services, ProxyConfig config) {
+    return new ProxyNode(
+        services,
+        new ProxyNode.Environment(
+            threads,
+            new Rng(1),
+            metrics,
+            InferenceRuntime.create(ProxyConfig.DEFAULT.models(), threads),
+            MemoryBudget.unlimited()),
+        config);
+  }
+
+  ProxyServices services() {
+    return new ProxyServices(tso(), new Catalog(), data(), query(), streaming(), new Delegators());
+  }
+
+  public static ReadReply.Cost cost(ReadRequest request) {
+    HybridTs readTs = request.guarantee().readTs();
+    HybridTs guarantee = request.guarantee().guaranteeTs();
+    return new ReadReply.Cost(
+        readTs == null ? guarantee : readTs,
+        0,
+        new ReadReply.Wait(request.scope().vchannel(), guarantee, 0),
+        0);
+  }
+
+  public static ReadReply empty(ReadRequest request) {
+    return switch (request) {
+      case ReadRequest.Search search ->
+          new ReadReply.Hits(
+              new int[search.target().queries().rows()],
+              PrimaryKeys.of(new long[0]),
+              new float[0],
+              ColumnBatch.EMPTY,
+              0,
+              cost(request));
+      case ReadRequest.Query query ->
+          new ReadReply.Rows(PrimaryKeys.of(new long[0]), ColumnBatch.EMPTY, cost(request));
+      case ReadRequest.Count count -> new ReadReply.Counted(0, cost(request));
+      case ReadRequest.CountTerms count ->
+          new ReadReply.TermCounts(0, 0, new long[count.terms().length], cost(request));
+    };
+  }
+
+  /// A service of which only some calls are answered; the others fail the test.
+  @SuppressWarnings("unchecked")
+  private static <S> S stub(Class<S> type, Function<Object, CompletableFuture<?>> handler) {
+    return (S)
+        Proxy.newProxyInstance(
+            type.getClassLoader(),
+            new Class<?>[] {type},
+            (self, method, args) -> handler.apply(args[args.length - 1]));
+  }
+
+  private TsoService tso() {
+    return stub(
+        TsoService.class,
+        request ->
+            switch (request) {
+              case TsoService.AllocTimestamp ts -> {
+                HybridTs first = new HybridTs(nextTs);
+                nextTs += ts.count();
+                tsoCalls++;
+                yield CompletableFuture.completedFuture(
+                    new TsoService.TimestampRange(first, ts.count()));
+              }
+              case TsoService.AllocId ids -> {
+                long first = nextId;
+                nextId += ids.count();
+                tsoCalls++;
+                yield idAllocationGate.thenApply(_ -> new TsoService.IdRange(first, ids.count()));
+              }
+              default -> throw new AssertionError(request);
+            });
+  }
+
+  private DataCoordService data() {
+    return stub(
+        DataCoordService.class,
+        request ->
+            switch (request) {
+              case DataCoordService.PinReads pin -> {
+                pinned.add(pin.readTs());
+                yield CompletableFuture.completedFuture(Done.INSTANCE);
+              }
+              case DataCoordService.ListIndexes list ->
+                  CompletableFuture.completedFuture(
+                      new DataCoordService.IndexList(
+                          List.of(new DataCoordService.IndexStatus(index(), 3, "", 0, 0, 0))));
+              default -> throw new AssertionError(request);
+            });
+  }
+
+  private IndexMeta index() {
+    return new IndexMeta(
+        new IndexId(1),
+        COLLECTION,
+        new FieldId(101),
+        "v",
+        Map.of(),
+        Map.of("metric_type", metric, "index_type", indexType),
+        HybridTs.ZERO);
+  }
+
+  private QueryCoordService query() {
+    return stub(
+        QueryCoordService.class,
+        request ->
+            switch (request) {
+              case QueryCoordService.FindShards find -> {
+                routeLookups++;
+                if (!loaded) {
+                  yield CompletableFuture.failedFuture(
+                      DbException.withFields(
+                          ErrorCode.COLLECTION_NOT_LOADED, "collection", COLLECTION));
+                }
+                if (threads.clock().nanoTime() < loadingUntilNanos) {
+                  yield CompletableFuture.failedFuture(
+                      DbException.withFields(
+                          ErrorCode.COLLECTION_NOT_FULLY_LOADED, "collection", COLLECTION));
+                }
+                List<QueryCoordService.Shard> shards = new ArrayList<>();
+                for (VChannel channel : meta.vchannels()) {
+                  shards.add(new QueryCoordService.Shard(channel, leader));
+                }
+                yield CompletableFuture.completedFuture(
+                    new QueryCoordService.ShardList(
+                        shards,
+                        List.of(DEFAULT_PARTITION),
+                        List.of(
+                            new QueryCoordService.Replica(
+                                ResourceGroupMeta.DEFAULT.name(), List.of(leader)))));
+              }
+              default -> throw new AssertionError(request);
+            });
+  }
+
+  private StreamingService streaming() {
+    return stub(
+        StreamingService.class,
+        request ->
+            switch (request) {
+              case StreamingService.UnlockKeys unlock -> {
+                unlocked.add(unlock.vchannel());
+                yield CompletableFuture.completedFuture(Done.INSTANCE);
+              }
+              case StreamingService.AppendRequest append -> append(append);
+              default -> throw new AssertionError(request);
+            });
+  }
+
+  private CompletableFuture<StreamingService.AppendReply> append(
+      StreamingService.AppendRequest request) {
+    DbException failure = appendFailures.poll();
+    if (failure != null) {
+      return CompletableFuture.failedFuture(failure);
+    }
+    WriteHeader write =
+        Objects.requireNonNull(request.messages().getFirst().header().write(), "a nameless write");
+    StreamingService.AppendReply reply =
+        written.computeIfAbsent(List.of(request.vchannel(), write), _ -> apply(request));
+    DbException lost = lostAppendResponses.poll();
+    return lost == null
+        ? CompletableFuture.completedFuture(reply)
+        : CompletableFuture.failedFuture(lost);
+  }
+
+  private StreamingService.AppendReply apply(StreamingService.AppendRequest request) {
+    appends.add(request);
+    appended.addAll(request.messages());
+    HybridTs timeTick =
+        new HybridTs(nextTs++).plus(request.vchannel().equals(leadingChannel) ? 1000 : 0);
+    List<StreamingService.AppendResult> results = new ArrayList<>();
+    for (WalMessage message : request.messages()) {
+      results.add(
+          new StreamingService.AppendResult(
+              message.vchannel(), new MessageId(appended.size()), timeTick, List.of()));
+    }
+    return new StreamingService.AppendReply(results);
+  }
+
+  public <M extends Message> List<M> bodies(Class<M> type) {
+    return appended.stream()
+        .map(WalMessage::body)
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
+  }
+
+  private final class Delegators implements NodeLinks<DelegatorService> {
+    @Override
+    public List<NodeId> nodes() {
+      return List.of(new NodeId(1));
+    }
+
+    @Override
+    public DelegatorService node(NodeId id) {
+      if (offlineNodes.contains(id)) {
+        throw DbException.withFields(ErrorCode.NODE_NOT_FOUND, "node", id);
+      }
+      return stub(
+          DelegatorService.class,
+          request -> {
+            DbException failure = readFailures.poll();
+            if (failure != null) {
+              return CompletableFuture.failedFuture(failure);
+            }
+            reads.add((ReadRequest) request);
+            return CompletableFuture.completedFuture(reader.apply((ReadRequest) request));
+          });
+    }
+  }
+
+  private final class Catalog extends EmptyCatalog {
+    @Override
+    public CompletableFuture<CollectionView> collection(
+        CallContext context, FindCollection request) {
+      collectionLookups++;
+      if (request.name() != null && !request.name().equals("c")) {
+        return CompletableFuture.failedFuture(
+            DbException.withFields(
+                ErrorCode.COLLECTION_NOT_FOUND,
+                "database",
+                request.database(),
+                "collection",
+                request.name()));
+      }
+      return CompletableFuture.completedFuture(new CollectionView(meta, List.of()));
+    }
+
+    @Override
+    public CompletableFuture<FileResourceList> fileResources(
+        CallContext context, ListFileResources request) {
+      return CompletableFuture.completedFuture(new FileResourceList(List.copyOf(files.keySet())));
+    }
+
+    /// Byte by byte.
+    @Override
+    public CompletableFuture<FilePart> readFile(CallContext context, ReadFile request) {
+      fileReads++;
+      for (Map.Entry<FileResourceMeta, byte[]> file : files.entrySet()) {
+        if (file.getKey().contentPath().equals(request.contentPath())) {
+          byte[] all = file.getValue();
+          int from = (int) request.offset();
+          int to = Math.min(all.length, from + 1);
+          return CompletableFuture.completedFuture(
+              new FilePart(Arrays.copyOfRange(all, from, to), to == all.length));
+        }
+      }
+      return CompletableFuture.failedFuture(
+          DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", request.contentPath()));
+    }
+
+    @Override
+    public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+      ddls.add(request);
+      return CompletableFuture.completedFuture(new DdlReply(new HybridTs(nextTs++)));
+    }
+  }
+
+  /// A catalog that knows nothing.
+  public static class EmptyCatalog implements CatalogService {
+    private static <T> CompletableFuture<T> unexpectedCall() {
+      return CompletableFuture.failedFuture(new AssertionError("not expected"));
+    }
+
+    @Override
+    public CompletableFuture<DdlReply> ddl(CallContext context, DdlRequest request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<CollectionView> collection(
+        CallContext context, FindCollection request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<CollectionList> collections(
+        CallContext context, ListCollections request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<DatabaseList> databases(CallContext context, ListDatabases request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<AliasView> alias(CallContext context, FindAlias request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<AliasList> aliases(CallContext context, ListAliases request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<AccessMeta> access(CallContext context, FindAccess request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<ResourceGroupList> resourceGroups(
+        CallContext context, FindResourceGroups request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<ReplicateConfig> replication(
+        CallContext context, FindReplication request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<FileResourceList> fileResources(
+        CallContext context, ListFileResources request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<FilePart> readFile(CallContext context, ReadFile request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<ImportList> imports(CallContext context, FindImports request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<SnapshotExported> exportSnapshot(
+        CallContext context, ExportSnapshot request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<RestoreList> restores(CallContext context, FindImports request) {
+      return unexpectedCall();
+    }
+
+    @Override
+    public CompletableFuture<SnapshotList> snapshots(CallContext context, FindSnapshots request) {
+      return unexpectedCall();
+    }
+  }
+}

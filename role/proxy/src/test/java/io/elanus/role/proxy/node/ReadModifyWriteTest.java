@@ -1,0 +1,288 @@
+package io.elanus.role.proxy.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.ArrayRows;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.common.ingest.KeyHashing;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.common.ingest.RowPartitioner;
+import io.elanus.role.proxy.api.ArrayOp;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.role.proxy.api.WriteRequest;
+import io.elanus.role.proxy.read.PrimaryKeyColumns;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/// Partial upserts and deletes by filter whose appends are rejected.
+final class ReadModifyWriteTest {
+
+  private static final long[] KEYS = LongStream.range(0, 20).toArray();
+
+  private final CallContext context =
+      CallContext.background("test")
+          .withMemory(
+              new MemoryBudget(8 << 20, 8 << 20).pool(MemoryUse.REQUESTS).open("the request"));
+  private final FakeCluster cluster = new FakeCluster(FakeCluster.collection(0, 2));
+  private final VChannel first = cluster.meta.vchannels().getFirst();
+  private final VChannel second = cluster.meta.vchannels().getLast();
+
+  private void rejectNext(ErrorCode code) {
+    cluster.appendFailures.add(DbException.of(code));
+  }
+
+  private WriteReply upsert(long[] keys, Map<String, ArrayOp> ops, NamedColumn... more) {
+    ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, keys.length);
+    for (long key : keys) {
+      vectors.addFloatVector(new float[] {key, 0}, 0);
+    }
+    List<NamedColumn> columns = new ArrayList<>(List.of(more));
+    columns.add(
+        new NamedColumn(
+            "id",
+            false,
+            PrimaryKeyColumns.of(FakeCluster.key(DataType.INT64, false), PrimaryKeys.of(keys))));
+    columns.add(new NamedColumn("v", false, vectors.build()));
+    WriteRequest.Upsert request =
+        new WriteRequest.Upsert(
+            "default",
+            "c",
+            "",
+            columns,
+            keys.length,
+            new WriteRequest.Upsert.Options(0, true, ops));
+    return cluster.threads.await(cluster.proxy().upsert(context, request), Duration.ofSeconds(5));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"INCONSISTENT_REQUERY", "COLLECTION_SCHEMA_MISMATCH"})
+  void onlyTheRejectedShardIsReadAndWrittenAgain(ErrorCode code) {
+    rejectNext(code);
+
+    assertThat(upsert(KEYS, Map.of()).upserted()).isEqualTo(KEYS.length);
+
+    assertThat(cluster.reads)
+        .extracting(read -> read.scope().vchannel())
+        .containsExactly(first, second, first);
+    HybridTs before = cluster.reads.getFirst().guarantee().guaranteeTs();
+    HybridTs after = cluster.reads.getLast().guarantee().guaranteeTs();
+    assertThat(after).isGreaterThan(before);
+    assertThat(cluster.appends)
+        .hasSize(2)
+        .allSatisfy(append ->
+            assertThat(Objects.requireNonNull(append.precondition()).readTs())
+                .isEqualTo(append.vchannel().equals(first) ? after : before));
+    assertThat(
+            cluster.bodies(Message.Insert.class).stream()
+                .mapToInt(insert -> insert.rows().rows())
+                .sum())
+        .isEqualTo(KEYS.length);
+  }
+
+  @Test
+  void partlyAppliedArrayAppendIsNotRetriable() {
+    FieldSchema tags =
+        new FieldSchema(
+            new FieldId(102),
+            "tags",
+            "",
+            DataType.ARRAY,
+            DataType.INT64,
+            FakeCluster.number().flags(),
+            Map.of("max_capacity", "8"),
+            null);
+    cluster.meta =
+        FakeCluster.collection(
+            0, 2, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), tags));
+    ColumnBuilder arrays = new ColumnBuilder(DataType.ARRAY, 0, KEYS.length);
+    for (int i = 0; i < KEYS.length; i++) {
+      arrays.addBytes(new ArrayRows.Writer(DataType.INT64).finish());
+    }
+    rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+    rejectNext(ErrorCode.SERVICE_UNAVAILABLE);
+
+    assertThatThrownBy(() ->
+            upsert(KEYS, Map.of("tags", ArrayOp.APPEND), NamedColumn.of(tags, arrays.build())))
+        .hasMessageContaining("may have been applied")
+        .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isFalse());
+    assertThat(cluster.unlocked).containsExactly(first);
+  }
+
+  @Test
+  void generatedKeysStayOnTheShardOfTheKeysTheyReplace() {
+    cluster.meta =
+        FakeCluster.collection(
+            0, 4, List.of(FakeCluster.key(DataType.INT64, true), FakeCluster.vector()));
+    rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+
+    PrimaryKeys generated = upsert(KEYS, Map.of()).keys();
+
+    assertThat(((PrimaryKeys.Longs) generated).values())
+        .doesNotHaveDuplicates()
+        .doesNotContain(KEYS);
+    assertThat(KeyHashing.buckets(generated, 4))
+        .isEqualTo(KeyHashing.buckets(PrimaryKeys.of(KEYS), 4));
+  }
+
+  private static Column json(String value) {
+    ColumnBuilder column = new ColumnBuilder(DataType.JSON, 0, 1);
+    column.addString(value);
+    return column.build();
+  }
+
+  @Test
+  void onlyAStoredDynamicKeyMayHaveTheNameOfAField() {
+    FieldSchema dynamic = FakeCluster.dynamic();
+    ColumnBatch row =
+        new ColumnBatch(
+            1,
+            Map.of(
+                dynamic.id(),
+                json("{\"n\":1}"),
+                FakeCluster.number().id(),
+                PrimaryKeyColumns.of(FakeCluster.number(), PrimaryKeys.of(5L))));
+    cluster.reader = read -> new ReadReply.Rows(PrimaryKeys.of(1L), row, FakeCluster.cost(read));
+
+    upsert(new long[] {1}, Map.of(), NamedColumn.of(dynamic, json("{\"a\":2}")));
+
+    assertThat(
+            RowPartitioner.column(cluster.bodies(Message.Insert.class).getFirst().rows(), dynamic)
+                .stringAt(0))
+        .isEqualTo("{\"a\":2,\"n\":1}");
+    assertThatThrownBy(
+            () -> upsert(new long[] {1}, Map.of(), NamedColumn.of(dynamic, json("{\"n\":2}"))))
+        .hasMessageContaining("static field name");
+  }
+
+  private WriteReply deleteAfterConflict(PrimaryKeys before, PrimaryKeys after) {
+    cluster.meta = FakeCluster.collection(0, 1);
+    return deleteWithOneConflict(before, after);
+  }
+
+  private WriteReply deleteWithOneConflict(PrimaryKeys before, PrimaryKeys after) {
+    cluster.reader =
+        read -> {
+          PrimaryKeys keys = cluster.reads.size() == 1 ? before : after;
+          return new ReadReply.Rows(
+              keys, new ColumnBatch(keys.size(), Map.of()), FakeCluster.cost(read));
+        };
+    rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+    return cluster.threads.await(
+        cluster
+            .proxy()
+            .delete(context, new WriteRequest.Delete("default", "c", "", "n > 3", Map.of())));
+  }
+
+  @Test
+  void deleteByFilterSkipsRowsThatNoLongerMatch() {
+    assertThat(
+            deleteAfterConflict(PrimaryKeys.of(1L, 2L, 4L), PrimaryKeys.of(2L, 3L, 4L)).deleted())
+        .isEqualTo(2);
+    assertThat(cluster.bodies(Message.Delete.class))
+        .extracting(Message.Delete::keys)
+        .containsExactly(PrimaryKeys.of(2L, 4L));
+    assertThat(cluster.appends.getFirst().precondition()).isNotNull();
+  }
+
+  @Test
+  void deleteByFilterFailsIfKeysKeepChanging() {
+    cluster.meta =
+        FakeCluster.collection(
+            0,
+            1,
+            List.of(
+                FakeCluster.key(DataType.INT64, true), FakeCluster.vector(), FakeCluster.number()));
+    cluster.reader =
+        read -> {
+          long key = cluster.reads.size();
+          if (key % 2 == 1) {
+            rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+          }
+          return new ReadReply.Rows(
+              PrimaryKeys.of(key), new ColumnBatch(1, Map.of()), FakeCluster.cost(read));
+        };
+    WriteRequest.Delete delete = new WriteRequest.Delete("default", "c", "", "n > 3", Map.of());
+
+    assertThatThrownBy(() -> cluster.threads.await(cluster.proxy().delete(context, delete)))
+        .hasMessageContaining("may remain");
+  }
+
+  @Test
+  void deleteByFilterFindsRowUnderNewAutoId() {
+    cluster.meta =
+        FakeCluster.collection(
+            0,
+            1,
+            List.of(
+                FakeCluster.key(DataType.INT64, true), FakeCluster.vector(), FakeCluster.number()));
+
+    assertThat(deleteWithOneConflict(PrimaryKeys.of(1L), PrimaryKeys.of(9L)).deleted())
+        .isEqualTo(1);
+    assertThat(cluster.bodies(Message.Delete.class))
+        .extracting(Message.Delete::keys)
+        .containsExactly(PrimaryKeys.of(9L));
+  }
+
+  @Test
+  void emptyRetryUnlocksItsKeys() {
+    assertThat(deleteAfterConflict(PrimaryKeys.of(1L), PrimaryKeys.of(new long[0])).deleted())
+        .isZero();
+    assertThat(cluster.appends).isEmpty();
+    assertThat(cluster.unlocked).containsExactly(first);
+  }
+
+  @Test
+  void retryReservesNoMoreMemory() {
+    upsert(KEYS, Map.of());
+    long once = context.memory().bytes();
+    context.memory().shrink(once);
+    rejectNext(ErrorCode.INCONSISTENT_REQUERY);
+
+    upsert(KEYS, Map.of());
+
+    assertThat(context.memory().bytes()).isPositive().isEqualTo(once);
+  }
+
+  @Test
+  void defaultsOfNewKeysAreReservedBeforeTheyAreFilledIn() {
+    FieldSchema note =
+        new FieldSchema(
+            new FieldId(102),
+            "note",
+            "",
+            DataType.VARCHAR,
+            null,
+            FakeCluster.number().flags(),
+            Map.of("max_length", "65535"),
+            new FieldSchema.DefaultValue.Text("x".repeat(60_000)));
+    cluster.meta =
+        FakeCluster.collection(
+            0, 1, List.of(FakeCluster.key(DataType.INT64, false), FakeCluster.vector(), note));
+
+    assertThatThrownBy(() -> upsert(LongStream.range(0, 500).toArray(), Map.of()))
+        .hasMessageContaining(MemoryBudget.SETTING);
+  }
+}

@@ -1,0 +1,275 @@
+package io.elanus.role.proxy.query;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.node.FakeCluster;
+import io.elanus.testkit.Seeds;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.ReadReply;
+import io.elanus.wire.service.ReadRequest;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/// Queries that order or group rows of several shards, against all rows in one list.
+class QueryAggregationProperties {
+  private static final FieldSchema TEXT =
+      FieldSchema.of(104, "s", DataType.VARCHAR).withTypeParams(Map.of("max_length", "9"));
+  private static final FieldSchema REAL = FieldSchema.of(105, "d", DataType.DOUBLE);
+
+  private record Row(long id, @Nullable Long n, String s, double d) {}
+
+  /// Random rows and the shards that have them.
+  private static final class Fixture {
+    private final FakeCluster cluster;
+    private final List<Row> rows = new ArrayList<>();
+
+    Fixture(Rng rng) {
+      int shards = 1 + rng.nextInt(3);
+      cluster =
+          new FakeCluster(
+              FakeCluster.collection(
+                  0,
+                  shards,
+                  List.of(
+                      FakeCluster.key(DataType.INT64, false),
+                      FakeCluster.vector(),
+                      FakeCluster.number(),
+                      TEXT,
+                      REAL)));
+      for (int i = rng.nextInt(60); i > 0; i--) {
+        Long n = rng.nextInt(5) == 0 ? null : (Long) (long) (rng.nextInt(9) - 4);
+        rows.add(new Row(rows.size(), n, "s" + rng.nextInt(4), rng.nextInt(100) / 4.0));
+      }
+      cluster.reader =
+          request -> {
+            int shard = cluster.meta.vchannels().indexOf(request.scope().vchannel());
+            return toReply(
+                (ReadRequest.Query) request,
+                rows.stream()
+                    .filter(row -> row.id % shards == shard && passes(row, request.filter()))
+                    .toList());
+          };
+    }
+
+    private static boolean passes(Row row, String filter) {
+      return filter.isEmpty()
+          || List.of(filter.substring("id in [".length(), filter.length() - 1).split(","))
+              .contains(Long.toString(row.id));
+    }
+
+    private static ReadReply toReply(ReadRequest.Query query, List<Row> found) {
+      Map<FieldId, Column> columns = new TreeMap<>();
+      for (FieldId field : query.outputs()) {
+        DataType type =
+            field.value() == 104
+                ? DataType.VARCHAR
+                : field.value() == 105 ? DataType.DOUBLE : DataType.INT64;
+        ColumnBuilder column = new ColumnBuilder(type, 0, found.size());
+        for (Row row : found) {
+          if (type == DataType.VARCHAR) {
+            column.addString(row.s);
+          } else if (type == DataType.DOUBLE) {
+            column.addDouble(row.d);
+          } else if (field.value() == 102 && row.n == null) {
+            column.addNull();
+          } else {
+            column.addInteger(field.value() == 102 ? Objects.requireNonNull(row.n) : row.id);
+          }
+        }
+        columns.put(field, column.build());
+      }
+      return new ReadReply.Rows(
+          PrimaryKeys.of(found.stream().mapToLong(Row::id).toArray()),
+          new ColumnBatch(found.size(), columns),
+          FakeCluster.cost(query));
+    }
+
+    private QueryReply query(Map<String, String> params, String... outputs) {
+      return cluster
+          .proxy()
+          .query(
+              CallContext.background("test"),
+              new QueryRequest(
+                  new ReadTarget("default", "c", List.of(), "", Map.of(), List.of(outputs)),
+                  params,
+                  new Consistency(false, ConsistencyLevel.STRONG, 0)))
+          .join();
+    }
+
+    /// The answer's rows as texts.
+    private static List<String> formattedRows(QueryReply reply) {
+      List<String> formattedRows = new ArrayList<>();
+      for (int i = 0; i < reply.columns().get(0).column().rows(); i++) {
+        StringBuilder text = new StringBuilder();
+        for (NamedColumn named : reply.columns()) {
+          Column column = named.column();
+          text.append(
+                  column.isNull(i)
+                      ? "null"
+                      : switch (column.type()) {
+                        case VARCHAR -> column.stringAt(i);
+                        case DOUBLE -> Double.toString(column.doubleAt(i));
+                        default -> Long.toString(column.integerAt(i));
+                      })
+              .append(' ');
+        }
+        formattedRows.add(text.toString());
+      }
+      return formattedRows;
+    }
+
+    private void assertOrderBy(Rng rng) {
+      boolean descending = rng.nextInt(2) == 0;
+      boolean nullsFirst = rng.nextInt(2) == 0;
+      int offset = rng.nextInt(5);
+      int limit = 1 + rng.nextInt(20);
+      Comparator<Long> values = descending ? Comparator.reverseOrder() : Comparator.naturalOrder();
+      Comparator<Row> byNumber =
+          Comparator.comparing(
+              Row::n, nullsFirst ? Comparator.nullsFirst(values) : Comparator.nullsLast(values));
+      List<String> expected =
+          rows.stream()
+              .sorted(byNumber.thenComparing(Row::s).thenComparingLong(Row::id))
+              .skip(offset)
+              .limit(limit)
+              .map(row -> row.id + " " + row.d + " ")
+              .toList();
+
+      QueryReply reply =
+          query(
+              Map.of(
+                  "limit", Integer.toString(limit),
+                  "offset", Integer.toString(offset),
+                  "order_by_fields",
+                      "n:"
+                          + (descending ? "desc" : "asc")
+                          + (nullsFirst == descending
+                              ? ""
+                              : nullsFirst ? ":nulls_first" : ":nulls_last")
+                          + ", s"),
+              "d");
+
+      assertThat(formattedRows(reply)).isEqualTo(expected);
+    }
+
+    private void assertGroupBy() {
+      Map<String, List<Row>> groups = new TreeMap<>();
+      rows.forEach(row -> groups.computeIfAbsent(row.s, s -> new ArrayList<>()).add(row));
+      List<String> expected = new ArrayList<>();
+      groups.forEach((s, group) -> {
+        List<Long> numbers = group.stream().map(Row::n).filter(Objects::nonNull).sorted().toList();
+        boolean none = numbers.isEmpty();
+        long sum = numbers.stream().mapToLong(Long::longValue).sum();
+        expected.add(
+            s
+                + " "
+                + group.size()
+                + " "
+                + numbers.size()
+                + " "
+                + (none ? "null" : Long.toString(sum))
+                + " "
+                + (none ? "null" : Double.toString((double) sum / numbers.size()))
+                + " "
+                + (none ? "null" : Long.toString(numbers.getFirst()))
+                + " "
+                + group.stream().mapToDouble(Row::d).max().orElseThrow()
+                + " ");
+      });
+
+      QueryReply reply =
+          query(
+              Map.of("group_by_fields", "s", "order_by_fields", "s", "limit", "100"),
+              "s",
+              "count(*)",
+              "count(n)",
+              "sum(n)",
+              "avg(n)",
+              "min(n)",
+              "max(d)");
+
+      assertThat(formattedRows(reply)).isEqualTo(expected);
+      assertThat(formattedRows(query(Map.of(), "count(*)", "sum(d)")))
+          .containsExactly(
+              rows.size()
+                  + " "
+                  + (rows.isEmpty()
+                      ? "null"
+                      : Double.toString(rows.stream().mapToDouble(Row::d).sum()))
+                  + " ");
+    }
+  }
+
+  @Test
+  void ordersRowsAcrossShards() {
+    Seeds.forEach("query-order", 100, rng -> new Fixture(rng).assertOrderBy(rng));
+  }
+
+  @Test
+  void aggregatesAcrossShards() {
+    Seeds.forEach("query-groups", 100, rng -> new Fixture(rng).assertGroupBy());
+  }
+
+  private static void assertRejected(
+      Map<String, String> params, String message, String... outputs) {
+    Fixture fixture = new Fixture(new Rng(1));
+    assertThatThrownBy(() -> fixture.query(params, outputs)).hasMessageContaining(message);
+  }
+
+  @Test
+  void rejectsInvalidAggregations() {
+    assertRejected(Map.of("order_by_fields", "n"), "ORDER BY requires explicit limit", "n");
+    assertRejected(
+        Map.of("order_by_fields", "v", "limit", "1"),
+        "order_by field 'v' has type FloatVector which is not sortable");
+    assertRejected(
+        Map.of("group_by_fields", "d", "limit", "1"),
+        "group by field d has unsupported data type Double",
+        "d");
+    assertRejected(Map.of(), "sum(*) is not supported, only count(*) is allowed", "sum(*)");
+    assertRejected(
+        Map.of(),
+        "an output field beside aggregates is not allowed without group_by_fields",
+        "count(*)",
+        "n");
+    assertRejected(
+        Map.of(), "aggregation operator avg does not support data type VarChar", "avg(s)");
+    assertRejected(
+        Map.of("group_by_fields", "s", "order_by_fields", "n", "limit", "1"),
+        "ORDER BY field 'n' is not valid",
+        "s");
+  }
+
+  /// A pattern that tries every way to share the blanks out would take years.
+  @Test
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void parsesLongAggregateWithoutBacktracking() {
+    String name = "sum (" + " ".repeat(100_000) + "x";
+
+    assertRejected(Map.of("limit", "1"), "not exist", name);
+    assertRejected(
+        Map.of("limit", "1"), "target field x for aggregation:sum does not exist", name + " )");
+  }
+}

@@ -1,0 +1,245 @@
+package io.elanus.role.proxy.quota;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.config.Settings;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.DatabaseId;
+import io.elanus.base.id.PartitionId;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.proxy.node.FakeCluster;
+import io.elanus.testkit.TestThreads;
+import io.elanus.wire.access.RateClass;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.DatabaseMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.StoredSize;
+import io.elanus.wire.service.DataCoordService.StoredSizes;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.lang.reflect.Proxy;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.junit.jupiter.api.Test;
+
+class QuotaManagerTest {
+  private static final String MB = Integer.toString(1 << 20);
+
+  private final TestThreads threads = new TestThreads();
+  private final SimpleMeterRegistry metrics = new SimpleMeterRegistry();
+  private final Map<String, String> settings =
+      new HashMap<>(Map.of("quotaAndLimits.enabled", "true"));
+  private Map<String, String> databaseProperties = Map.of();
+  private CollectionMeta collection = FakeCluster.collection(0, 1);
+  private long storedBytes;
+  private double memoryUsage;
+
+  private QuotaManager quotas() {
+    FakeCluster.EmptyCatalog catalog =
+        new FakeCluster.EmptyCatalog() {
+          @Override
+          public CompletableFuture<DatabaseList> databases(
+              CallContext context, ListDatabases request) {
+            return CompletableFuture.completedFuture(
+                new DatabaseList(
+                    List.of(
+                        new DatabaseMeta(
+                            new DatabaseId(1), "default", databaseProperties, HybridTs.ZERO))));
+          }
+        };
+    DataCoordService data =
+        (DataCoordService)
+            Proxy.newProxyInstance(
+                DataCoordService.class.getClassLoader(),
+                new Class<?>[] {DataCoordService.class},
+                (_, _, _) ->
+                    CompletableFuture.completedFuture(
+                        new StoredSizes(
+                            List.of(
+                                new StoredSize(
+                                    "default",
+                                    collection.id(),
+                                    new PartitionId(1),
+                                    storedBytes)))));
+    QuotaManager quotas =
+        new QuotaManager(
+            QuotaConfig.bind(Settings.of(settings)),
+            new QuotaManager.Sources(catalog, data, () -> memoryUsage),
+            threads,
+            metrics);
+    threads.advance(Duration.ofSeconds(3));
+    return quotas;
+  }
+
+  private void withProperties(Map<String, String> properties) {
+    collection =
+        collection.withOptions(new CollectionMeta.Options(ConsistencyLevel.BOUNDED, properties));
+  }
+
+  private String submit(QuotaManager quotas, RateClass type, double cost) {
+    return quotas
+        .runIfAdmitted(
+            new QuotaRequest(type, "default", "c", List.of(), cost),
+            () -> CompletableFuture.completedFuture(collection),
+            () -> CompletableFuture.completedFuture("done"))
+        .join();
+  }
+
+  private DbException assertRejected(QuotaManager quotas, RateClass type, double cost) {
+    try {
+      submit(quotas, type, cost);
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof DbException error) {
+        return error;
+      }
+      throw e;
+    }
+    throw new AssertionError(type + " was not refused");
+  }
+
+  @Test
+  void admitsEverythingWhenDisabled() {
+    settings.put("quotaAndLimits.enabled", "false");
+    settings.put("quotaAndLimits.limitWriting.forceDeny", "true");
+
+    assertThat(submit(quotas(), RateClass.DML_INSERT, 1e9)).isEqualTo("done");
+  }
+
+  @Test
+  void limitsSearchRate() {
+    settings.put("quotaAndLimits.dql.enabled", "true");
+    settings.put("quotaAndLimits.dql.searchRate.collection.max", "10");
+    QuotaManager quotas = quotas();
+    submit(quotas, RateClass.DQL_SEARCH, 10);
+
+    assertThat(assertRejected(quotas, RateClass.DQL_SEARCH, 1))
+        .hasMessage(
+            "request is rejected by grpc RateLimiter middleware, please retry later: rate limit"
+                + " exceeded[rate=10.0]")
+        .extracting("code", "retriable")
+        .containsExactly(ErrorCode.RATE_LIMIT, true);
+    submit(quotas, RateClass.DQL_QUERY, 1);
+
+    threads.advance(Duration.ofSeconds(1));
+    submit(quotas, RateClass.DQL_SEARCH, 30);
+    threads.advance(Duration.ofSeconds(2));
+    assertRejected(quotas, RateClass.DQL_SEARCH, 1);
+    threads.advance(Duration.ofSeconds(1));
+    submit(quotas, RateClass.DQL_SEARCH, 1);
+    assertThat(
+            metrics
+                .counter(
+                    "milvus_proxy_rate_limit_req_count", "msg_type", "DQLSearch", "status", "fail")
+                .count())
+        .isEqualTo(2);
+  }
+
+  /// A level that refuses must not cost the levels above it.
+  @Test
+  void refundsRejectedRequests() {
+    settings.put("quotaAndLimits.dql.enabled", "true");
+    settings.put("quotaAndLimits.dql.searchRate.max", "10");
+    withProperties(Map.of("collection.searchRate.max.vps", "1"));
+    QuotaManager quotas = quotas();
+    submit(quotas, RateClass.DQL_SEARCH, 1);
+    for (int i = 0; i < 20; i++) {
+      assertRejected(quotas, RateClass.DQL_SEARCH, 1);
+    }
+
+    withProperties(Map.of());
+
+    submit(quotas, RateClass.DQL_SEARCH, 9);
+  }
+
+  @Test
+  void collectionPropertyOverridesInsertRate() {
+    withProperties(Map.of("collection.insertRate.max.mb", "2"));
+    QuotaManager quotas = quotas();
+    submit(quotas, RateClass.DML_INSERT, 2 << 20);
+
+    assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1).code())
+        .isEqualTo(ErrorCode.RATE_LIMIT);
+    submit(quotas, RateClass.DML_DELETE, 1);
+  }
+
+  @Test
+  void limitsFlushToOncePerTenSeconds() {
+    QuotaManager quotas = quotas();
+    submit(quotas, RateClass.DDL_FLUSH, 1);
+    threads.advance(Duration.ofSeconds(9));
+    assertRejected(quotas, RateClass.DDL_FLUSH, 1);
+    threads.advance(Duration.ofSeconds(1));
+    submit(quotas, RateClass.DDL_FLUSH, 1);
+  }
+
+  @Test
+  void appliesForceDenySettingsAndProperties() {
+    settings.put("quotaAndLimits.limitReading.forceDeny", "true");
+    databaseProperties = Map.of("database.force.deny.writing", "true");
+    QuotaManager quotas = quotas();
+
+    assertThat(assertRejected(quotas, RateClass.DQL_QUERY, 1))
+        .hasMessage("quota exceeded[reason=access has been disabled by the administrator]")
+        .extracting("code")
+        .isEqualTo(ErrorCode.QUOTA_EXCEEDED);
+    assertThat(assertRejected(quotas, RateClass.DML_DELETE, 1))
+        .hasMessageContaining("access has been disabled by the administrator");
+    submit(quotas, RateClass.DDL_INDEX, 1);
+
+    databaseProperties = Map.of("database.force.deny.ddl", "true");
+    quotas.refreshUsage();
+    threads.pump();
+
+    submit(quotas, RateClass.DML_DELETE, 1);
+    assertRejected(quotas, RateClass.DDL_INDEX, 1);
+  }
+
+  @Test
+  void diskQuotaDeniesInsertsButNotDeletes() {
+    withProperties(Map.of("collection.diskProtection.diskQuota.mb", "1"));
+    storedBytes = Long.parseLong(MB) - 1;
+    QuotaManager quotas = quotas();
+    submit(quotas, RateClass.DML_INSERT, 1);
+
+    storedBytes++;
+    threads.advance(Duration.ofSeconds(3));
+
+    assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1))
+        .hasMessageContaining("disk quota exceeded, please allocate more resources");
+    submit(quotas, RateClass.DML_DELETE, 1);
+    submit(quotas, RateClass.DQL_QUERY, 1);
+  }
+
+  @Test
+  void throttlesThenDeniesWritesUnderMemoryPressure() {
+    withProperties(Map.of("collection.insertRate.max.mb", "2"));
+    memoryUsage = 0.9;
+    QuotaManager quotas = quotas();
+    submit(quotas, RateClass.DML_INSERT, 3 << 19);
+    threads.advance(Duration.ofMillis(400));
+    assertRejected(quotas, RateClass.DML_INSERT, 1);
+    threads.advance(Duration.ofMillis(200));
+    submit(quotas, RateClass.DML_INSERT, 1);
+
+    memoryUsage = 0.95;
+    threads.advance(Duration.ofSeconds(3));
+
+    assertThat(assertRejected(quotas, RateClass.DML_INSERT, 1))
+        .hasMessageContaining("memory quota exceeded, please allocate more resources");
+    submit(quotas, RateClass.DQL_SEARCH, 1);
+  }
+
+  @Test
+  void rejectsInvalidRateAtStartup() {
+    settings.put("quotaAndLimits.dml.insertRate.max", "-2");
+
+    assertThatThrownBy(this::quotas).hasMessageContaining("quotaAndLimits.dml.insertRate.max");
+  }
+}
