@@ -237,7 +237,7 @@ public final class VectorIndexBench {
   }
 
   private BuildParams buildParams(IndexType type) {
-    if (!type.isCoded()) {
+    if (IndexParams.parseBuild(type, Map.of()).quantization() == null) {
       return new BuildParams(type, number("m", 16), number("efc", 200), number("nlist", 512));
     }
     Map<String, String> params = new TreeMap<>();

@@ -15,7 +15,12 @@ public record BuildParams(
     int nlist,
     @Nullable Quantization quantization,
     MinHashParams minHashParams) {
-  /// Without codes.
+  /// With 32 neighbours at level 0, the neighbour codes of a node fill exactly two groups of 16.
+  private static final int AUTO_M = 16;
+
+  private static final int AUTO_EF_CONSTRUCTION = 240;
+
+  /// Creates the parameters of an index without quantization.
   public BuildParams(IndexType type, int m, int efConstruction, int nlist) {
     this(type, m, efConstruction, nlist, null, MinHashParams.DEFAULT);
   }
@@ -42,7 +47,7 @@ public record BuildParams(
 
   /// The server's choice.
   public static BuildParams auto() {
-    return new BuildParams(IndexType.AUTOINDEX, IndexParams.AUTO_M, IndexParams.AUTO_EF, 0);
+    return new BuildParams(IndexType.AUTOINDEX, AUTO_M, AUTO_EF_CONSTRUCTION, 0);
   }
 
   /// The same graph or lists, under another name and with codes.

@@ -32,7 +32,8 @@ public final class ChunkScanner {
   /// whole segment, means all of them.
   public void scan(Rows chunk, int from, int to, @Nullable RowSet filter) {
     if (chunk.vectors.type() == DataType.SPARSE_FLOAT_VECTOR) {
-      scanSparse(chunk, from, to, filter);
+      SparseRows vectors = SparseRows.of(chunk.vectors);
+      vectors.scanAll(queries, from, to, chunk.firstRow, params, filter, outs);
       return;
     }
     VectorOrdinals ordinals = chunk.vectors.ordinals();
@@ -87,20 +88,6 @@ public final class ChunkScanner {
         outs[q].offer(chunk.firstRow + ordinals.rowAt(ordinal), found[q].worstScore());
       }
     }
-  }
-
-  private void scanSparse(Rows chunk, int from, int to, @Nullable RowSet filter) {
-    SparseRows vectors = SparseRows.of(chunk.vectors);
-    SparseScratch scratch = SparseScratch.POOL.acquire();
-    try {
-      for (int q = from; q < to; q++) {
-        scratch.query.set(queries, q, params.sparse().dropRatio());
-        vectors.scan(scratch.query, chunk.firstRow, params, filter, outs[q]);
-      }
-    } finally {
-      vectors.keepAlive();
-    }
-    SparseScratch.POOL.release(scratch);
   }
 
   /// The rows from `firstRow` on, a multiple of 64, of a segment: native vectors and, where

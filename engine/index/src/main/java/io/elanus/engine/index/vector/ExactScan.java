@@ -155,7 +155,7 @@ final class ExactScan {
       WorkScope.checkCancelled();
       int n = 0;
       for (; next < count && n < RESCORE_BATCH_SIZE; next++) {
-        int row = HnswSearcher.nodeOf(scratch.pool.keys[next]);
+        int row = ScoredId.id(scratch.pool.keys[next]);
         if (filter == null || filter.contains(row)) {
           scratch.ids[n++] = row;
         }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// A column on the heap is copied to native memory when the index is made.
 ///
 /// Thread-safe: immutable.
-public final class FlatIndex implements VectorIndex {
+public final class FlatIndex implements DenseIndex {
   /// Queries that pass over a tile of rows together.
   private static final int QUERY_BATCH_SIZE = 64;
 
@@ -31,33 +31,19 @@ public final class FlatIndex implements VectorIndex {
   }
 
   @Override
-  public MetricType metric() {
-    return rows.metric();
-  }
-
-  @Override
-  public int dim() {
-    return rows.dim();
-  }
-
-  @Override
-  public int rows() {
-    return rows.count();
-  }
-
-  @Override
-  public Column vectors() {
-    return rows.column();
-  }
-
-  @Override
   public long sizeBytes() {
     MemorySegment norms = rows.norms();
     return norms == null ? 0 : norms.byteSize();
   }
 
-  VectorRows vectorRows() {
+  @Override
+  public VectorRows vectorRows() {
     return rows;
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return this;
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.elanus.engine.index.vector;
 import io.elanus.base.memory.Workspace;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
+import java.util.SplittableRandom;
 
 /// Builds the graph of an [HnswIndex].
 ///
@@ -15,6 +16,9 @@ import java.lang.foreign.MemorySegment;
 final class HnswBuilder {
   private static final int SERIAL_ROWS = 1000;
   private static final int MAX_LEVEL = 24;
+
+  /// Spreads consecutive row numbers over the range of seeds.
+  private static final long SEED_STRIDE = 0x9E3779B97F4A7C15L;
 
   private final VectorRows rows;
   private final NeighbourTable table0;
@@ -84,11 +88,8 @@ final class HnswBuilder {
   }
 
   private static int levelOf(long seed, int row, double scale) {
-    long h = (seed ^ row * 0x9E3779B97F4A7C15L) + 0x9E3779B97F4A7C15L;
-    h = (h ^ (h >>> 30)) * 0xBF58476D1CE4E5B9L;
-    h = (h ^ (h >>> 27)) * 0x94D049BB133111EBL;
-    h ^= h >>> 31;
-    double uniform = ((h >>> 11) + 1) * 0x1.0p-53;
+    long bits = new SplittableRandom(seed ^ row * SEED_STRIDE).nextLong();
+    double uniform = ((bits >>> 11) + 1) * 0x1.0p-53;
     return (int) Math.min(MAX_LEVEL, -Math.log(uniform) * scale);
   }
 
@@ -150,10 +151,10 @@ final class HnswBuilder {
       selected.clear(ef + 1);
       for (int i = 0; i < scratch.pool.size; i++) {
         long key = scratch.pool.keys[i];
-        int node = HnswSearcher.nodeOf(key);
+        int node = ScoredId.id(key);
         if (node != self) {
           int row = isUpper ? graph.rowOfSlot(node) : node;
-          selected.add(node, row, HnswSearcher.similarityOf(key), false);
+          selected.add(node, row, ScoredId.similarity(key), false);
         }
       }
       selected.select(graph.m);

@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.schema.MetricType;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -17,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// reached through the graph. A walk that runs away ends in a scan too.
 ///
 /// Thread-safe: immutable.
-public final class HnswIndex implements VectorIndex {
+public final class HnswIndex implements DenseIndex {
   /// `ef` when the caller gives none, unless `k` is larger.
-  private static final int MIN_DEFAULT_EF = 16;
+  static final int MIN_DEFAULT_EF = 16;
 
   private final VectorRows rows;
   private final HnswGraph graph;
@@ -79,26 +78,6 @@ public final class HnswIndex implements VectorIndex {
   }
 
   @Override
-  public MetricType metric() {
-    return rows.metric();
-  }
-
-  @Override
-  public int dim() {
-    return rows.dim();
-  }
-
-  @Override
-  public int rows() {
-    return rows.count();
-  }
-
-  @Override
-  public Column vectors() {
-    return rows.column();
-  }
-
-  @Override
   public long sizeBytes() {
     MemorySegment norms = rows.norms();
     long codebooks = neighbourCodes == null ? 0 : neighbourCodes.codebooks.byteSize();
@@ -106,8 +85,14 @@ public final class HnswIndex implements VectorIndex {
     return graph.sizeBytes() + codeBytes + (norms == null ? 0 : norms.byteSize());
   }
 
-  VectorRows vectorRows() {
+  @Override
+  public VectorRows vectorRows() {
     return rows;
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return new FlatIndex(rows);
   }
 
   HnswGraph graph() {
@@ -122,7 +107,7 @@ public final class HnswIndex implements VectorIndex {
     SearchScratch scratch = SearchScratch.POOL.acquire();
     out.reset(k, rows.metric());
     scratch.queries.set(rows, queries, query, out);
-    int reranked = quantized == null ? k : quantized.rerankCount(k, k, params);
+    int reranked = quantized == null ? k : rerankCount(quantized, k, k, params);
     int ef = Math.max(k, params.ef() > 0 ? params.ef() : MIN_DEFAULT_EF);
     try {
       runStrategy(scratch, params, accepted, Math.max(ef, reranked), out);
@@ -183,7 +168,7 @@ public final class HnswIndex implements VectorIndex {
       new QuantizedHnswSearcher(neighbourCodes, rows, scratch).search(searcher.entryRow(), ef, out);
     } else if (isUnfiltered && quantized != null) {
       searcher.searchLevel0(ef);
-      int reranked = quantized.rerankCount(out.limit(), ef, params);
+      int reranked = rerankCount(quantized, out.k(), ef, params);
       ExactScan.rescore(rerankRows, scratch, Math.min(reranked, scratch.pool.size), null, out);
     } else if (isUnfiltered) {
       searcher.searchLevel0(ef);
@@ -219,10 +204,16 @@ public final class HnswIndex implements VectorIndex {
   private void collect(SearchScratch scratch, @Nullable RowSet accepted, TopK out) {
     for (int i = 0; i < scratch.pool.size; i++) {
       long key = scratch.pool.keys[i];
-      int row = HnswSearcher.nodeOf(key);
+      int row = ScoredId.id(key);
       if (accepted == null || accepted.contains(row)) {
-        out.offer(row, rows.toScore(HnswSearcher.similarityOf(key)));
+        out.offer(row, rows.toScore(ScoredId.similarity(key)));
       }
     }
+  }
+
+  /// Returns the number of candidates to rescore. DISKANN rescores all `ef` of them, because the
+  /// traversal has already read the blocks that hold their vectors.
+  private static int rerankCount(QuantizedVectors codes, int k, int ef, SearchParams params) {
+    return codes.type == IndexType.DISKANN ? Math.max(k, ef) : codes.rerankCount(k, params);
   }
 }

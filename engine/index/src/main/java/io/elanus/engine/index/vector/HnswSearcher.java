@@ -17,8 +17,6 @@ final class HnswSearcher {
   /// Set in a key once the node's neighbours were looked at.
   static final long EXPANDED = 1L << 31;
 
-  private static final int NODE_MASK = 0x7FFFFFFF;
-
   private final HnswGraph graph;
   private final VectorRows rows;
   private final SearchScratch scratch;
@@ -66,28 +64,8 @@ final class HnswSearcher {
     }
   }
 
-  static long key(float similarity, int node) {
-    return (long) ~TopK.orderedBits(similarity) << 32 | node;
-  }
-
-  static float similarityOf(long key) {
-    return TopK.ofOrderedBits(~(int) (key >> 32));
-  }
-
-  static int nodeOf(long key) {
-    return (int) key & NODE_MASK;
-  }
-
   int entryRow() {
     return entryRow;
-  }
-
-  int entrySlot() {
-    return entrySlot;
-  }
-
-  float entrySimilarity() {
-    return entrySimilarity;
   }
 
   /// Steepest ascent from the entry point down to `toLevel`, not searching that level itself.
@@ -135,7 +113,7 @@ final class HnswSearcher {
   private void start(int node, float similarity, int nodes, int ef) {
     scratch.resetVisited(nodes);
     scratch.visited[node >> 6] |= 1L << node;
-    scratch.pool.start(key(similarity, node), ef);
+    scratch.pool.start(ScoredId.pack(similarity, node), ef);
   }
 
   /// Walks level 0 from the entry that [#descend] found. The pool then holds up to `ef` rows.
@@ -153,13 +131,13 @@ final class HnswSearcher {
         continue;
       }
       pool.keys[cursor++] = key | EXPANDED;
-      int n = unvisitedNeighbours(nodeOf(key));
+      int n = unvisitedNeighbours(ScoredId.id(key));
       score(ids, n);
       for (int i = 0; i < n; i++) {
         if (similarities[i] > floor) {
-          cursor = Math.min(cursor, pool.insert(key(similarities[i], ids[i])));
+          cursor = Math.min(cursor, pool.insert(ScoredId.pack(similarities[i], ids[i])));
           if (pool.isFull()) {
-            floor = similarityOf(pool.last());
+            floor = ScoredId.similarity(pool.last());
           }
         }
       }
@@ -202,17 +180,17 @@ final class HnswSearcher {
         continue;
       }
       pool.keys[cursor++] = key | EXPANDED;
-      int n = unvisitedSlots(nodeOf(key), level);
+      int n = unvisitedSlots(ScoredId.id(key), level);
       rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
-        if (!pool.isFull() || similarities[i] > similarityOf(pool.last())) {
-          cursor = Math.min(cursor, pool.insert(key(similarities[i], slots[i])));
+        if (!pool.isFull() || similarities[i] > ScoredId.similarity(pool.last())) {
+          cursor = Math.min(cursor, pool.insert(ScoredId.pack(similarities[i], slots[i])));
         }
       }
     }
-    entrySlot = nodeOf(pool.keys[0]);
+    entrySlot = ScoredId.id(pool.keys[0]);
     entryRow = graph.rowOfSlot(entrySlot);
-    entrySimilarity = similarityOf(pool.keys[0]);
+    entrySimilarity = ScoredId.similarity(pool.keys[0]);
   }
 
   private int unvisitedSlots(int slot, int level) {
@@ -274,13 +252,13 @@ final class HnswSearcher {
         continue;
       }
       pool.keys[cursor++] = key | EXPANDED;
-      int n = passingWithinTwoHops(nodeOf(key), filter);
+      int n = passingWithinTwoHops(ScoredId.id(key), filter);
       rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
         if (similarities[i] > floor) {
-          cursor = Math.min(cursor, pool.insert(key(similarities[i], ids[i])));
+          cursor = Math.min(cursor, pool.insert(ScoredId.pack(similarities[i], ids[i])));
           if (pool.isFull()) {
-            floor = similarityOf(pool.last());
+            floor = ScoredId.similarity(pool.last());
           }
         }
       }
@@ -350,10 +328,10 @@ final class HnswSearcher {
     int scored = 0;
     while (!candidates.isEmpty()) {
       long key = candidates.pop();
-      if (canPrune(similarityOf(key), params)) {
+      if (canPrune(ScoredId.similarity(key), params)) {
         break;
       }
-      int n = unvisitedNeighbours(nodeOf(key));
+      int n = unvisitedNeighbours(ScoredId.id(key));
       scored += n;
       if (scored > visitLimit) {
         return false;
@@ -361,7 +339,7 @@ final class HnswSearcher {
       rows.scoreRows(query, factor, ids, n, similarities);
       for (int i = 0; i < n; i++) {
         if (!canPrune(similarities[i], params)) {
-          long next = key(similarities[i], ids[i]);
+          long next = ScoredId.pack(similarities[i], ids[i]);
           candidates.push(next);
           if (params.isRange() && (!pool.isFull() || next < pool.last())) {
             pool.insert(next);
@@ -390,7 +368,7 @@ final class HnswSearcher {
       return similarity < (rows.metric().isLargerBetter() ? worst : -worst);
     }
     CandidatePool pool = scratch.pool;
-    if (!params.isRange() || !pool.isFull() || similarity > similarityOf(pool.last())) {
+    if (!params.isRange() || !pool.isFull() || similarity > ScoredId.similarity(pool.last())) {
       return false;
     }
     float bound = rows.metric().isLargerBetter() ? params.radius() : -params.radius();

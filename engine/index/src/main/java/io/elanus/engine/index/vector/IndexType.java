@@ -38,25 +38,6 @@ public enum IndexType {
   /// postings for sparse vectors.
   AUTOINDEX;
 
-  /// The kind whose search parameters and rules apply.
-  public IndexType resolved() {
-    return switch (this) {
-      case FLAT, BIN_FLAT -> FLAT;
-      case HNSW, HNSW_SQ, HNSW_PQ, HNSW_PRQ, DISKANN, AUTOINDEX -> HNSW;
-      case IVF_FLAT, IVF_SQ8, IVF_PQ, IVF_RABITQ, SCANN, BIN_IVF_FLAT -> IVF_FLAT;
-      case SPARSE_INVERTED_INDEX, SPARSE_WAND -> SPARSE_INVERTED_INDEX;
-      case MINHASH_LSH -> MINHASH_LSH;
-    };
-  }
-
-  /// Whether its searches read codes that users choose.
-  public boolean isCoded() {
-    return switch (this) {
-      case IVF_SQ8, IVF_PQ, IVF_RABITQ, SCANN, HNSW_SQ, HNSW_PQ, HNSW_PRQ, DISKANN -> true;
-      default -> false;
-    };
-  }
-
   /// The type of this exact name, or null.
   public static @org.jspecify.annotations.Nullable IndexType ofName(String name) {
     for (IndexType type : values()) {

@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.schema.MetricType;
 import io.elanus.base.work.WorkScope;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -19,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 /// Several queries at once read a list of vectors once for all that probe it.
 ///
 /// Thread-safe: immutable.
-public final class IvfIndex implements VectorIndex {
+public final class IvfIndex implements DenseIndex {
   /// `nprobe` when the caller gives none.
-  private static final int DEFAULT_NPROBE = 8;
+  static final int DEFAULT_NPROBE = 8;
 
   private static final int MAX_LISTS_OUT_OF_RANGE = 2;
 
@@ -53,34 +52,20 @@ public final class IvfIndex implements VectorIndex {
   }
 
   @Override
-  public MetricType metric() {
-    return rows.metric();
-  }
-
-  @Override
-  public int dim() {
-    return rows.dim();
-  }
-
-  @Override
-  public int rows() {
-    return rows.count();
-  }
-
-  @Override
-  public Column vectors() {
-    return rows.column();
-  }
-
-  @Override
   public long sizeBytes() {
     MemorySegment norms = rows.norms();
     long quantized = codes == null ? 0 : codes.sizeBytes();
     return lists.sizeBytes() + quantized + (norms == null ? 0 : norms.byteSize());
   }
 
-  VectorRows vectorRows() {
+  @Override
+  public VectorRows vectorRows() {
     return rows;
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return new FlatIndex(rows);
   }
 
   IvfLists lists() {
@@ -136,7 +121,7 @@ public final class IvfIndex implements VectorIndex {
     RowSet accepted = filter == null || filter.isFull() ? null : filter;
     int nprobe = nprobe(params);
     if (codes != null || params.isRange() || isScanCheaper(accepted, nprobe, k)) {
-      VectorIndex.super.searchAll(queries, from, to, k, params, filter, outs);
+      DenseIndex.super.searchAll(queries, from, to, k, params, filter, outs);
       return;
     }
     rows.checkFilter(filter);
@@ -173,7 +158,7 @@ public final class IvfIndex implements VectorIndex {
     for (int q = 0; q < queries.count(); q++) {
       LongHeap order = rankLists(scratch, q);
       for (int i = 0; i < nprobe; i++) {
-        probes[q * nprobe + i] = (long) HnswSearcher.nodeOf(order.pop()) << 32 | q;
+        probes[q * nprobe + i] = (long) ScoredId.id(order.pop()) << 32 | q;
       }
     }
     Arrays.sort(probes);
@@ -208,7 +193,7 @@ public final class IvfIndex implements VectorIndex {
           && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : out.isFull())) {
         break;
       }
-      float nearest = scanList(scratch, params, accepted, HnswSearcher.nodeOf(order.pop()), out);
+      float nearest = scanList(scratch, params, accepted, ScoredId.id(order.pop()), out);
       if (nearest > Float.NEGATIVE_INFINITY) {
         consecutiveMisses =
             radius.inRange(rows.toScore(nearest), rows.metric()) ? 0 : consecutiveMisses + 1;
@@ -225,12 +210,12 @@ public final class IvfIndex implements VectorIndex {
       TopK out) {
     LongHeap order = rankLists(scratch, 0);
     ReservoirTopK best = scratch.reservoir;
-    best.reset(quantized.rerankCount(out.limit(), 0, params));
+    best.reset(quantized.rerankCount(out.k(), params));
     quantized.prepareQuery(scratch.queries.address(0), scratch.quantizedQuery);
     for (int probed = 0; !order.isEmpty() && (probed < nprobe || !best.isFull()); probed++) {
       long next = order.pop();
-      int list = HnswSearcher.nodeOf(next);
-      float base = HnswSearcher.similarityOf(next);
+      int list = ScoredId.id(next);
+      float base = ScoredId.similarity(next);
       int end = lists.start(list + 1);
       for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
         int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
@@ -243,7 +228,7 @@ public final class IvfIndex implements VectorIndex {
     for (int from = 0; from < found; from += BATCH_SIZE) {
       int n = Math.min(BATCH_SIZE, found - from);
       for (int i = 0; i < n; i++) {
-        scratch.ids[i] = HnswSearcher.nodeOf(best.key(from + i));
+        scratch.ids[i] = ScoredId.id(best.key(from + i));
       }
       scoreVectors(scratch, n);
       ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
@@ -252,11 +237,11 @@ public final class IvfIndex implements VectorIndex {
 
   private static void offer(SearchScratch scratch, int n) {
     ReservoirTopK best = scratch.reservoir;
-    float floor = HnswSearcher.similarityOf(best.worst());
+    float floor = ScoredId.similarity(best.worst());
     for (int i = 0; i < n; i++) {
       // Also true without a floor, which is no number then.
       if (!(scratch.similarities[i] < floor)) {
-        best.offer(HnswSearcher.key(scratch.similarities[i], scratch.ids[i]));
+        best.offer(ScoredId.pack(scratch.similarities[i], scratch.ids[i]));
       }
     }
   }
@@ -288,7 +273,7 @@ public final class IvfIndex implements VectorIndex {
     LongHeap order = scratch.candidates;
     order.clear();
     for (int i = 0; i < lists.nlist; i++) {
-      order.push(HnswSearcher.key(scratch.similarities[i], i));
+      order.push(ScoredId.pack(scratch.similarities[i], i));
     }
     return order;
   }

@@ -20,7 +20,7 @@ import java.lang.foreign.MemorySegment;
 /// leave the column's memory untouched, so of a mapped segment only one copy becomes resident.
 ///
 /// Immutable.
-final class IvfLists {
+final class IvfLists implements CoarseClustering {
   /// The engine whose contract is followed asks for as many rows a list at least.
   private static final int MIN_ROWS_PER_LIST = 39;
 
@@ -29,7 +29,7 @@ final class IvfLists {
   final MemorySegment starts;
   final MemorySegment rowIds;
   final MemorySegment vectors;
-  final RowMatrix centroidMatrix;
+  private final RowMatrix centroidMatrix;
   private final RowMatrix listVectors;
   private final VectorRows rows;
   private final boolean isL2;
@@ -57,11 +57,23 @@ final class IvfLists {
     return Math.clamp(rows / MIN_ROWS_PER_LIST, 1, nlist);
   }
 
-  int start(int list) {
+  @Override
+  public int listCount() {
+    return nlist;
+  }
+
+  @Override
+  public long centroidAddress(int list) {
+    return centroidMatrix.addressOf(list);
+  }
+
+  @Override
+  public int start(int list) {
     return NativeMemory.intAt(startsAddress + 4L * list);
   }
 
-  int rowIdAt(int position) {
+  @Override
+  public int rowIdAt(int position) {
     return NativeMemory.intAt(rowIdsAddress + 4L * position);
   }
 

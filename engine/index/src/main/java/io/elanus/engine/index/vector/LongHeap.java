@@ -18,10 +18,6 @@ final class LongHeap {
     return size == 0;
   }
 
-  long peek() {
-    return values[0];
-  }
-
   void push(long value) {
     if (size == values.length) {
       WorkScope.reserve(sizeBytes());

@@ -45,14 +45,10 @@ public final class MaxSimSearcher {
 
   /// Lists whose vectors, those of all rows one after another, `index` is about.
   public static MaxSimSearcher of(Column lists, VectorIndex index) {
-    VectorRows vectors =
-        switch (index) {
-          case FlatIndex flat -> flat.vectorRows();
-          case HnswIndex hnsw -> hnsw.vectorRows();
-          case IvfIndex ivf -> ivf.vectorRows();
-          case SparseIndex sparse -> throw new IllegalStateException("lists of sparse vectors");
-          case MinHashIndex minHash -> throw new IllegalStateException("lists of signatures");
-        };
+    if (!(index instanceof DenseIndex dense)) {
+      throw new IllegalStateException(index.type() + " cannot index embedding lists");
+    }
+    VectorRows vectors = dense.vectorRows();
     ListOffsets offsets = ListOffsets.of(lists, vectors.column().type());
     Invariant.check(
         offsets.count() == vectors.count(),
@@ -145,7 +141,7 @@ public final class MaxSimSearcher {
     /// Whether the rows of the nearest vectors were enough; if not, nothing is found.
     boolean searchNearest(SearchParams params, @Nullable RowSet accepted) {
       long matching = accepted == null ? vectors.count() : accepted.cardinality();
-      int k = out.limit();
+      int k = out.k();
       boolean hasExplicitRatio = params.refineK() > 0;
       long nearest =
           hasExplicitRatio

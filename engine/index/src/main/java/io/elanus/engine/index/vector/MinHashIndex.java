@@ -66,6 +66,16 @@ public final class MinHashIndex implements VectorIndex {
     return crc.getValue() << 32;
   }
 
+  /// Returns an index without band tables, which compares every row.
+  public static MinHashIndex bruteForce(Column signatures) {
+    return new MinHashIndex(signatures, MinHashParams.DEFAULT, null);
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return this;
+  }
+
   @Override
   public IndexType type() {
     return IndexType.MINHASH_LSH;

@@ -16,38 +16,15 @@ final class QuantizationParams {
 
   private QuantizationParams() {}
 
-  /// How an index of this type codes vectors; code 1100 for wrong parameters.
-  static Quantization parse(IndexType type, Map<String, String> params) {
-    return switch (type) {
-      case IVF_SQ8, HNSW_SQ ->
-          Quantization.of(scalar(params.getOrDefault("sq_type", "SQ8")), isRefined(type, params));
-      case IVF_RABITQ -> Quantization.of(Quantization.Kind.RABITQ, isRefined(type, params));
-      case IVF_PQ -> product(params, 32, 1, false);
-      case HNSW_PQ -> product(params, 32, 1, isRefined(type, params));
-      case HNSW_PRQ -> {
-        int stages = IndexParams.buildInt(params, "nrq", 2, 1, Quantization.MAX_STAGES);
-        yield product(params, 2, stages, isRefined(type, params));
-      }
-      case SCANN -> {
-        int width = IndexParams.buildInt(params, "sub_dim", 2, 1, MAX_PARTS);
-        boolean isRefined = isTrue(params, "with_raw_data", true);
-        // The number of parts is known with the dimension.
-        yield Quantization.product(-width, 4, 1, isRefined);
-      }
-      // An eighth of the vectors' bytes; the parts follow from the dimension.
-      case DISKANN -> Quantization.product(-2, 8, 1, true);
-      default -> throw new IllegalStateException(type + " has no codes");
-    };
-  }
-
-  private static Quantization product(
+  static Quantization parseProduct(
       Map<String, String> params, int defaultParts, int stages, boolean isRefined) {
-    int parts = IndexParams.buildInt(params, "m", defaultParts, 1, MAX_PARTS);
-    int bits = IndexParams.buildInt(params, "nbits", 8, 1, Quantization.MAX_BITS);
+    int parts = IndexParamParser.buildInt(params, "m", defaultParts, 1, MAX_PARTS);
+    int bits = IndexParamParser.buildInt(params, "nbits", 8, 1, Quantization.MAX_BITS);
     return Quantization.product(parts, bits, stages, isRefined);
   }
 
-  private static Quantization.Kind scalar(String name) {
+  static Quantization.Kind parseScalarKind(Map<String, String> params) {
+    String name = params.getOrDefault("sq_type", "SQ8");
     return switch (name.toUpperCase(Locale.ROOT)) {
       case "SQ4U", "SQ4" -> Quantization.Kind.SQ4U;
       case "SQ6" -> Quantization.Kind.SQ6;
@@ -58,12 +35,12 @@ final class QuantizationParams {
     };
   }
 
-  private static boolean isRefined(IndexType type, Map<String, String> params) {
-    boolean isRefined = isTrue(params, "refine", false);
+  static boolean parseRefine(Map<String, String> params, boolean allowSq4) {
+    boolean isRefined = IndexParamParser.isTrue(params, "refine", false);
     String name = params.get("refine_type");
-    boolean hasFourBits = type == IndexType.HNSW_SQ || type == IndexType.HNSW_PQ;
+
     String known = "sq6, sq8, fp16, bf16, fp32, flat";
-    String names = hasFourBits ? "sq4u, " + known : known;
+    String names = allowSq4 ? "sq4u, " + known : known;
     if (name != null
         && !java.util.List.of(names.split(", ", -1)).contains(name.toLowerCase(Locale.ROOT))) {
       throw DbException.invalid(
@@ -72,28 +49,12 @@ final class QuantizationParams {
     return isRefined;
   }
 
-  private static boolean isTrue(Map<String, String> params, String key, boolean defaultValue) {
-    String text = params.get(key);
-    if (text == null) {
-      return defaultValue;
-    }
-    if (text.equalsIgnoreCase("true") || text.equalsIgnoreCase("false")) {
-      return text.equalsIgnoreCase("true");
-    }
-    throw DbException.invalid(
-        "Type conflict in json: param '" + key + "' (\"" + text + "\") should be a boolean");
-  }
-
   /// The coding for vectors of `dim` dimensions; code 1100 when they can't be cut so.
   static Quantization fitted(IndexType type, Quantization quantization, int dim) {
     if (quantization.kind() != Quantization.Kind.PQ) {
       return quantization;
     }
-    if (type == IndexType.DISKANN) {
-      return dim % 2 == 0
-          ? Quantization.product(dim / 2, 8, 1, true)
-          : Quantization.product(dim, 4, 1, true);
-    }
+
     if (quantization.subspaces() < 0) {
       int width = -quantization.subspaces();
       if (dim % width != 0) {
@@ -107,6 +68,7 @@ final class QuantizationParams {
           dim / width, quantization.bits(), quantization.stages(), quantization.isRefined());
     }
     if (dim % quantization.subspaces() != 0) {
+      // Milvus words this message differently for HNSW_PQ.
       String article = type == IndexType.HNSW_PQ ? "the" : "a";
       throw DbException.invalid(
           "The dimension of "
@@ -117,5 +79,19 @@ final class QuantizationParams {
               + quantization.subspaces());
     }
     return quantization;
+  }
+
+  /// Parses the search parameter `refine_k`, which is at least 1 and defaults to 1.
+  static float parseRefineK(Map<String, String> params) throws InvalidParamException {
+    String key = "refine_k";
+    if (params.getOrDefault(key, "").strip().equals("\"\"")) {
+      throw new InvalidParamException("invalid float value, key: 'refine_k', value: ''");
+    }
+    float refineK = IndexParamParser.searchFloat(params, key);
+    if (refineK < 1) {
+      throw IndexParamParser.outOfRange(
+          params, key, "[1.000000, 340282346638528859811704183484516925440.000000]");
+    }
+    return Float.isNaN(refineK) ? 1 : refineK;
   }
 }

@@ -34,7 +34,7 @@ final class QuantizedHnswSearcher {
     this.codes = codes;
     this.rows = rows;
     this.scratch = scratch;
-    scratch.ensureCodes(codes);
+    scratch.ensureCodes(codes.subspaces, codes.subDim, codes.width());
   }
 
   /// Walks from `entryRow` and offers the best `ef` rows by code, and the entry, with their true
@@ -144,10 +144,10 @@ final class QuantizedHnswSearcher {
       if (passing.isFull() && key > passing.last()) {
         return true;
       }
-      if (!filter.contains(HnswSearcher.nodeOf(key)) && detours++ >= search.detours) {
+      if (!filter.contains(ScoredId.id(key)) && detours++ >= search.detours) {
         continue;
       }
-      long block = codes.block(HnswSearcher.nodeOf(key));
+      long block = codes.block(ScoredId.id(key));
       cancellation.check();
       prefetch(block);
       for (int group = 0; group < codes.groups; group++) {
@@ -198,7 +198,7 @@ final class QuantizedHnswSearcher {
         continue;
       }
       pool.keys[cursor++] = key | HnswSearcher.EXPANDED;
-      long block = codes.block(HnswSearcher.nodeOf(key));
+      long block = codes.block(ScoredId.id(key));
       cancellation.check();
       prefetch(block);
       for (int group = 0; group < codes.groups; group++) {

@@ -71,10 +71,7 @@ abstract sealed class QuantizedVectors permits RowMajorVectors, FastScanVectors 
 
   /// Rows to score by their vectors for `k` hits. A graph on the disk scores all that a walk of
   /// width `ef` keeps.
-  int rerankCount(int k, int ef, SearchParams params) {
-    if (type == IndexType.DISKANN) {
-      return Math.max(k, ef);
-    }
+  int rerankCount(int k, SearchParams params) {
     double count = quantization.isRefined() ? Math.ceil((double) k * params.refineK()) : k;
     return (int) Math.min(count, Math.max(k, rows));
   }

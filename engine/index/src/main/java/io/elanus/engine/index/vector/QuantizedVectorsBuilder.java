@@ -8,6 +8,7 @@ import io.elanus.engine.index.vector.quantize.Quantization;
 import io.elanus.engine.index.vector.quantize.QuantizedQuery;
 import io.elanus.engine.index.vector.quantize.Quantizer;
 import java.lang.foreign.MemorySegment;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Trains a quantiser on a sample and codes all rows. The same seed gives the same codes whatever
@@ -24,14 +25,15 @@ final class QuantizedVectorsBuilder {
   private static final int BATCH_SIZE = 256;
 
   private final VectorRows rows;
-  private final @Nullable IvfLists lists;
+  private final @Nullable CoarseClustering lists;
   private final IntArray listOfPosition;
 
-  private QuantizedVectorsBuilder(VectorRows rows, @Nullable IvfLists lists, Workspace workspace) {
+  private QuantizedVectorsBuilder(
+      VectorRows rows, @Nullable CoarseClustering lists, Workspace workspace) {
     this.rows = rows;
     this.lists = lists;
     this.listOfPosition = IntArray.allocate(workspace, lists == null ? 0 : rows.count());
-    for (int list = 0; lists != null && list < lists.nlist; list++) {
+    for (int list = 0; lists != null && list < lists.listCount(); list++) {
       for (int position = lists.start(list); position < lists.start(list + 1); position++) {
         listOfPosition.set(position, list);
       }
@@ -40,13 +42,12 @@ final class QuantizedVectorsBuilder {
 
   /// Codes of the rows in their order, or with `lists` in theirs.
   static QuantizedVectors build(
-      VectorRows rows, BuildParams params, @Nullable IvfLists lists, BuildContext context) {
+      VectorRows rows, BuildParams params, @Nullable CoarseClustering lists, BuildContext context) {
     return new QuantizedVectorsBuilder(rows, lists, context.workspace()).build(params, context);
   }
 
   private QuantizedVectors build(BuildParams params, BuildContext context) {
-    Quantization asked = java.util.Objects.requireNonNull(params.quantization());
-    Quantization quantization = QuantizationParams.fitted(params.type(), asked, rows.dim());
+    Quantization quantization = Objects.requireNonNull(params.quantization());
     Quantizer quantizer;
     try (Workspace training = context.workspace().phase()) {
       quantizer =
@@ -98,8 +99,7 @@ final class QuantizedVectorsBuilder {
     java.util.Arrays.fill(vector, 0);
     try {
       long address = rows.asQuery(row, buffer.address());
-      long centroid =
-          lists == null ? 0 : lists.centroidMatrix.addressOf(listOfPosition.get(position));
+      long centroid = lists == null ? 0 : lists.centroidAddress(listOfPosition.get(position));
       for (int i = 0; i < rows.dim(); i++) {
         float origin = centroid == 0 ? 0 : NativeMemory.floatAt(centroid + 4L * i);
         vector[i] = factor * NativeMemory.floatAt(address + 4L * i) - origin;
@@ -111,13 +111,13 @@ final class QuantizedVectorsBuilder {
 
   /// The square of `query - centre - code` has `2 × centre × code`, which is no query's business.
   private void subtractCentroidTerms(
-      QuantizedVectors quantized, IvfLists clustering, BuildContext context) {
+      QuantizedVectors quantized, CoarseClustering clustering, BuildContext context) {
     QuantizedQuery centroid = new QuantizedQuery();
     float[] products = new float[BATCH_SIZE];
-    for (int list = 0; list < clustering.nlist; list++) {
+    for (int list = 0; list < clustering.listCount(); list++) {
       if (clustering.start(list) < clustering.start(list + 1)) {
         context.checkCancelled();
-        quantized.prepareQuery(clustering.centroidMatrix.addressOf(list), centroid);
+        quantized.prepareQuery(clustering.centroidAddress(list), centroid);
         quantized.subtractCentroidTerm(
             centroid, clustering.start(list), clustering.start(list + 1), products);
       }

@@ -2,6 +2,7 @@ package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.error.Invariant;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
 import java.lang.foreign.MemorySegment;
 
 /// Queries copied to native memory, each with its score factor and its result.
@@ -40,10 +41,10 @@ final class QueryBatch {
     count = n;
     long requiredBytes = (long) queryBytes * n;
     if (memory.byteSize() < requiredBytes) {
-      memory = VectorRows.allocate(requiredBytes);
+      memory = NativeMemory.allocate(requiredBytes);
     }
     if (staging.byteSize() < rows.matrix().strideBytes()) {
-      staging = VectorRows.allocate(rows.matrix().strideBytes());
+      staging = NativeMemory.allocate(rows.matrix().strideBytes());
     }
     if (factors.length < n) {
       factors = new float[n];

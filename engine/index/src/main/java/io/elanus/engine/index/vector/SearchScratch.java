@@ -40,16 +40,15 @@ final class SearchScratch {
   }
 
   /// Room for a table and a block's scores.
-  void ensureCodes(NeighbourCodes codes) {
+  void ensureCodes(int subspaces, int subDim, int neighbours) {
     // The kernels take the shape from the arrays, and the previous search may have had another.
-    if (codeTable.length != 16 * codes.subspaces
-        || codeQuery.length != codes.subspaces * codes.subDim) {
-      codeTable = new byte[16 * codes.subspaces];
-      partialScores = new float[16 * codes.subspaces];
-      codeQuery = new float[codes.subspaces * codes.subDim];
+    if (codeTable.length != 16 * subspaces || codeQuery.length != subspaces * subDim) {
+      codeTable = new byte[16 * subspaces];
+      partialScores = new float[16 * subspaces];
+      codeQuery = new float[subspaces * subDim];
     }
-    if (codeScores.length < codes.width()) {
-      codeScores = new short[codes.width()];
+    if (codeScores.length < neighbours) {
+      codeScores = new short[neighbours];
     }
   }
 

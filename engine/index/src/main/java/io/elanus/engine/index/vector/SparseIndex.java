@@ -27,6 +27,16 @@ public final class SparseIndex implements VectorIndex {
     this.postings = postings;
   }
 
+  /// Returns an index without postings, which scores every row.
+  public static SparseIndex bruteForce(Column vectors, MetricType metric) {
+    return new SparseIndex(SparseRows.of(vectors), metric, null);
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return this;
+  }
+
   @Override
   public IndexType type() {
     return IndexType.SPARSE_INVERTED_INDEX;

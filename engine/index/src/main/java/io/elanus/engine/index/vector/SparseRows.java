@@ -31,15 +31,8 @@ final class SparseRows {
   static SparseRows of(Column column) {
     Invariant.check(column.type() == DataType.SPARSE_FLOAT_VECTOR, "sparse %s", column.type());
     MemorySegment offsets = Objects.requireNonNull(column.offsets());
-    return new SparseRows(column, toNative(column.data()), toNative(offsets));
-  }
-
-  private static MemorySegment toNative(MemorySegment bytes) {
-    if (bytes.isNative()) {
-      return bytes;
-    }
-    MemorySegment copy = VectorRows.allocate(bytes.byteSize());
-    return copy.copyFrom(bytes);
+    return new SparseRows(
+        column, NativeMemory.toNative(column.data()), NativeMemory.toNative(offsets));
   }
 
   int count() {
@@ -102,5 +95,29 @@ final class SparseRows {
     java.lang.ref.Reference.reachabilityFence(data);
     java.lang.ref.Reference.reachabilityFence(offsets);
     java.lang.ref.Reference.reachabilityFence(column);
+  }
+
+  /// Scans the rows for each query `q` in `[from, to)` and offers the hits to `outs[q]`.
+  ///
+  /// @param firstRow the segment row number of this column's first row
+  /// @param filter the accepted rows of the segment, or null for all
+  void scanAll(
+      Column queries,
+      int from,
+      int to,
+      int firstRow,
+      SearchParams params,
+      @Nullable RowSet filter,
+      TopK[] outs) {
+    SparseScratch scratch = SparseScratch.POOL.acquire();
+    try {
+      for (int q = from; q < to; q++) {
+        scratch.query.set(queries, q, params.sparse().dropRatio());
+        scan(scratch.query, firstRow, params, filter, outs[q]);
+      }
+    } finally {
+      keepAlive();
+    }
+    SparseScratch.POOL.release(scratch);
   }
 }

@@ -130,11 +130,6 @@ public final class TopK {
     keys[position] = key;
   }
 
-  /// How many hits are taken at most.
-  int limit() {
-    return k;
-  }
-
   /// True when only a better hit than [#worstScore] (or an equal one of a lower row) can enter.
   boolean isFull() {
     return size == k;

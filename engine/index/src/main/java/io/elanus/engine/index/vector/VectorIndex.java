@@ -11,8 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// last search has returned: closing an arena under a running search crashes the process.
 ///
 /// Thread-safe: immutable after build; searches take scratch space from a pool.
-public sealed interface VectorIndex
-    permits FlatIndex, HnswIndex, IvfIndex, SparseIndex, MinHashIndex {
+public interface VectorIndex {
   IndexType type();
 
   MetricType metric();
@@ -38,13 +37,7 @@ public sealed interface VectorIndex
       Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out);
 
   /// Returns an index over the same vectors, with the same scores, that misses no row.
-  default VectorIndex exhaustive() {
-    return switch (this) {
-      case HnswIndex hnsw -> new FlatIndex(hnsw.vectorRows());
-      case IvfIndex ivf -> new FlatIndex(ivf.vectorRows());
-      case FlatIndex _, SparseIndex _, MinHashIndex _ -> this;
-    };
-  }
+  VectorIndex exhaustive();
 
   /// One search for each of the queries `from .. to`, query `q` into `outs[q]`.
   default void searchAll(

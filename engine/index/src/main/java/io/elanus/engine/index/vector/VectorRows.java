@@ -12,7 +12,6 @@ import io.elanus.engine.index.vector.kernel.NarrowKernels;
 import io.elanus.engine.index.vector.kernel.NativeMemory;
 import io.elanus.engine.index.vector.kernel.RowMatrix;
 import io.elanus.engine.index.vector.kernel.VectorKernels;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import org.jspecify.annotations.Nullable;
 
@@ -88,14 +87,9 @@ final class VectorRows {
     }
     Invariant.check(!column.hasNulls(), "vector column with nulls");
     Invariant.check(
-        IndexParams.fits(column.type(), metric), "metric %s over %s", metric, column.type());
+        VectorMetrics.fits(column.type(), metric), "metric %s over %s", metric, column.type());
     long stride = column.type().widthBytes(column.dim());
-    MemorySegment data = column.data();
-    if (!data.isNative()) {
-      MemorySegment copy = allocate(data.byteSize());
-      MemorySegment.copy(data, 0, copy, 0, data.byteSize());
-      data = copy;
-    }
+    MemorySegment data = NativeMemory.toNative(column.data());
     Invariant.check(
         data.byteSize() >= stride * column.rows(), "column of %d bytes", data.byteSize());
     RowMatrix matrix = new RowMatrix(data.address(), stride, column.dim(), column.rows());
@@ -107,11 +101,6 @@ final class VectorRows {
   VectorRows withStorage(MemorySegment copy, int offset, int strideBytes) {
     RowMatrix relocated = new RowMatrix(copy.address() + offset, strideBytes, dim(), count());
     return new VectorRows(column, metric, relocated, copy, norms);
-  }
-
-  /// Zeroed native memory that lives as long as something refers to it.
-  static MemorySegment allocate(long sizeBytes) {
-    return Arena.ofAuto().allocate(Math.max(64, sizeBytes), 64).asSlice(0, sizeBytes);
   }
 
   Column column() {

@@ -206,7 +206,9 @@ class VectorIndexFormatTest {
       ByteBuffer header = ByteBuffer.wrap(bytesOf(kind, MetricType.L2));
       int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(8);
       boolean isFastScan = List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(kind.type());
-      assertThat(version).as("%s", kind).isEqualTo(isFastScan ? 3 : kind.type().isCoded() ? 2 : 1);
+      assertThat(version)
+          .as("%s", kind)
+          .isEqualTo(isFastScan ? 3 : kind.quantization() != null ? 2 : 1);
     }
   }
 

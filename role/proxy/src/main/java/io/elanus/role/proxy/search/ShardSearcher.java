@@ -8,6 +8,8 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.IndexFamilies;
+import io.elanus.engine.index.vector.IndexType;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.cache.CollectionRoute;
@@ -154,9 +156,10 @@ final class ShardSearcher {
 
   /// The contract has no groups over this index: its codes give no order to go on in.
   private static void checkGroupingSupported(Map<String, String> index) {
-    if ("IVF_PQ".equals(index.get(IndexParamKeys.INDEX_TYPE))) {
+    IndexType type = IndexType.ofName(index.getOrDefault("index_type", ""));
+    if (type != null && !IndexFamilies.of(type).supportsGroupBy(type)) {
       throw DbException.verbatim(
-              ErrorCode.SEGCORE, "Failed to group_by, current index:IVF_PQ doesn't support")
+              ErrorCode.SEGCORE, "Failed to group_by, current index:" + type + " doesn't support")
           .asInput();
     }
   }

@@ -14,6 +14,7 @@ import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
 import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.VectorMetrics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -125,14 +126,14 @@ public final class IndexParamsResolver {
     } else {
       IndexParams.validateBuild(known, field.type(), field.dim(), build);
     }
-    fillDefaults(known, build);
+    IndexParams.fillDefaults(known, build);
     return new Resolved(user, build);
   }
 
   /// Lists are compared as a whole or by their vectors.
   private static @Nullable String listMetricFault(DataType element, String name) {
     for (MetricType metric : MetricType.values()) {
-      if (metric.name().equals(name) && IndexParams.fits(element, metric.elementMetric())) {
+      if (metric.name().equals(name) && VectorMetrics.fits(element, metric.elementMetric())) {
         return null;
       }
     }
@@ -183,7 +184,7 @@ public final class IndexParamsResolver {
     String message =
         field.type() == DataType.ARRAY_OF_VECTOR
             ? listMetricFault(field.arrayElement(), metric)
-            : IndexParams.metricFault(field.type(), metric);
+            : VectorMetrics.metricFault(field.type(), metric);
     if (message != null) {
       throw DbException.invalid(message, "valid index params", "invalid index params");
     }
@@ -198,26 +199,6 @@ public final class IndexParamsResolver {
           "data type " + field.type().wireName() + " can't build with this index " + name);
     }
     return DbException.invalid("", "valid index", "invalid index type: " + name);
-  }
-
-  private static void fillDefaults(IndexType type, Map<String, String> build) {
-    var parsed = IndexParams.parseBuild(type, build);
-    switch (type.resolved()) {
-      case HNSW -> {
-        build.put("M", Integer.toString(parsed.m()));
-        build.put("efConstruction", Integer.toString(parsed.efConstruction()));
-      }
-      case IVF_FLAT -> build.put("nlist", Integer.toString(parsed.nlist()));
-      default -> {}
-    }
-    if ("BM25".equals(build.get(IndexParamKeys.METRIC_TYPE))) {
-      build.putIfAbsent("bm25_k1", "1.2");
-      build.putIfAbsent("bm25_b", "0.75");
-    }
-    if ("MHJACCARD".equals(build.get(IndexParamKeys.METRIC_TYPE))) {
-      build.putIfAbsent("mh_lsh_band", "1");
-      build.putIfAbsent("mh_element_bit_width", "8");
-    }
   }
 
   private static Resolved scalar(FieldSchema field, Map<String, String> params) {

@@ -8,6 +8,7 @@ import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexFamilies;
 import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndexBuilder;
@@ -44,7 +45,7 @@ final class GrowingIndexer implements AutoCloseable {
   void onSearched(List<SegmentTarget> targets, FieldId field, ShardSchema schema) {
     IndexMeta index = schema.index(field);
     IndexType type = index == null ? null : schema.indexType(field);
-    if (index == null || type == null || type.resolved() == IndexType.FLAT) {
+    if (index == null || type == null || IndexFamilies.of(type).isBruteForce()) {
       return;
     }
     for (SegmentTarget target : targets) {

@@ -1,5 +1,6 @@
 package io.elanus.engine.index.vector.kernel;
 
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
@@ -71,5 +72,15 @@ public final class NativeMemory {
   /// Copies integers of the heap to native memory as little-endian.
   public static void copy(int[] from, long toAddress) {
     MemorySegment.copy(from, 0, ALL, INT, toAddress, from.length);
+  }
+
+  /// Allocates zeroed, 64-byte aligned native memory that is freed by the garbage collector.
+  public static MemorySegment allocate(long sizeBytes) {
+    return Arena.ofAuto().allocate(Math.max(64, sizeBytes), 64).asSlice(0, sizeBytes);
+  }
+
+  /// Returns `bytes` if it is native or mapped, otherwise a copy in memory from [#allocate].
+  public static MemorySegment toNative(MemorySegment bytes) {
+    return bytes.isNative() ? bytes : allocate(bytes.byteSize()).copyFrom(bytes);
   }
 }

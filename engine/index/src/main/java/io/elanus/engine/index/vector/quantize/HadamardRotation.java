@@ -39,10 +39,6 @@ final class HadamardRotation {
     return signs;
   }
 
-  float[] signs() {
-    return signs;
-  }
-
   /// Turns the first `padded(dim)` numbers of `vector` in place.
   void apply(float[] vector) {
     for (int round = 0; round < ROUNDS; round++) {

@@ -49,4 +49,10 @@ public record Quantization(Kind kind, int subspaces, int bits, int stages, boole
   public static Quantization product(int subspaces, int bits, int stages, boolean isRefined) {
     return new Quantization(Kind.PQ, subspaces, bits, stages, isRefined);
   }
+
+  /// Returns a single-stage product quantization with `subDim` dimensions per subspace. It must be
+  /// resolved against the vector dimension before use.
+  public static Quantization productBySubDim(int subDim, int bits, boolean isRefined) {
+    return product(-subDim, bits, 1, isRefined);
+  }
 }
