@@ -18,6 +18,7 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-expr</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-index</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-engine-storage</artifactId></dependency>
+    <dependency><groupId>com.dynatrace.hash4j</groupId><artifactId>hash4j</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-testkit</artifactId><scope>test</scope></dependency>
   </dependencies>
 </project>

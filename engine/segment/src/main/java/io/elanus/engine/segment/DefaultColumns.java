@@ -44,10 +44,6 @@ public final class DefaultColumns {
     return builder.build();
   }
 
-  static Segment.FieldReader reader(FieldSchema field) {
-    return Segment.FieldReader.of(column(field, 1), _ -> 0);
-  }
-
   /// Appends one such value.
   public static void append(FieldSchema field, ColumnBuilder to) {
     DefaultValue value = field.defaultValue();

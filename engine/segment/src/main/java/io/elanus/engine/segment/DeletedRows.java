@@ -57,6 +57,12 @@ final class DeletedRows {
     }
   }
 
+  /// Returns whether `row` was deleted at or before `readTs`.
+  boolean isDeleted(int row, long readTs) {
+    long deleteTs = isEmpty() ? 0 : deleteTs(row);
+    return deleteTs != 0 && Long.compareUnsigned(deleteTs, readTs) <= 0;
+  }
+
   long sizeBytes() {
     synchronized (lock) {
       return state.rows.byteSize() + state.timestamps.byteSize() + earliest.sizeBytes();

@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 /// of a number, and its value is read again when that hash is asked for.
 ///
 /// Thread-safe: by its own lock; numbers that were given out are not written again.
-final class GroupOrdinals {
+public final class GroupOrdinals {
   private static final int BATCH_ROWS = 4096;
   private static final long DICTIONARY_BYTES = 128 << 10;
   private static final int ENTRY_BYTES = 56;
@@ -45,14 +45,6 @@ final class GroupOrdinals {
   private GroupOrdinals(Segment segment, GroupKey key) {
     this.segment = segment;
     this.key = key;
-  }
-
-  /// The groups of a segment's rows, for as long as the segment is held.
-  static GroupOrdinals of(Segment segment, GroupKey key) {
-    return switch (segment) {
-      case SealedSegment sealed -> sealed.groups.of(segment, key);
-      case GrowingSegment growing -> growing.groups.of(segment, key);
-    };
   }
 
   /// The rows of `selection` that are in one of `values`, or with `exclude` those in none.

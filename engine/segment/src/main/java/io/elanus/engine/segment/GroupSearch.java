@@ -82,7 +82,7 @@ public final class GroupSearch {
     for (int q = fromQuery; q < toQuery; q++) {
       Set<Object> groups = targetGroups.get(q);
       try (var _ = WorkScope.temporary()) {
-        Selection members = GroupOrdinals.of(segment, key).narrow(selection, groups, false);
+        Selection members = segment.groupOrdinals(key).narrow(selection, groups, false);
         int depth = depth(groups.size());
         segment.search(spec.withK(depth), members, q, q + 1, outs);
         new Query(segment, spec, outs, q, groups.size()).run(members, depth);
@@ -132,7 +132,7 @@ public final class GroupSearch {
       int depth = firstDepth;
       collect(outs[query]);
       while (fullGroups.size() < groups && mayFindMore(remaining, depth)) {
-        remaining = GroupOrdinals.of(segment, key).narrow(remaining, fullGroups, true);
+        remaining = segment.groupOrdinals(key).narrow(remaining, fullGroups, true);
         depth = (int) Math.min(2L * depth, Integer.MAX_VALUE);
         segment.search(spec.withK(depth), remaining, query, query + 1, outs);
         collect(outs[query]);

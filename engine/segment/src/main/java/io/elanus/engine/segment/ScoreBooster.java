@@ -1,5 +1,6 @@
 package io.elanus.engine.segment;
 
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
@@ -7,6 +8,7 @@ import io.elanus.base.work.WorkScope;
 import io.elanus.engine.index.vector.TopK;
 import java.util.List;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /// Changes the scores of hits that pass filters, after a segment was searched: which rows are hits
@@ -26,25 +28,17 @@ public record ScoreBooster(List<Boost> boosts, boolean sumWithScore, boolean sum
 
   /// Numbers that depend on the seed and the value of an INT64 or VARCHAR field alone.
   public record RandomScore(long seed, FieldSchema field) {
+    /// The increment that [SplittableRandom] adds to its state before mixing it.
+    private static final long GOLDEN_GAMMA = 0x9E3779B97F4A7C15L;
+
     double of(Column values, int row) {
-      long value = values.offsets() == null ? values.longAt(row) : hash(values.bytesAt(row));
-      long mixed = mix(mix(seed + 0x9E3779B97F4A7C15L) ^ value);
+      long value =
+          values.offsets() == null
+              ? values.longAt(row)
+              : Hashing.komihash5_0().hashBytesToLong(values.bytesAt(row));
+      long state = new SplittableRandom(seed).nextLong() ^ value;
+      long mixed = new SplittableRandom(state - GOLDEN_GAMMA).nextLong();
       return (mixed >>> 11) * 0x1.0p-53;
-    }
-
-    private static long hash(byte[] text) {
-      long hash = 0xCBF29CE484222325L;
-      for (byte next : text) {
-        hash = (hash ^ next) * 0x100000001B3L;
-      }
-      return hash;
-    }
-
-    /// The finaliser of SplitMix64.
-    private static long mix(long value) {
-      long z = (value ^ value >>> 30) * 0xBF58476D1CE4E5B9L;
-      z = (z ^ z >>> 27) * 0x94D049BB133111EBL;
-      return z ^ z >>> 31;
     }
   }
 

@@ -8,6 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
+import io.elanus.engine.expr.eval.GroupKey;
 import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.index.vector.TopK;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// A segment's memory is freed when nobody holds it: [#retain] before use, [#release] after.
 ///
 /// Thread-safe.
-public sealed interface Segment permits SealedSegment, GrowingSegment {
+public interface Segment {
   /// Rows held, visible or not.
   int rows();
 
@@ -61,6 +62,9 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
   /// What the hits of this search stand for.
   HitIdMapping hitMapping(SearchSpec spec);
 
+  /// Returns the cached mapping from rows to their groups under `key`.
+  GroupOrdinals groupOrdinals(GroupKey key);
+
   /// Adds the selected rows of a sparse field to the statistics of BM25.
   void collectTermStatistics(FieldId field, Selection selection, TermStatistics out);
 
@@ -93,6 +97,11 @@ public sealed interface Segment permits SealedSegment, GrowingSegment {
 
     /// Returns the bytes that [#copy] adds to a column's data.
     int dataBytes(int row);
+
+    /// Returns a reader that yields the field's default value, or null, for every row.
+    static FieldReader ofDefault(FieldSchema field) {
+      return of(DefaultColumns.column(field, 1), _ -> 0);
+    }
 
     /// Returns a reader of the rows of `column`.
     static FieldReader of(Column column) {

@@ -35,10 +35,6 @@ public final class Selection {
     return bound;
   }
 
-  public boolean isAll() {
-    return set == null && list == null;
-  }
-
   public boolean isEmpty() {
     return cardinality() == 0;
   }

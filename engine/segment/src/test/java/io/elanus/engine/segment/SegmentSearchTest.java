@@ -146,7 +146,7 @@ class SegmentSearchTest {
 
   @Test
   void resolvesHashCollisionsOfOverflowGroups() {
-    GroupOrdinals groups = GroupOrdinals.of(segment, groupKey(SegmentFixtures.TEXT));
+    GroupOrdinals groups = segment.groupOrdinals(groupKey(SegmentFixtures.TEXT));
     String collision = "t23/O";
     assertThat(collision).hasSameHashCodeAs("t2300");
     Set<Object> values = Set.of("t1", "t2400", collision);

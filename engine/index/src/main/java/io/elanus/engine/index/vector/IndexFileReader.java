@@ -131,7 +131,7 @@ public final class IndexFileReader {
     }
     int version = intAt(VERSION_OFFSET);
     if (version > IndexFileLayout.LATEST_VERSION) {
-      throw FormatErrors.newer("object " + key, version, IndexFileLayout.LATEST_VERSION);
+      throw FormatErrors.versionTooNew("object " + key, version, IndexFileLayout.LATEST_VERSION);
     }
     if (version < 1) {
       throw corrupt("invalid format version " + version);

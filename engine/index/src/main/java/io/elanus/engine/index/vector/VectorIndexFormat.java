@@ -1,7 +1,6 @@
 package io.elanus.engine.index.vector;
 
 import io.elanus.base.column.Column;
-import io.elanus.base.error.DbException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;

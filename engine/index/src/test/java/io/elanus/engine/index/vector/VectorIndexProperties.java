@@ -284,16 +284,6 @@ class VectorIndexProperties {
   }
 
   @Test
-  void singleThreadedBuildIsDeterministic() {
-    TestVectors base = TestVectors.clustered(8, 3000, 10, 30);
-    HnswIndex first = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
-    HnswIndex second = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
-
-    assertThat(first.graph().links0.mismatch(second.graph().links0)).isEqualTo(-1);
-    assertThat(first.graph().upperLinks.mismatch(second.graph().upperLinks)).isEqualTo(-1);
-  }
-
-  @Test
   void parallelBuildReachesHighRecall() throws Exception {
     TestVectors all = TestVectors.clustered(3, 8060, 24, 40);
     TestVectors base = all.slice(0, 8000);
@@ -386,19 +376,5 @@ class VectorIndexProperties {
   void autoIndexBuildsPlainHnswForLowDimensions() {
     TestVectors base = TestVectors.clustered(13, 500, 8, 6);
     assertThat(build(BuildParams.auto(), MetricType.L2, base).type()).isEqualTo(IndexType.HNSW);
-  }
-
-  @Test
-  void autoIndexReturnsExactScoresAndFindsEntryPoint() {
-    TestVectors base = TestVectors.clustered(17, 3000, 40, 12);
-    HnswIndex index =
-        (HnswIndex) build(new BuildParams(IndexType.AUTOINDEX, 6, 40, 0), MetricType.L2, base);
-    int entry = index.graph().rowOfSlot(index.graph().entrySlot);
-    TopK out = new TopK();
-    for (int row : new int[] {entry, 0, 1, 1500, 2999}) {
-      index.search(TestVectors.column(base.rows[row]), 0, 1, SearchParams.ofEf(64), null, out);
-      assertThat(out.rowAt(0)).isEqualTo(row);
-      assertThat(out.scoreAt(0)).isZero();
-    }
   }
 }

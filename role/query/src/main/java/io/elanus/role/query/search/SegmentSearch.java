@@ -194,6 +194,7 @@ public final class SegmentSearch implements SegmentWork {
       }
       case GrowingSegment growing ->
           segmentSpan.with("rows.indexed", growing.indexedRows(spec.field()));
+      default -> {}
     }
   }
 

@@ -81,7 +81,7 @@ final class ProductQuantizer extends Quantizer {
     return bytes;
   }
 
-  static ProductQuantizer parameters(
+  static ProductQuantizer create(
       Quantization quantization, RowMatrix sample, long seed, Workspace workspace) {
     int dim = sample.dim();
     ProductQuantizer quantizer =

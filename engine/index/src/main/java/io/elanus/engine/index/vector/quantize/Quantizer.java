@@ -21,7 +21,7 @@ public abstract sealed class Quantizer permits BitQuantizer, ScalarQuantizer, Pr
       case SQ4U, SQ6 -> BitQuantizer.train(quantization.kind(), sample, workspace.cancellation());
       case SQ8, FP16, BF16 ->
           ScalarQuantizer.train(quantization.kind(), sample, workspace.cancellation());
-      case PQ -> ProductQuantizer.parameters(quantization, sample, seed, workspace);
+      case PQ -> ProductQuantizer.create(quantization, sample, seed, workspace);
       case RABITQ -> BitQuantizer.rabitq(sample.dim(), seed);
     };
   }
