@@ -6,7 +6,6 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.storage.meta.KeyValue;
 import io.elanus.engine.storage.meta.Txn;
 import io.elanus.role.coord.broadcast.AckCallback.Effect;
 import io.elanus.role.coord.broadcast.AckCallbacks;
@@ -18,7 +17,6 @@ import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.segment.ImportHolds;
 import io.elanus.role.coord.task.DataNodeSlots;
-import io.elanus.wire.codec.WireJson;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.Message.CreateCollection.Restore;
 import io.elanus.wire.meta.CollectionMeta;
@@ -79,7 +77,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     this.deps =
         new ImportDeps(
             segments.loop(),
-            context.store(),
+            new ImportJobStore(context.store()),
             context.catalog(),
             context.tso(),
             segments,
@@ -97,41 +95,36 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   /// Reads the stored jobs; none goes on before [#start].
   public CompletableFuture<Void> open() {
-    return deps.store()
-        .prefix(ImportKeys.JOBS)
+    ImportJobStore store = deps.store();
+    return store
+        .readJobs()
         .thenCompose(jobs ->
             deps.loop()
                 .submit(() -> {
-                  for (KeyValue entry : jobs.entries()) {
-                    addRun(WireJson.read(entry.value(), ImportJob.class));
-                  }
+                  jobs.forEach(entry -> addRun(entry.value()));
                   return CompletableFuture.completedFuture(null);
                 }))
-        .thenCompose(_ -> restore(ImportKeys.FILES, ImportedFile.class, ImportRun::restore))
-        .thenCompose(_ -> restore(ImportKeys.IN_FLIGHT, InFlightFile.class, ImportRun::restore))
-        .thenCompose(_ ->
-            restore(
-                ImportKeys.ENDS,
-                Message.EndImport.class,
-                (run, end) -> run.restoreEnd(end.commit())));
+        .thenCompose(_ -> store.readFiles())
+        .thenCompose(files -> recover(files, ImportRun::recoverFile))
+        .thenCompose(_ -> store.readInFlightFiles())
+        .thenCompose(files -> recover(files, ImportRun::recoverInFlightFile))
+        .thenCompose(_ -> store.readEndRequests())
+        .thenCompose(requests -> recover(requests, ImportRun::recoverEndRequest));
   }
 
-  /// Hands what is stored below `prefix` to its jobs.
-  private <T> CompletableFuture<Void> restore(
-      String prefix, Class<T> type, BiConsumer<ImportRun, T> restored) {
-    return deps.store()
-        .prefix(prefix)
-        .thenCompose(found ->
-            deps.loop()
-                .submit(() -> {
-                  for (KeyValue entry : found.entries()) {
-                    ImportRun run = runs.get(ImportKeys.jobOf(entry.key()));
-                    if (run != null) {
-                      restored.accept(run, WireJson.read(entry.value(), type));
-                    }
-                  }
-                  return CompletableFuture.completedFuture(null);
-                }));
+  /// Applies each stored entry to its job, on the loop.
+  private <T> CompletableFuture<Void> recover(
+      List<ImportJobStore.JobEntry<T>> entries, BiConsumer<ImportRun, T> apply) {
+    return deps.loop()
+        .submit(() -> {
+          for (ImportJobStore.JobEntry<T> entry : entries) {
+            ImportRun run = runs.get(entry.jobId());
+            if (run != null) {
+              apply.accept(run, entry.value());
+            }
+          }
+          return CompletableFuture.completedFuture(null);
+        });
   }
 
   private ImportRun addRun(ImportJob job) {
@@ -152,9 +145,9 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return deps.loop()
         .submit(() -> {
           started = true;
-          List<CompletableFuture<Void>> stamps =
-              runs.values().stream().map(ImportRun::stamp).toList();
-          return CompletableFuture.allOf(stamps.toArray(new CompletableFuture<?>[0]));
+          List<CompletableFuture<Void>> timestamps =
+              runs.values().stream().map(ImportRun::assignTimestamp).toList();
+          return CompletableFuture.allOf(timestamps.toArray(new CompletableFuture<?>[0]));
         })
         .thenCompose(_ ->
             deps.loop()
@@ -198,7 +191,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   private void putIfNew(ImportJob job, Txn.Builder txn) {
     if (!persistedJobs.contains(job.id())) {
-      txn.put(ImportKeys.job(job.id()), WireJson.write(job));
+      ImportJobStore.addJob(job, txn::put);
     }
   }
 
@@ -240,7 +233,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   Effect onEndImportAcked(Message.EndImport message) {
     Txn.Builder txn = Txn.builder();
     if (persistedJobs.contains(message.jobId())) {
-      txn.put(ImportKeys.end(message.jobId()), WireJson.write(message));
+      ImportJobStore.addEndRequest(message, txn::put);
     }
     return new Effect(txn, () -> end(message));
   }
@@ -275,7 +268,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
           ImportRun existing = runs.get(job.id());
           // From here on no delta log goes that the timestamp may turn out to be below.
           ImportRun run = existing == null ? addRun(job) : existing;
-          return run.stamp().thenApply(_ -> run);
+          return run.assignTimestamp().thenApply(_ -> run);
         })
         .thenAccept(run ->
             deps.loop()
@@ -321,13 +314,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     runs.remove(id);
     persistedJobs.remove(id);
     // A record that stays is found by the next start.
-    deps.store()
-        .commit(
-            Txn.builder()
-                .delete(ImportKeys.job(id))
-                .delete(ImportKeys.end(id))
-                .deletePrefix(ImportKeys.files(id))
-                .deletePrefix(ImportKeys.inFlight(id)));
+    deps.store().delete(id);
   }
 
   /// What garbage collection must leave alone.
@@ -456,11 +443,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
             CompletableFuture.completedFuture(
                 new RestoreList(
                     findRuns(request, true, "restore job not found: jobID=").stream()
-                        .map(this::restore)
+                        .map(this::restoreStatus)
                         .toList())));
   }
 
-  private RestoreStatus restore(ImportRun run) {
+  private RestoreStatus restoreStatus(ImportRun run) {
     CollectionMeta collection = deps.catalog().collection(run.collection());
     ImportJob.SnapshotSource source = run.job().source();
     return new RestoreStatus(

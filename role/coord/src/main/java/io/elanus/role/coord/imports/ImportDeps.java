@@ -1,7 +1,6 @@
 package io.elanus.role.coord.imports;
 
 import io.elanus.role.coord.context.CatalogView;
-import io.elanus.role.coord.context.FencedStore;
 import io.elanus.role.coord.datacoord.DataCoord;
 import io.elanus.role.coord.load.QueryCoord;
 import io.elanus.role.coord.task.DataLoop;
@@ -14,7 +13,7 @@ import io.elanus.wire.service.TsoService;
 /// Immutable.
 record ImportDeps(
     DataLoop loop,
-    FencedStore store,
+    ImportJobStore store,
     CatalogView catalog,
     TsoService tso,
     DataCoord dataCoord,

@@ -3,9 +3,11 @@ package io.elanus.role.coord.imports;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.CatalogView;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.DataNodeService.FileUnit;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +56,38 @@ record ImportJob(
 
   long id() {
     return order.jobId();
+  }
+
+  int fileCount() {
+    return order.files().size();
+  }
+
+  FileUnit unit(int index) {
+    return new FileUnit(order.files().get(index), order.options());
+  }
+
+  /// Returns whether the job is past the point at which it can be aborted.
+  boolean isCommitted() {
+    return registered > 0
+        || phase == ImportPhase.COMMITTING
+        || phase == ImportPhase.INDEX_BUILDING
+        || phase == ImportPhase.COMPLETED;
+  }
+
+  /// Returns the snapshot to restore, or null if it was dropped or the job imports files.
+  @Nullable SnapshotMeta snapshot(CatalogView catalog) {
+    if (source == null) {
+      return null;
+    }
+    if (source.exported() != null) {
+      return source.exported();
+    }
+    for (SnapshotMeta snapshot : catalog.snapshots(source.collection())) {
+      if (snapshot.id() == source.snapshotId()) {
+        return snapshot;
+      }
+    }
+    return null;
   }
 
   ImportJob withTimestamp(HybridTs newTs) {

@@ -2,6 +2,7 @@ package io.elanus.role.coord.load;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Key;
+import io.elanus.base.time.ExponentialBackoff;
 import java.time.Duration;
 
 /// Settings of loading.
@@ -46,4 +47,8 @@ public record LoadConfig(
             doc = "How often nodes that came or went are looked for.")
         Duration checkInterval) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
+
+  ExponentialBackoff backoff() {
+    return new ExponentialBackoff(retryDelay, maxRetryDelay);
+  }
 }

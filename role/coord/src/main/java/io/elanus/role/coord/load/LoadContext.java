@@ -48,7 +48,7 @@ final class LoadContext {
     this.replicaNodes = replicaNodes;
     this.isBeingAltered = isBeingAltered;
     this.config = config;
-    this.backoff = new ExponentialBackoff(config.retryDelay(), config.maxRetryDelay());
+    this.backoff = config.backoff();
     this.slots = new LoadSlots(config.loadsPerNode());
   }
 

@@ -114,7 +114,7 @@ final class SegmentDistribution {
   }
 
   /// Null when the node could not load it; what it had before stays.
-  void loaded(SegmentId segment, NodeId node, @Nullable LoadedCopy loaded) {
+  void onLoadFinished(SegmentId segment, NodeId node, @Nullable LoadedCopy loaded) {
     put(segment, node, new Copy(loaded == null ? copyOn(node, segment) : loaded, Call.NONE));
   }
 

@@ -39,7 +39,7 @@ import org.slf4j.LoggerFactory;
 /// reported, and tried again after a pause.
 ///
 /// Owned by: the coordinator's data loop.
-final class SegmentLoadScheduler {
+final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLoadScheduler.class);
 
   private final LoadContext loadContext;
@@ -56,12 +56,14 @@ final class SegmentLoadScheduler {
 
   /// Loads what is not loaded where it should be, or loaded with other indexes or fewer delta logs
   /// than it should have. Deletes reach copies that the delegator reads through that.
-  void ensureLoaded(Collection<SegmentRecord> targetSegments) {
+  void ensureLoaded(
+      Collection<SegmentRecord> targetSegments,
+      List<ReplicaNodes.GroupAssignment> currentAssignments) {
     distribution.retainNodes(new TreeSet<>(loadContext.queryNodes.nodes()));
     if (loadContext.catalog.collection(collection) == null) {
       return;
     }
-    assignments = shard.assignments();
+    assignments = currentAssignments;
     long now = loadContext.loop.nanoTime();
     Set<CopyId> targetCopies = new TreeSet<>();
     for (SegmentRecord record : targetSegments) {
@@ -108,10 +110,35 @@ final class SegmentLoadScheduler {
         : nodes;
   }
 
-  /// Whether a view may name this copy: all deletes that concern it are there, or come.
-  boolean isReady(SegmentRecord record, NodeId node) {
+  /// Prefers copies on the segment's target nodes, and falls back to any ready copy.
+  @Override
+  public SortedSet<NodeId> readyNodes(SegmentRecord record) {
+    SortedSet<NodeId> ready = new TreeSet<>(distribution.copiesOf(record.id()).keySet());
+    ready.removeIf(node -> !isReady(record, node));
+    SortedSet<NodeId> preferred = new TreeSet<>(ready);
+    preferred.retainAll(targetNodes(record.id()));
+    return preferred.isEmpty() ? ready : preferred;
+  }
+
+  @Override
+  public boolean isKnown(SegmentId segment) {
+    return distribution.isKnown(segment);
+  }
+
+  @Override
+  public boolean isLoaded(SegmentId segment) {
+    return !distribution.copiesOf(segment).isEmpty();
+  }
+
+  @Override
+  public boolean isIndexed(SegmentRecord record) {
+    return loadContext.dataCoord.isIndexed(record);
+  }
+
+  /// Returns whether the copy is loaded and either has or will receive all its deletes.
+  private boolean isReady(SegmentRecord record, NodeId node) {
     return distribution.copiesOf(record.id()).containsKey(node)
-        && (shard.isSteady(record.id(), node) || hasAllDeltas(record, node));
+        && (shard.receivesDeletes(record.id(), node) || hasAllDeltas(record, node));
   }
 
   /// Whether every delta log that concerns the segment is loaded with this copy.
@@ -167,7 +194,7 @@ final class SegmentLoadScheduler {
             case CallOutcome.Success<SegmentLoaded>(var response) ->
                 onLoaded(request, copy, response);
             case CallOutcome.Failure<SegmentLoaded>(var error) -> {
-              distribution.loaded(id, node, null);
+              distribution.onLoadFinished(id, node, null);
               onLoadFailed(request, copy, error);
             }
           }
@@ -200,7 +227,7 @@ final class SegmentLoadScheduler {
       deltas.addAll(previous.files().deltas());
     }
     LoadedFiles files = new LoadedFiles(pathsOf(request.segment()), deltas);
-    distribution.loaded(
+    distribution.onLoadFinished(
         copy.segment(),
         copy.node(),
         new LoadedCopy(files, response.rows(), response.memoryBytes()));

@@ -141,7 +141,7 @@ class ImportCoordTest {
   void failsJobWhenFileIsRepeatedlyInterrupted() {
     fixture.dataNode.autoComplete = false;
     start("import/a.json", "import/b.json");
-    interrupt(ImportRun.MAX_INTERRUPTED - 1);
+    interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
     assertThat(status().phase()).isEqualTo(ImportPhase.PRE_IMPORTING);
 
     interrupt(1);
@@ -149,7 +149,7 @@ class ImportCoordTest {
     assertThat(status().phase()).isEqualTo(ImportPhase.FAILED);
     assertThat(status().reason())
         .isEqualTo(
-            "file import/a.json was given up: the server stopped 5 times while it was being"
+            "file import/a.json was abandoned: the server stopped 5 times while it was being"
                 + " imported");
     assertThat(fixture.dataNode.checks).isEmpty();
   }
@@ -159,9 +159,9 @@ class ImportCoordTest {
     fixture.dataNode.autoComplete = false;
     start("import/a.json");
 
-    interrupt(ImportRun.MAX_INTERRUPTED - 1);
+    interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
     finishOne();
-    interrupt(ImportRun.MAX_INTERRUPTED - 1);
+    interrupt(ImportFileScheduler.MAX_INTERRUPTED - 1);
     finishOne();
 
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);

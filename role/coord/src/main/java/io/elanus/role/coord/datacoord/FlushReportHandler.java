@@ -1,0 +1,162 @@
+package io.elanus.role.coord.datacoord;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.compaction.CompactionScheduler;
+import io.elanus.role.coord.gc.GarbageCollector;
+import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.segment.SchedulerDeps;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentListener;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataLoop;
+import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SegmentState;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.Done;
+import java.util.concurrent.CompletableFuture;
+
+/// Persists the segments, delta logs and checkpoints that StreamingNodes report, and triggers the
+/// work that follows from them.
+///
+/// Reports are idempotent, and each future completes once the report is durable. Reports for a
+/// dropped collection are acknowledged and ignored.
+///
+/// Confined to the coordinator's data loop.
+final class FlushReportHandler {
+  private final DataLoop loop;
+  private final SegmentCatalog segments;
+  private final IndexScheduler indexing;
+  private final CompactionScheduler compaction;
+  private final GarbageCollector gc;
+  private final SegmentListener listener;
+  private final SegmentRetirement retirement;
+
+  FlushReportHandler(
+      SchedulerDeps deps,
+      IndexScheduler indexing,
+      CompactionScheduler compaction,
+      GarbageCollector gc,
+      SegmentListener listener,
+      SegmentRetirement retirement) {
+    this.loop = deps.loop();
+    this.segments = deps.segments();
+    this.indexing = indexing;
+    this.compaction = compaction;
+    this.gc = gc;
+    this.listener = listener;
+    this.retirement = retirement;
+  }
+
+  CompletableFuture<Done> onSegment(SegmentMeta segment) {
+
+    CollectionId id = segment.location().collectionId();
+    if (gc.isDropping(id)) {
+      return CompletableFuture.completedFuture(
+          Done.INSTANCE); // Its files go with the rest of the collection.
+    }
+    rejectIfCollected(segment.path());
+    CompletableFuture<Boolean> committed =
+        segments.change(
+            id,
+            (state, change) -> {
+              // A checkpoint passes rows that were reported only: what lies before it and is not
+              // known was compacted or dropped, and comes from a replay.
+              if (state.record(segment.id()) != null
+                  || state
+                      .checkpointTick(segment.location().vchannel())
+                      .isAtLeast(segment.stats().maxTs())) {
+                return false;
+              }
+              change.put(retirement.initialRecord(state, segment.withState(SegmentState.FLUSHED)));
+              return true;
+            });
+    loop.whenComplete(
+        committed,
+        outcome -> {
+          if (outcome instanceof CallOutcome.Success<Boolean>(var isNew) && isNew) {
+            indexing.scheduleMissing(id);
+            listener.onSegmentsChanged(id, segment.location().vchannel());
+            compaction.requestCheck(id);
+            gc.collect(id);
+          }
+        });
+    return committed.thenApply(_ -> Done.INSTANCE);
+  }
+
+  CompletableFuture<Done> onDelta(DeltaLogMeta delta) {
+
+    CollectionId id = delta.collectionId();
+    if (gc.isDropping(id)) {
+      return CompletableFuture.completedFuture(Done.INSTANCE);
+    }
+    rejectIfCollected(delta.path());
+    CompletableFuture<Boolean> committed =
+        segments.change(
+            id,
+            (state, change) -> {
+              if (state.delta(delta.id()) != null) {
+                return false;
+              }
+              change.put(delta);
+              return true;
+            });
+    loop.whenComplete(
+        committed,
+        outcome -> {
+          if (outcome instanceof CallOutcome.Success<Boolean>(var isNew) && isNew) {
+            listener.onSegmentsChanged(id, delta.vchannel());
+            compaction.requestCheck(id);
+          }
+        });
+    return committed.thenApply(_ -> Done.INSTANCE);
+  }
+
+  CompletableFuture<Done> onCheckpoint(ChannelCheckpoint checkpoint) {
+
+    CollectionId id = VChannelLookup.collectionOf(checkpoint.vchannel());
+    if (gc.isDropping(id)) {
+      return CompletableFuture.completedFuture(Done.INSTANCE);
+    }
+    CompletableFuture<Boolean> committed =
+        segments.change(
+            id,
+            (state, change) -> {
+              ChannelCheckpoint previous = state.checkpoint(checkpoint.vchannel());
+              if (previous != null && !isAhead(checkpoint, previous)) {
+                return false;
+              }
+              change.put(
+                  previous == null
+                      ? checkpoint
+                      : checkpoint.raisedTo(previous.truncatedTo(), previous.emptiedTo()));
+              return true;
+            });
+    loop.whenComplete(
+        committed,
+        outcome -> {
+          if (outcome instanceof CallOutcome.Success<Boolean>(var moved) && moved) {
+            listener.onSegmentsChanged(id, checkpoint.vchannel());
+            gc.collect(id);
+            if (!checkpoint.truncatedTo().equals(HybridTs.ZERO)) {
+              retirement.dropObsolete(id);
+            }
+          }
+        });
+    return committed.thenApply(_ -> Done.INSTANCE);
+  }
+
+  private static boolean isAhead(ChannelCheckpoint checkpoint, ChannelCheckpoint previous) {
+    return checkpoint.tick().isAfter(previous.tick())
+        && !previous.position().isAfter(checkpoint.position());
+  }
+
+  private void rejectIfCollected(String path) {
+    if (gc.wasRemovedAsOrphan(path)) {
+      throw DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", path);
+    }
+  }
+}

@@ -1,0 +1,187 @@
+package io.elanus.role.coord.datacoord;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.coord.context.CatalogView;
+import io.elanus.role.coord.index.IndexFilePolicy;
+import io.elanus.role.coord.index.IndexProgress;
+import io.elanus.role.coord.index.IndexScheduler;
+import io.elanus.role.coord.segment.CollectionSegments;
+import io.elanus.role.coord.segment.SegmentCatalog;
+import io.elanus.role.coord.segment.SegmentRecord;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.IndexMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import io.elanus.wire.service.DataCoordService.ChannelRecovery;
+import io.elanus.wire.service.DataCoordService.CountRows;
+import io.elanus.wire.service.DataCoordService.FindFlushState;
+import io.elanus.wire.service.DataCoordService.FlushState;
+import io.elanus.wire.service.DataCoordService.IndexList;
+import io.elanus.wire.service.DataCoordService.ListIndexes;
+import io.elanus.wire.service.DataCoordService.RowCount;
+import io.elanus.wire.service.DataCoordService.SegmentList;
+import io.elanus.wire.service.DataCoordService.StoredSize;
+import io.elanus.wire.service.DataCoordService.StoredSizes;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Read-only queries over the segment catalog: flush state, row counts, sizes, index progress and
+/// channel recovery. Queries by collection id throw COLLECTION_NOT_FOUND for an unknown id.
+///
+/// Confined to the coordinator's data loop.
+final class SegmentQueries {
+  private final CatalogView catalog;
+  private final SegmentCatalog segments;
+  private final IndexScheduler indexing;
+  private final int minIndexedRows;
+
+  SegmentQueries(
+      CatalogView catalog, SegmentCatalog segments, IndexScheduler indexing, int minIndexedRows) {
+    this.catalog = catalog;
+    this.segments = segments;
+    this.indexing = indexing;
+    this.minIndexedRows = minIndexedRows;
+  }
+
+  RowCount countRows(CountRows request) {
+    CollectionMeta collection = requireCollection(request.collectionId());
+    long rows = 0;
+    for (SegmentRecord record : segments.of(collection.id()).live()) {
+      boolean matches =
+          request.partitionId() == null
+              || record.meta().location().partitionId().equals(request.partitionId());
+      rows += matches ? record.meta().stats().rows() : 0;
+    }
+    return new RowCount(rows);
+  }
+
+  StoredSizes storedSizes() {
+    List<StoredSize> sizes = new ArrayList<>();
+    for (CollectionMeta collection : catalog.collections()) {
+      sizes.addAll(segments.of(collection.id()).sizes(collection.owner().databaseName()));
+    }
+    return new StoredSizes(sizes);
+  }
+
+  SegmentList liveSegments(CollectionId id) {
+    CollectionMeta collection = requireCollection(id);
+    return new SegmentList(
+        segments.of(collection.id()).live().stream().map(this::withFinishedIndexes).toList());
+  }
+
+  IndexList indexes(ListIndexes request) {
+    CollectionMeta collection = requireCollection(request.collectionId());
+    IndexProgress progress =
+        new IndexProgress(collection, segments.of(collection.id()), indexing, minIndexedRows);
+    return new IndexList(
+        catalog.indexes(collection.id()).stream()
+            .map(index -> progress.of(index, request.asOf()))
+            .toList());
+  }
+
+  FlushState flushState(FindFlushState request) {
+    @Nullable CollectionId id = request.collectionId();
+    if (id.value() == 0) { // Clients that poll for a flush may send only the segment ids.
+      if (request.segmentIds().isEmpty()) {
+        return new FlushState(true);
+      }
+      id = collectionOfAny(request.segmentIds());
+      if (id == null) {
+        return new FlushState(false);
+      }
+    }
+    return new FlushState(isFlushed(requireCollection(id), request));
+  }
+
+  /// The collection that one of the segments is stored for; null while none is stored.
+  private @Nullable CollectionId collectionOfAny(List<SegmentId> segmentIds) {
+    for (CollectionSegments state : segments.all()) {
+      for (SegmentId segment : segmentIds) {
+        SegmentRecord record = state.record(segment);
+        if (record != null) {
+          return record.meta().location().collectionId();
+        }
+      }
+    }
+    return null;
+  }
+
+  private boolean isFlushed(CollectionMeta collection, FindFlushState request) {
+    CollectionSegments state = segments.of(collection.id());
+    for (VChannel vchannel : collection.vchannels()) {
+      if (!state.checkpointTick(vchannel).isAtLeast(request.flushTs())) {
+        return false;
+      }
+    }
+    if (!request.flushTs().equals(HybridTs.ZERO)) {
+      // A segment sealed at or before flushTs was stored when the checkpoint passed it; that it is
+      // not known now means that it was compacted or dropped since.
+      return true;
+    }
+    return request.segmentIds().stream().allMatch(id -> state.record(id) != null);
+  }
+
+  List<SegmentId> liveIdsExcept(CollectionId id, List<SegmentId> sealed) {
+    return segments.of(id).live().stream()
+        .map(SegmentRecord::id)
+        .filter(segment -> !sealed.contains(segment))
+        .toList();
+  }
+
+  /// Where a consumer of the channel starts and what is stored; on the loop. Replaced and dropped
+  /// segments are listed too as long as a replay can meet their rows: they are not growing data.
+  ChannelRecovery recovery(VChannel vchannel) {
+    CollectionId id = VChannelLookup.collectionOf(vchannel);
+    CollectionMeta collection = requireCollection(id);
+    CollectionSegments state = segments.of(id);
+    @Nullable ChannelCheckpoint checkpoint = state.checkpoint(vchannel);
+    if (checkpoint == null) {
+      checkpoint = VChannelLookup.startOf(collection, catalog.startPositions(id), vchannel);
+    }
+    return new ChannelRecovery(
+        collection,
+        checkpoint,
+        state.recordsOf(vchannel).stream().map(this::withFinishedIndexes).toList(),
+        state.deltasOf(vchannel));
+  }
+
+  /// The segment with its finished indexes, those without a file included.
+  SegmentMeta withFinishedIndexes(SegmentRecord record) {
+    CollectionId id = record.meta().location().collectionId();
+    CollectionMeta collection = catalog.collection(id);
+    return collection == null
+        ? record.meta().withIndexes(List.of())
+        : IndexFilePolicy.withFinishedIndexes(
+            record.meta(), catalog.indexes(id), collection, minIndexedRows);
+  }
+
+  /// Whether no index of the segment is still to come: each is built, needs no file, or fails.
+  boolean isIndexed(SegmentRecord record) {
+    CollectionId id = record.meta().location().collectionId();
+    CollectionMeta collection = catalog.collection(id);
+    if (collection == null) {
+      return true;
+    }
+    for (IndexMeta index : catalog.indexes(id)) {
+      if (IndexFilePolicy.isMissing(record.meta(), index, collection, minIndexedRows)
+          && indexing.failureOf(id, record.id(), index.id()) == null) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  CollectionMeta requireCollection(CollectionId id) {
+    CollectionMeta collection = catalog.collection(id);
+    if (collection == null) {
+      throw DbException.withFields(ErrorCode.COLLECTION_NOT_FOUND, "collection", id);
+    }
+    return collection;
+  }
+}

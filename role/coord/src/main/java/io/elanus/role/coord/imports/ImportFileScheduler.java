@@ -1,0 +1,351 @@
+package io.elanus.role.coord.imports;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.NodeId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.role.coord.task.CallOutcome;
+import io.elanus.role.coord.task.DataNodeSlots;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.meta.SnapshotMeta;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.DataNodeService;
+import io.elanus.wire.service.DataNodeService.CheckFile;
+import io.elanus.wire.service.DataNodeService.FileChecked;
+import io.elanus.wire.service.DataNodeService.FileImported;
+import io.elanus.wire.service.DataNodeService.ImportFile;
+import io.elanus.wire.service.DataNodeService.RestoreSegment;
+import io.elanus.wire.service.DataNodeService.StampSegments;
+import io.elanus.wire.service.TsoService.AllocId;
+import io.elanus.wire.service.TsoService.IdRange;
+import java.time.Duration;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/// Runs the per-file tasks of one import job on DataNodes, retries them, and persists their
+/// results. Each file has at most one task in flight.
+///
+/// Confined to the coordinator's data loop.
+final class ImportFileScheduler {
+  private static final Logger LOG = LoggerFactory.getLogger(ImportFileScheduler.class);
+  private static final Duration TASK_TIMEOUT = Duration.ofHours(3);
+  private static final Duration ID_TIMEOUT = Duration.ofSeconds(10);
+  private static final int SEGMENTS_PER_FILE = 4096;
+  private static final long MAX_ROWS_PER_FILE = 1L << 30;
+
+  /// The number of coordinator restarts during one task that fails the job. The file may be the
+  /// cause of the crashes, which would otherwise repeat forever.
+  static final int MAX_INTERRUPTED = 5;
+
+  private interface NodeCall<T> {
+    CompletableFuture<T> send(DataNodeService node, CallContext context);
+  }
+
+  private final ImportDeps deps;
+  private final DataNodeSlots slots;
+  private final ImportProgress progress;
+  private final Supplier<ImportJob> job;
+  private final Runnable onChange;
+  private final TreeSet<Integer> inFlight = new TreeSet<>();
+  private final FileAttempts attempts = new FileAttempts();
+  private final Cancellation cancellation = new Cancellation();
+
+  /// The number of earlier coordinators that started a file's current task, by file index.
+  private final TreeMap<Integer, Integer> interruptions = new TreeMap<>();
+
+  private @Nullable String failure;
+
+  /// Creates an idle scheduler.
+  ///
+  /// @param progress receives each result once it is durable
+  /// @param job supplies the job's current record
+  /// @param onChange runs when a task has finished, is due for a retry, or has failed permanently
+  ImportFileScheduler(
+      ImportDeps deps,
+      DataNodeSlots slots,
+      ImportProgress progress,
+      Supplier<ImportJob> job,
+      Runnable onChange) {
+    this.deps = deps;
+    this.slots = slots;
+    this.progress = progress;
+    this.job = job;
+    this.onChange = onChange;
+  }
+
+  void recover(InFlightFile file) {
+    interruptions.put(file.index(), file.times());
+    if (file.times() >= MAX_INTERRUPTED) {
+      failure =
+          "file "
+              + nameOf(file.index())
+              + " was abandoned: the server stopped "
+              + file.times()
+              + " times while it was being imported";
+    }
+  }
+
+  /// Returns why a file has failed permanently, or null if none has.
+  @Nullable String failure() {
+    return failure;
+  }
+
+  /// Cancels the running tasks and starts no more.
+  void cancel() {
+    cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+  }
+
+  /// Starts validating the remaining files, and returns whether all are validated.
+  boolean ensureValidated(CollectionMeta collection) {
+    return ensure(progress::isValidated, index -> validate(collection, index));
+  }
+
+  /// Starts writing the remaining files as segments, and returns whether all are written.
+  boolean ensureWritten(CollectionMeta collection) {
+    return ensure(progress::isWritten, index -> allocateIdsAndWrite(collection, index));
+  }
+
+  /// Starts applying the commit timestamp to the remaining files, and returns whether all have it.
+  boolean ensureStamped(CollectionMeta collection) {
+    return ensure(
+        index -> progress.isStamped(index, job.get().ts()), index -> stamp(collection, index));
+  }
+
+  private boolean ensure(IntPredicate isDone, IntConsumer start) {
+    boolean allDone = true;
+    for (int index = 0; index < job.get().fileCount(); index++) {
+      if (!isDone.test(index)) {
+        allDone = false;
+        if (inFlight.add(index)) {
+          start.accept(index);
+        }
+      }
+    }
+    return allDone;
+  }
+
+  private void validate(CollectionMeta collection, int index) {
+    SnapshotMeta snapshot = job.get().snapshot(deps.catalog());
+    if (snapshot != null) {
+      SegmentStats stats = snapshot.contents().segments().get(index).stats();
+      persist(ImportedFile.checked(index, stats.sizeBytes(), stats.rows()));
+      return;
+    }
+    CheckFile request = new CheckFile(collection, job.get().unit(index));
+    submit(
+        "check " + nameOf(index),
+        index,
+        (node, context) -> node.checkFile(context, request),
+        (FileChecked result) -> {
+          if (result.rows() <= MAX_ROWS_PER_FILE) {
+            persist(ImportedFile.checked(index, result.sizeBytes(), result.rows()));
+          } else {
+            onFailure(
+                index,
+                ImportRequestValidator.rejection(
+                    "file " + nameOf(index) + " has more than " + MAX_ROWS_PER_FILE + " rows"));
+          }
+        });
+  }
+
+  /// Each attempt gets a new range of ids: first for auto-generated keys, then for segments.
+  private void allocateIdsAndWrite(CollectionMeta collection, int index) {
+    SnapshotMeta snapshot = job.get().snapshot(deps.catalog());
+    int rows = snapshot == null ? (int) progress.file(index).rows() : 0;
+    deps.loop()
+        .call(
+            "ids for " + nameOf(index),
+            ID_TIMEOUT,
+            context -> deps.tso().allocId(context, new AllocId(rows + SEGMENTS_PER_FILE)),
+            (CallOutcome<IdRange> outcome) -> {
+              switch (outcome) {
+                case CallOutcome.Failure<IdRange>(var error) -> onFailure(index, error);
+                case CallOutcome.Success<IdRange>(var ids) -> {
+                  if (snapshot == null) {
+                    write(collection, index, rows, ids);
+                  } else {
+                    restore(collection, index, snapshot, new SegmentId(ids.first()));
+                  }
+                }
+              }
+            });
+  }
+
+  private void write(CollectionMeta collection, int index, int rows, IdRange ids) {
+    ImportFile.Destination output =
+        new ImportFile.Destination(
+            job.get().ts(),
+            ids.first(),
+            new IdRange(ids.first() + rows, SEGMENTS_PER_FILE),
+            deps.dataCoord().maxSegmentBytes());
+    FileChecked checked = new FileChecked(rows, progress.file(index).sizeBytes());
+    ImportFile request =
+        new ImportFile(
+            collection, job.get().order().partitionId(), job.get().unit(index), checked, output);
+    submit(
+        "import " + nameOf(index),
+        index,
+        (node, context) -> node.importFile(context, request),
+        (FileImported result) -> onWritten(index, result));
+  }
+
+  /// Copies one segment of a snapshot. Shards are matched by position and partitions by name.
+  private void restore(
+      CollectionMeta collection, int index, SnapshotMeta snapshot, SegmentId newId) {
+    SegmentMeta segment = snapshot.contents().segments().get(index);
+    PartitionMeta source = snapshot.collection().partition(segment.location().partitionId());
+    PartitionMeta target = source == null ? null : collection.partition(source.name());
+    if (target == null) {
+      persist(progress.file(index).withSegments(List.of())); // The partition has been dropped.
+      return;
+    }
+    int shard = snapshot.collection().vchannels().indexOf(segment.location().vchannel());
+    RestoreSegment request =
+        new RestoreSegment(
+            collection,
+            new RestoreSegment.Origin(
+                snapshot.collection(),
+                segment,
+                snapshot.contents().deltasOf(segment),
+                snapshot.contents().ts()),
+            newId,
+            new SegmentMeta.Location(
+                collection.id(), target.id(), collection.vchannels().get(shard)),
+            job.get().ts());
+    submit(
+        "restore " + nameOf(index),
+        index,
+        (node, context) -> node.restoreSegment(context, request),
+        (FileImported result) -> onWritten(index, result));
+  }
+
+  private void onWritten(int index, FileImported result) {
+    if (job.get().phase().isFinished()) {
+      discard(result.segments());
+    } else {
+      persist(progress.file(index).withSegments(result.segments()));
+    }
+  }
+
+  private void stamp(CollectionMeta collection, int index) {
+    StampSegments request =
+        new StampSegments(collection, progress.file(index).segments(), job.get().ts());
+    submit(
+        "commit " + nameOf(index),
+        index,
+        (node, context) -> node.stampSegments(context, request),
+        (FileImported result) -> persist(progress.file(index).withSegments(result.segments())));
+  }
+
+  private <T> void submit(String description, int index, NodeCall<T> call, Consumer<T> onSuccess) {
+    slots.submit(node -> {
+      if (cancellation.isCancelled()) {
+        slots.release(node);
+      } else {
+        send(description, index, node, call, onSuccess);
+      }
+    });
+  }
+
+  private <T> void send(
+      String description, int index, NodeId node, NodeCall<T> call, Consumer<T> onSuccess) {
+    Function<CallContext, CompletableFuture<T>> markAndSend =
+        context -> {
+          DataNodeService service = deps.nodes().node(node);
+          // Persist the marker first, so that a crash caused by this file is counted.
+          InFlightFile marker = new InFlightFile(index, interruptions.getOrDefault(index, 0) + 1);
+          return deps.store()
+              .putInFlight(job.get().id(), marker)
+              .thenCompose(_ -> call.send(service, context));
+        };
+    Cancellation attempt = new Cancellation();
+    Cancellation.Registration link = cancellation.onCancel(attempt::cancel);
+    deps.loop()
+        .callTask(
+            description,
+            TASK_TIMEOUT,
+            attempt,
+            markAndSend,
+            (CallOutcome<T> outcome) -> {
+              link.close();
+              slots.release(node);
+              switch (outcome) {
+                case CallOutcome.Success<T>(var value) -> onSuccess.accept(value);
+                case CallOutcome.Failure<T>(var error) ->
+                    onFailure(
+                        index,
+                        error,
+                        error.code() == ErrorCode.DEADLINE_EXCEEDED
+                            ? FileAttempts.TIMEOUT_WEIGHT
+                            : 1);
+              }
+            });
+  }
+
+  private void onFailure(int index, DbException error) {
+    onFailure(index, error, 1);
+  }
+
+  private void onFailure(int index, DbException error, int weight) {
+    if (cancellation.isCancelled()) {
+      return;
+    }
+    if (attempts.recordFailure(index, error, weight) && !job.get().isCommitted()) {
+      failure = failure == null ? String.valueOf(error.getMessage()) : failure;
+      onChange.run();
+      return;
+    }
+    LOG.atWarn()
+        .addKeyValue("job", job.get().id())
+        .addKeyValue("file", nameOf(index))
+        .addKeyValue("reason", error.getMessage())
+        .log("failed to import file; retrying");
+    deps.loop().schedule(attempts.retryDelay(index), () -> endAttempt(index));
+  }
+
+  private void persist(ImportedFile file) {
+    deps.loop()
+        .whenComplete(
+            deps.store().putFile(job.get().id(), file),
+            outcome -> {
+              if (job.get().phase().isFinished()) {
+                discard(file.segments());
+              } else if (outcome instanceof CallOutcome.Failure<?>(var error)) {
+                // The write may have been applied, so keep its segments. The retry overwrites it.
+                onFailure(file.index(), error);
+              } else {
+                progress.put(file);
+                interruptions.remove(file.index());
+                endAttempt(file.index());
+              }
+            });
+  }
+
+  private void endAttempt(int index) {
+    inFlight.remove(index);
+    onChange.run();
+  }
+
+  /// Schedules the deletion of segments that will never be registered.
+  void discard(List<SegmentMeta> segments) {
+    segments.forEach(segment -> deps.dataCoord().discard(segment.path()));
+  }
+
+  private String nameOf(int index) {
+    return job.get().unit(index).name();
+  }
+}

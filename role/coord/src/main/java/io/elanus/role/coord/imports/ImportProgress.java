@@ -1,0 +1,102 @@
+package io.elanus.role.coord.imports;
+
+import io.elanus.base.time.HybridTs;
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
+import io.elanus.wire.meta.SegmentMeta;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/// Tracks the persisted result of each file of one job, and derives the status that clients see.
+///
+/// Not thread-safe.
+final class ImportProgress {
+  private final TreeMap<Integer, ImportedFile> files = new TreeMap<>();
+
+  void put(ImportedFile file) {
+    files.put(file.index(), file);
+  }
+
+  /// Returns the result for a file that has been validated.
+  ImportedFile file(int index) {
+    return Objects.requireNonNull(files.get(index));
+  }
+
+  boolean isValidated(int index) {
+    return files.containsKey(index);
+  }
+
+  boolean isWritten(int index) {
+    return file(index).written();
+  }
+
+  /// Returns whether all segments of a written file carry the timestamp `ts`.
+  boolean isStamped(int index, HybridTs ts) {
+    return file(index).segments().stream().allMatch(segment -> segment.stats().maxTs().equals(ts));
+  }
+
+  /// Returns the segments written so far, in file order, which is stable across restarts.
+  List<SegmentMeta> segments() {
+    return files.values().stream().flatMap(file -> file.segments().stream()).toList();
+  }
+
+  /// Returns the client-visible status.
+  ///
+  /// @param target the collection under its current name
+  /// @param isReady tests whether a segment is indexed and loaded
+  ImportStatus status(ImportJob job, ImportStatus.Target target, Predicate<SegmentMeta> isReady) {
+    List<ImportStatus.File> statuses = new ArrayList<>();
+    for (int index = 0; index < job.fileCount(); index++) {
+      ImportedFile file = files.get(index);
+      String name = job.unit(index).name();
+      statuses.add(
+          file == null
+              ? new ImportStatus.File(name, 0, 0, 0)
+              : new ImportStatus.File(
+                  name, file.sizeBytes(), file.rows(), file.written() ? file.rows() : 0));
+    }
+    return new ImportStatus(
+        job.id(),
+        target,
+        reportedPhase(job),
+        percent(job, isReady),
+        job.reason(),
+        new ImportStatus.Times(job.order().createdMs(), job.finishedMs()),
+        statuses);
+  }
+
+  /// A manually committed job is reported as committing until it completes.
+  private static ImportPhase reportedPhase(ImportJob job) {
+    return job.isManual() && job.phase() == ImportPhase.INDEX_BUILDING
+        ? ImportPhase.COMMITTING
+        : job.phase();
+  }
+
+  /// Returns 10 once the job has started, 40 once all files are validated, 70 once all rows are
+  /// written and 100 once they are served, interpolating in between.
+  private int percent(ImportJob job, Predicate<SegmentMeta> isReady) {
+    return switch (reportedPhase(job)) {
+      case PENDING, FAILED -> 0;
+      case PRE_IMPORTING -> 10 + 30 * files.size() / Math.max(1, job.fileCount());
+      case IMPORTING -> {
+        long total = files.values().stream().mapToLong(ImportedFile::rows).sum();
+        long written =
+            files.values().stream()
+                .filter(ImportedFile::written)
+                .mapToLong(ImportedFile::rows)
+                .sum();
+        yield (int) (40 + 30 * written / Math.max(1, total));
+      }
+      case UNCOMMITTED, COMMITTING -> 99;
+      case INDEX_BUILDING -> {
+        List<SegmentMeta> all = segments();
+        long ready = all.stream().filter(isReady).count();
+        yield (int) (70 + 29 * ready / Math.max(1, all.size()));
+      }
+      case COMPLETED -> 100;
+    };
+  }
+}

@@ -1,0 +1,41 @@
+package io.elanus.role.coord.imports;
+
+import static io.elanus.role.coord.fixture.DataCoordFixture.ID;
+import static io.elanus.role.coord.fixture.DataCoordFixture.P1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.wire.meta.ImportPhase;
+import io.elanus.wire.meta.ImportStatus;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// Tests the progress and phase that [ImportProgress] reports.
+class ImportProgressTest {
+  private static final ImportStatus.Target TARGET = new ImportStatus.Target(ID, "c");
+  private final ImportProgress progress = new ImportProgress();
+
+  private ImportStatus status(ImportPhase phase, Map<String, String> options) {
+    List<List<String>> files = List.of(List.of("a.json"), List.of("b.json"));
+    ImportJob job =
+        ImportJob.pending(new ImportJob.Request(1, TARGET, P1, files, options, 0, 0), null);
+    return progress.status(job.withPhase(phase), TARGET, _ -> false);
+  }
+
+  @Test
+  void measuresValidationByFilesAndWritingByRows() {
+    progress.put(ImportedFile.checked(0, 900, 90));
+    assertThat(status(ImportPhase.PRE_IMPORTING, Map.of()).progress()).isEqualTo(25);
+
+    progress.put(ImportedFile.checked(1, 100, 10).withSegments(List.of()));
+    assertThat(status(ImportPhase.IMPORTING, Map.of()).progress()).isEqualTo(43);
+  }
+
+  @Test
+  void reportsManualJobAsCommittingWhileIndexesAreBuilt() {
+    ImportStatus status = status(ImportPhase.INDEX_BUILDING, Map.of("auto_commit", "false"));
+
+    assertThat(status.phase()).isEqualTo(ImportPhase.COMMITTING);
+    assertThat(status.progress()).isEqualTo(99);
+  }
+}
