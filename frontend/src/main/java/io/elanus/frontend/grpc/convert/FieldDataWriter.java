@@ -32,7 +32,7 @@ import java.util.Objects;
 /// null rows, and `valid_data` is set only if the column contains a null.
 ///
 /// Thread-safe.
-public final class FieldDataWriter {
+final class FieldDataWriter {
   private static final ValueLayout.OfFloat FLOAT =
       ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
@@ -41,7 +41,7 @@ public final class FieldDataWriter {
   private FieldDataWriter() {}
 
   /// Converts one column. The message may share memory with it.
-  public static FieldData write(NamedColumn named) {
+  static FieldData write(NamedColumn named) {
     Column column = named.column();
     FieldData.Builder out =
         FieldData.newBuilder()
@@ -211,7 +211,7 @@ public final class FieldDataWriter {
   }
 
   /// Converts primary keys, preserving their order.
-  public static IDs writeIds(PrimaryKeys keys) {
+  static IDs writeIds(PrimaryKeys keys) {
     IDs.Builder out = IDs.newBuilder();
     switch (keys) {
       case PrimaryKeys.Longs longs -> {

@@ -24,14 +24,14 @@ import org.jspecify.annotations.Nullable;
 /// carried as unknown fields of the 2.6 messages.
 ///
 /// Thread-safe.
-public final class SearchAggregationConverter {
+final class SearchAggregationConverter {
   private SearchAggregationConverter() {}
 
   /// Returns the aggregation of a search, or null if it has none.
   ///
   /// @throws DbException PARAMETER_INVALID if the unknown fields are malformed or contain function
   ///   chains
-  public static @Nullable BucketRequest read(SearchRequest request) {
+  static @Nullable BucketRequest read(SearchRequest request) {
     SearchRequestPart part;
     try {
       part = SearchRequestPart.parseFrom(request.getUnknownFields().toByteString());
@@ -70,7 +70,7 @@ public final class SearchAggregationConverter {
   }
 
   /// Writes the buckets of all queries as one flat list, with the count per query in `agg_topks`.
-  public static void write(List<List<Bucket>> buckets, SearchResultDataPart.Builder out) {
+  static void write(List<List<Bucket>> buckets, SearchResultDataPart.Builder out) {
     for (List<Bucket> queryBuckets : buckets) {
       out.addAggTopks(queryBuckets.size());
       queryBuckets.forEach(bucket -> out.addAggBuckets(writeBucket(bucket)));

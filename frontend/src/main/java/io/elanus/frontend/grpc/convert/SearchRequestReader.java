@@ -1,10 +1,29 @@
 package io.elanus.frontend.grpc.convert;
 
-import io.elanus.wire.proto.milvus.HybridSearchRequest;
-import io.elanus.wire.proto.milvus.SearchRequest;
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.base.schema.DataType;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.FunctionScore;
+import io.elanus.role.proxy.api.HybridSearchRequest;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.wire.proto.common.HighlightType;
+import io.elanus.wire.proto.common.PlaceholderGroup;
+import io.elanus.wire.proto.common.PlaceholderType;
+import io.elanus.wire.proto.common.PlaceholderValue;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
+import io.elanus.wire.proto.schema.FunctionSchema;
+import io.elanus.wire.proto.schema.IDs;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 
-/// Converts protobuf search requests to those of the proxy API.
+/// Converts protobuf search and query requests to those of the proxy API. Malformed input and
+/// unsupported options throw PARAMETER_INVALID.
 ///
 /// Thread-safe.
 public final class SearchRequestReader {
@@ -12,9 +31,10 @@ public final class SearchRequestReader {
 
   /// Converts the alternative encoding of a hybrid search: a Search request with `sub_reqs`, whose
   /// search parameters are those of the reranker.
-  public static HybridSearchRequest toHybridMessage(SearchRequest request) {
-    HybridSearchRequest.Builder hybrid =
-        HybridSearchRequest.newBuilder()
+  public static io.elanus.wire.proto.milvus.HybridSearchRequest toHybridMessage(
+      io.elanus.wire.proto.milvus.SearchRequest request) {
+    var hybrid =
+        io.elanus.wire.proto.milvus.HybridSearchRequest.newBuilder()
             .setDbName(request.getDbName())
             .setCollectionName(request.getCollectionName())
             .setNamespace(request.getNamespace())
@@ -37,5 +57,178 @@ public final class SearchRequestReader {
           .addAllSearchParams(sub.getSearchParamsList());
     }
     return hybrid.build();
+  }
+
+  /// Converts a Search request in the resolved `database`.
+  public static SearchRequest readSearch(
+      io.elanus.wire.proto.milvus.SearchRequest request, String database) {
+    rejectUnsupported(request);
+    return toSearchRequest(request, database);
+  }
+
+  /// Converts a HybridSearch request in the resolved `database`.
+  public static HybridSearchRequest readHybridSearch(
+      io.elanus.wire.proto.milvus.HybridSearchRequest request, String database) {
+    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    List<SearchRequest> searches = new ArrayList<>();
+    request
+        .getRequestsList()
+        .forEach(sub -> {
+          rejectUnsupported(sub);
+          rejectUnsupportedInSubSearch(sub);
+          searches.add(toSearchRequest(sub, database));
+        });
+    ReadTarget target =
+        new ReadTarget(
+            database,
+            request.getCollectionName(),
+            List.copyOf(request.getPartitionNamesList()),
+            "",
+            Map.of(),
+            List.copyOf(request.getOutputFieldsList()));
+    return new HybridSearchRequest(
+        target,
+        searches,
+        KeyValuePairs.readParams(request.getRankParamsList()),
+        new Consistency(
+            request.getUseDefaultConsistency(),
+            ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
+            request.getGuaranteeTimestamp()),
+        readFunctionScore(request.getFunctionScore()));
+  }
+
+  /// Converts a Query request in the resolved `database`.
+  public static QueryRequest readQuery(
+      io.elanus.wire.proto.milvus.QueryRequest request, String database) {
+    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    ReadTarget target =
+        new ReadTarget(
+            database,
+            request.getCollectionName(),
+            List.copyOf(request.getPartitionNamesList()),
+            request.getExpr(),
+            TemplateReader.read(request.getExprTemplateValuesMap()),
+            List.copyOf(request.getOutputFieldsList()));
+    return new QueryRequest(
+        target,
+        KeyValuePairs.readParams(request.getQueryParamsList()),
+        new Consistency(
+            request.getUseDefaultConsistency(),
+            ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
+            request.getGuaranteeTimestamp()));
+  }
+
+  /// Rejects a non-empty namespace. Namespaces isolate tenants, so ignoring one would mix their
+  /// rows.
+  public static void rejectNamespace(boolean present, String namespace) {
+    if (present && !namespace.isEmpty()) {
+      throw DbException.invalid("namespaces are not supported yet");
+    }
+  }
+
+  /// Rejects unsupported options, because ignoring them would change the result.
+  private static void rejectUnsupported(io.elanus.wire.proto.milvus.SearchRequest request) {
+    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    if (request.getHighlighter().getType() != HighlightType.Lexical) {
+      throw DbException.invalid("semantic highlighters are not supported yet");
+    }
+    if (request.getSubReqsCount() > 0) {
+      throw DbException.invalid(
+          "sub-requests are supported only at the top level of a hybrid search");
+    }
+  }
+
+  /// Rejects options that are not valid in a sub-search of a hybrid search.
+  private static void rejectUnsupportedInSubSearch(
+      io.elanus.wire.proto.milvus.SearchRequest request) {
+    if (request.hasIds()) {
+      throw DbException.invalid("search by primary keys is not supported in a hybrid search");
+    }
+    if (request.getFunctionScore().getFunctionsCount() > 0) {
+      throw DbException.invalid(
+          "rerank functions must be set on the hybrid search, not on a sub-search");
+    }
+    if (request.hasHighlighter()) {
+      throw DbException.invalid("not support hybrid search with highlight now");
+    }
+    if (SearchAggregationConverter.read(request) != null) {
+      throw DbException.invalid("search aggregation is not supported for hybrid search");
+    }
+  }
+
+  private static FunctionScore readFunctionScore(io.elanus.wire.proto.schema.FunctionScore score) {
+    if (score.getFunctionsCount() == 0) {
+      return FunctionScore.NONE;
+    }
+    List<FunctionScore.Function> functions = new ArrayList<>();
+    for (FunctionSchema function : score.getFunctionsList()) {
+      functions.add(
+          new FunctionScore.Function(
+              function.getType().name(),
+              List.copyOf(function.getInputFieldNamesList()),
+              List.copyOf(function.getOutputFieldNamesList()),
+              KeyValuePairs.toMap(function.getParamsList())));
+    }
+    return new FunctionScore(functions, KeyValuePairs.toMap(score.getParamsList()));
+  }
+
+  private static SearchRequest toSearchRequest(
+      io.elanus.wire.proto.milvus.SearchRequest request, String database) {
+    ReadTarget target =
+        new ReadTarget(
+            database,
+            request.getCollectionName(),
+            List.copyOf(request.getPartitionNamesList()),
+            request.getDsl(),
+            TemplateReader.read(request.getExprTemplateValuesMap()),
+            List.copyOf(request.getOutputFieldsList()));
+    return new SearchRequest(
+        target,
+        request.hasIds() ? SearchRequest.Queries.NONE : readQueries(request),
+        KeyValuePairs.readParams(request.getSearchParamsList()),
+        new Consistency(
+            request.getUseDefaultConsistency(),
+            ConsistencyLevel.ofNumber(request.getConsistencyLevelValue()),
+            request.getGuaranteeTimestamp()),
+        readFunctionScore(request.getFunctionScore()),
+        request.hasIds() ? readKeys(request.getIds()) : null,
+        request.hasHighlighter()
+            ? KeyValuePairs.toMap(request.getHighlighter().getParamsList())
+            : null,
+        SearchAggregationConverter.read(request));
+  }
+
+  private static PrimaryKeys readKeys(IDs ids) {
+    return ids.hasStrId()
+        ? PrimaryKeys.of(ids.getStrId().getDataList().toArray(new String[0]))
+        : PrimaryKeys.of(
+            ids.getIntId().getDataList().stream().mapToLong(Long::longValue).toArray());
+  }
+
+  private static SearchRequest.Queries readQueries(
+      io.elanus.wire.proto.milvus.SearchRequest request) {
+    PlaceholderGroup group;
+    try {
+      group = PlaceholderGroup.parseFrom(request.getPlaceholderGroup());
+    } catch (InvalidProtocolBufferException e) {
+      throw DbException.invalid("placeholder group can't be read: " + e.getMessage()).causedBy(e);
+    }
+    if (group.getPlaceholdersCount() != 1) {
+      throw DbException.invalid(
+          "number of placeholders should be 1, got " + group.getPlaceholdersCount());
+    }
+    PlaceholderValue value = group.getPlaceholders(0);
+    // Clients send no type with zero queries. Assume one, so that the error reports the count.
+    boolean isEmpty = value.getValuesCount() == 0 && value.getTypeValue() == 0;
+    int type = isEmpty ? DataType.FLOAT_VECTOR.number() : value.getTypeValue();
+    List<byte[]> vectors = new ArrayList<>(value.getValuesCount());
+    value.getValuesList().forEach(bytes -> vectors.add(bytes.toByteArray()));
+    // The placeholder type of an embedding list is that of its vectors plus 200.
+    int elementType =
+        type - (PlaceholderType.EmbListBinaryVector_VALUE - DataType.BINARY_VECTOR.number());
+    return elementType < DataType.BINARY_VECTOR.number()
+        ? new SearchRequest.Queries(DataType.ofNumber(type), vectors, request.getNq())
+        : new SearchRequest.Queries(
+            DataType.ARRAY_OF_VECTOR, DataType.ofNumber(elementType), vectors, request.getNq());
   }
 }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// domain model, which has a top-level column per sub-field.
 ///
 /// Thread-safe.
-public final class StructFieldConverter {
+final class StructFieldConverter {
   private StructFieldConverter() {}
 
   /// Returns one column per sub-field, named `struct[field]`.
@@ -134,7 +134,7 @@ public final class StructFieldConverter {
   }
 
   /// Converts all result columns, nesting the sub-fields of each struct array in one `FieldData`.
-  public static List<FieldData> write(List<NamedColumn> columns) {
+  static List<FieldData> write(List<NamedColumn> columns) {
     Map<String, StructArrayField.Builder> structs = new LinkedHashMap<>();
     List<FieldData> fields = new ArrayList<>();
     for (NamedColumn column : columns) {

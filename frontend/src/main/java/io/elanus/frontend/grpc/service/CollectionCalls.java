@@ -12,37 +12,25 @@ import io.elanus.frontend.grpc.convert.SchemaConverter;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.CollectionMeta;
-import io.elanus.wire.meta.DatabaseMeta;
-import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.*;
 import io.elanus.wire.proto.milvus.AlterCollectionFunctionRequest;
-import io.elanus.wire.proto.milvus.AlterCollectionRequest;
 import io.elanus.wire.proto.milvus.BatchDescribeCollectionRequest;
 import io.elanus.wire.proto.milvus.BatchDescribeCollectionResponse;
 import io.elanus.wire.proto.milvus.BoolResponse;
 import io.elanus.wire.proto.milvus.CreateCollectionRequest;
-import io.elanus.wire.proto.milvus.DescribeAliasRequest;
-import io.elanus.wire.proto.milvus.DescribeAliasResponse;
 import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
 import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
-import io.elanus.wire.proto.milvus.DescribeDatabaseRequest;
-import io.elanus.wire.proto.milvus.DescribeDatabaseResponse;
+import io.elanus.wire.proto.milvus.GetCollectionStatisticsRequest;
+import io.elanus.wire.proto.milvus.GetCollectionStatisticsResponse;
 import io.elanus.wire.proto.milvus.HasCollectionRequest;
-import io.elanus.wire.proto.milvus.HasPartitionRequest;
-import io.elanus.wire.proto.milvus.ListAliasesRequest;
-import io.elanus.wire.proto.milvus.ListAliasesResponse;
-import io.elanus.wire.proto.milvus.ListDatabasesResponse;
 import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
 import io.elanus.wire.proto.milvus.ShowCollectionsResponse;
-import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
-import io.elanus.wire.proto.milvus.ShowPartitionsResponse;
 import io.elanus.wire.proto.milvus.ShowType;
 import io.elanus.wire.proto.milvus.TruncateCollectionRequest;
 import io.elanus.wire.proto.milvus.TruncateCollectionResponse;
 import io.elanus.wire.service.CallContext;
-import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.CollectionView;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DdlRequest;
@@ -69,11 +57,6 @@ final class CollectionCalls {
 
   CollectionCalls(ProxyApi proxy) {
     this.proxy = proxy;
-  }
-
-  void ddl(DdlRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respondWithStatus(observer, () -> proxy.ddl(context, request));
   }
 
   void truncateCollection(
@@ -126,43 +109,13 @@ final class CollectionCalls {
         });
   }
 
-  void alterCollection(AlterCollectionRequest request, StreamObserver<Status> observer) {
-    ddl(
-        new DdlRequest.AlterCollection(
-            CallContextInterceptor.database(request.getDbName()),
-            request.getCollectionName(),
-            KeyValuePairs.toMap(request.getPropertiesList()),
-            List.copyOf(request.getDeleteKeysList())),
-        observer);
-  }
-
-  private static BoolResponse bool(boolean value) {
-    return BoolResponse.newBuilder().setStatus(WireStatus.success()).setValue(value).build();
-  }
-
   void hasCollection(HasCollectionRequest request, StreamObserver<BoolResponse> observer) {
     CallContext context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
         () -> proxy.hasCollection(context, database, request.getCollectionName()),
-        CollectionCalls::bool,
-        status -> BoolResponse.newBuilder().setStatus(status).build());
-  }
-
-  void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String partition = request.getPartitionName();
-    FindCollection find =
-        FindCollection.byName(
-            CallContextInterceptor.database(request.getDbName()), request.getCollectionName());
-    GrpcResponses.respond(
-        observer,
-        () -> {
-          NameValidator.checkPartition(partition, true);
-          return proxy.describeCollection(context, find);
-        },
-        view -> bool(view.meta().partition(partition) != null),
+        GrpcResponses::bool,
         status -> BoolResponse.newBuilder().setStatus(status).build());
   }
 
@@ -350,130 +303,37 @@ final class CollectionCalls {
     return out.build();
   }
 
-  void showPartitions(
-      ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> observer) {
+  void collectionStatistics(
+      GetCollectionStatisticsRequest request,
+      StreamObserver<GetCollectionStatisticsResponse> observer) {
     CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    String name = request.getCollectionName();
-    boolean inMemory = request.getType() == ShowType.InMemory;
-    GrpcResponses.respond(
-        observer,
-        () ->
-            (name.isEmpty() && request.getCollectionID() != 0
-                    ? findById(context, request.getCollectionID())
-                    : proxy.describeCollection(context, FindCollection.byName(database, name)))
-                .thenCompose(view -> listPartitions(context, view.meta(), inMemory)),
-        partitions -> toPartitionList(partitions, new HashSet<>(request.getPartitionNamesList())),
-        status -> ShowPartitionsResponse.newBuilder().setStatus(status).build());
-  }
-
-  private record ListedPartition(PartitionMeta partition, int percent) {}
-
-  private CompletableFuture<List<ListedPartition>> listPartitions(
-      CallContext context, CollectionMeta meta, boolean inMemory) {
-    if (!inMemory) {
-      return CompletableFuture.completedFuture(
-          meta.partitions().stream().map(p -> new ListedPartition(p, 0)).toList());
-    }
     CollectionTarget target =
-        new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
-    return proxy
-        .loadStatus(context, target)
-        .thenApply(load ->
-            meta.partitions().stream()
-                .filter(p -> load.loadedPartitions().contains(p.id()))
-                .map(p -> new ListedPartition(p, load.progress()))
-                .toList());
-  }
-
-  private static ShowPartitionsResponse toPartitionList(
-      List<ListedPartition> partitions, Set<String> names) {
-    ShowPartitionsResponse.Builder out =
-        ShowPartitionsResponse.newBuilder().setStatus(WireStatus.success());
-    for (ListedPartition listed : partitions) {
-      PartitionMeta partition = listed.partition();
-      if (names.isEmpty() || names.contains(partition.name())) {
-        out.addPartitionNames(partition.name());
-        out.addPartitionIDs(partition.id().value());
-        out.addCreatedTimestamps(partition.createdTs().value());
-        out.addCreatedUtcTimestamps(partition.createdTs().physicalMs());
-        out.addInMemoryPercentages(listed.percent());
-      }
-    }
-    return out.build();
-  }
-
-  void describeAlias(DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
+        new CollectionTarget(
+            CallContextInterceptor.database(request.getDbName()),
+            request.getCollectionName(),
+            List.of());
     GrpcResponses.respond(
         observer,
-        () -> proxy.describeAlias(context, database, request.getAlias()),
-        view ->
-            DescribeAliasResponse.newBuilder()
+        () -> proxy.countRows(context, target),
+        count ->
+            GetCollectionStatisticsResponse.newBuilder()
                 .setStatus(WireStatus.success())
-                .setDbName(database)
-                .setAlias(view.alias().alias())
-                .setCollection(view.collectionName())
+                .addStats(KeyValuePairs.of("row_count", Long.toString(count.rows())))
                 .build(),
-        status -> DescribeAliasResponse.newBuilder().setStatus(status).build());
+        status -> GetCollectionStatisticsResponse.newBuilder().setStatus(status).build());
   }
 
-  void listAliases(ListAliasesRequest request, StreamObserver<ListAliasesResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
+  void addCollectionField(AddCollectionFieldRequest request, StreamObserver<Status> observer) {
+    var context = CallContextInterceptor.current();
     String database = CallContextInterceptor.database(request.getDbName());
-    String collection = request.getCollectionName();
-    GrpcResponses.respond(
+    GrpcResponses.respondWithStatus(
         observer,
         () ->
-            proxy.listAliases(
+            proxy.ddl(
                 context,
-                new CatalogService.ListAliases(database, collection.isEmpty() ? null : collection)),
-        list -> {
-          ListAliasesResponse.Builder out =
-              ListAliasesResponse.newBuilder()
-                  .setStatus(WireStatus.success())
-                  .setDbName(database)
-                  .setCollectionName(collection);
-          list.aliases().forEach(view -> out.addAliases(view.alias().alias()));
-          return out.build();
-        },
-        status -> ListAliasesResponse.newBuilder().setStatus(status).build());
-  }
-
-  void listDatabases(StreamObserver<ListDatabasesResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.listDatabases(context),
-        list -> {
-          ListDatabasesResponse.Builder out =
-              ListDatabasesResponse.newBuilder().setStatus(WireStatus.success());
-          for (DatabaseMeta database : list.databases()) {
-            out.addDbNames(database.name());
-            out.addCreatedTimestamp(database.createdTs().value());
-            out.addDbIds(database.id().value());
-          }
-          return out.build();
-        },
-        status -> ListDatabasesResponse.newBuilder().setStatus(status).build());
-  }
-
-  void describeDatabase(
-      DescribeDatabaseRequest request, StreamObserver<DescribeDatabaseResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String name = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.describeDatabase(context, name),
-        database ->
-            DescribeDatabaseResponse.newBuilder()
-                .setStatus(WireStatus.success())
-                .setDbName(database.name())
-                .setDbID(database.id().value())
-                .setCreatedTimestamp(database.createdTs().value())
-                .addAllProperties(KeyValuePairs.toList(database.properties()))
-                .build(),
-        status -> DescribeDatabaseResponse.newBuilder().setStatus(status).build());
+                new DdlRequest.AddField(
+                    database,
+                    request.getCollectionName(),
+                    SchemaConverter.readField(request.getSchema()))));
   }
 }

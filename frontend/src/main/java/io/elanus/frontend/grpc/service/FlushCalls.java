@@ -3,7 +3,9 @@ package io.elanus.frontend.grpc.service;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
+import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.meta.CollectionMeta;
@@ -11,11 +13,17 @@ import io.elanus.wire.proto.common.ImmutableMessage;
 import io.elanus.wire.proto.common.MessageID;
 import io.elanus.wire.proto.milvus.ClusterInfo;
 import io.elanus.wire.proto.milvus.FlushAllResponse;
+import io.elanus.wire.proto.milvus.FlushRequest;
+import io.elanus.wire.proto.milvus.FlushResponse;
 import io.elanus.wire.proto.milvus.GetFlushAllStateRequest;
 import io.elanus.wire.proto.milvus.GetFlushAllStateResponse;
+import io.elanus.wire.proto.milvus.GetFlushStateRequest;
+import io.elanus.wire.proto.milvus.GetFlushStateResponse;
+import io.elanus.wire.proto.schema.LongArray;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.DdlReply;
+import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
@@ -128,5 +136,95 @@ final class FlushCalls {
     }
     return CompletableFuture.allOf(running.toArray(CompletableFuture[]::new))
         .thenApply(_ -> running.stream().map(CompletableFuture::join).toList());
+  }
+
+  private record FlushedCollection(String collection, DataCoordService.FlushReply reply) {}
+
+  void flush(FlushRequest request, StreamObserver<FlushResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () -> {
+          List<String> names = request.getCollectionNamesList().stream().distinct().toList();
+          CallResources.current().reserveLookups(names.size());
+          return resolveAll(context, database, names)
+              .thenCompose(_ -> flushEach(context, database, names));
+        },
+        flushed -> toFlushResponse(database, flushed),
+        status -> FlushResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// Resolves all collections first, so that nothing is flushed if one is missing or not
+  /// authorized.
+  private CompletableFuture<Void> resolveAll(
+      CallContext context, String database, List<String> names) {
+    return names.size() == 1
+        ? CompletableFuture.completedFuture(null)
+        : CompletableFuture.allOf(
+            names.stream()
+                .map(name ->
+                    proxy.describeCollection(context, FindCollection.byName(database, name)))
+                .toArray(CompletableFuture[]::new));
+  }
+
+  private CompletableFuture<List<FlushedCollection>> flushEach(
+      CallContext context, String database, List<String> names) {
+    return mapAsync(
+        names,
+        name ->
+            proxy
+                .flush(context, database, name)
+                .thenApply(reply -> new FlushedCollection(name, reply)));
+  }
+
+  private static FlushResponse toFlushResponse(String database, List<FlushedCollection> flushed) {
+    FlushResponse.Builder out =
+        FlushResponse.newBuilder().setStatus(WireStatus.success()).setDbName(database);
+    for (FlushedCollection result : flushed) {
+      DataCoordService.FlushReply reply = result.reply();
+      out.putCollSegIDs(result.collection(), ids(reply.sealed()));
+      out.putFlushCollSegIDs(result.collection(), ids(reply.flushed()));
+      out.putCollSealTimes(result.collection(), reply.flushTs().physicalMs() / 1000);
+      out.putCollFlushTs(result.collection(), reply.flushTs().value());
+    }
+    return out.build();
+  }
+
+  private static LongArray ids(List<SegmentId> segments) {
+    LongArray.Builder out = LongArray.newBuilder();
+    segments.forEach(segment -> out.addData(segment.value()));
+    return out.build();
+  }
+
+  void flushState(GetFlushStateRequest request, StreamObserver<GetFlushStateResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String name = request.getCollectionName();
+    List<SegmentId> segments = request.getSegmentIDsList().stream().map(SegmentId::new).toList();
+    HybridTs flushTs = new HybridTs(request.getFlushTs());
+    GrpcResponses.respond(
+        observer,
+        () ->
+            collectionId(context, database, name)
+                .thenCompose(id ->
+                    proxy.flushState(
+                        context, new DataCoordService.FindFlushState(id, segments, flushTs))),
+        state ->
+            GetFlushStateResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setFlushed(state.flushed())
+                .build(),
+        status -> GetFlushStateResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// Resolves a collection name. Old clients send only segment IDs; an empty name yields ID 0.
+  private CompletableFuture<CollectionId> collectionId(
+      CallContext context, String database, String name) {
+    return name.isEmpty()
+        ? CompletableFuture.completedFuture(new CollectionId(0))
+        : proxy
+            .describeCollection(context, FindCollection.byName(database, name))
+            .thenApply(view -> view.meta().id());
   }
 }

@@ -1,11 +1,13 @@
 package io.elanus.frontend.grpc.service;
 
 import com.google.protobuf.MessageLite;
+import io.elanus.base.error.ErrorCode;
 import io.elanus.frontend.grpc.CallResources;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.frontend.grpc.interceptor.CallerInterceptor;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.BoolResponse;
 import io.elanus.wire.proto.milvus.MutationResult;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.status.WireStatus;
@@ -153,5 +155,10 @@ final class GrpcResponses {
   static <T> void send(StreamObserver<T> observer, T message) {
     observer.onNext(message);
     observer.onCompleted();
+  }
+
+  /// Returns a successful response that carries `value`.
+  static BoolResponse bool(boolean value) {
+    return BoolResponse.newBuilder().setStatus(WireStatus.success()).setValue(value).build();
   }
 }

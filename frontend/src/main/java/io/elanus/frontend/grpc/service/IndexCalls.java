@@ -8,10 +8,8 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
-import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.proto.common.IndexState;
-import io.elanus.wire.proto.common.LoadState;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.milvus.CreateIndexRequest;
 import io.elanus.wire.proto.milvus.DescribeIndexRequest;
@@ -22,18 +20,11 @@ import io.elanus.wire.proto.milvus.GetIndexStateRequest;
 import io.elanus.wire.proto.milvus.GetIndexStateResponse;
 import io.elanus.wire.proto.milvus.GetIndexStatisticsRequest;
 import io.elanus.wire.proto.milvus.GetIndexStatisticsResponse;
-import io.elanus.wire.proto.milvus.GetLoadStateRequest;
-import io.elanus.wire.proto.milvus.GetLoadStateResponse;
-import io.elanus.wire.proto.milvus.GetLoadingProgressRequest;
-import io.elanus.wire.proto.milvus.GetLoadingProgressResponse;
 import io.elanus.wire.proto.milvus.IndexDescription;
-import io.elanus.wire.proto.milvus.LoadCollectionRequest;
-import io.elanus.wire.proto.milvus.LoadPartitionsRequest;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 import io.elanus.wire.service.DdlRequest;
-import io.elanus.wire.service.QueryCoordService;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
@@ -195,110 +186,5 @@ final class IndexCalls {
                 .setTotalRows(status.totalRows())
                 .build(),
         status -> GetIndexBuildProgressResponse.newBuilder().setStatus(status).build());
-  }
-
-  void loadCollection(LoadCollectionRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.Load(
-                    database,
-                    request.getCollectionName(),
-                    List.of(),
-                    request.getReplicaNumber(),
-                    List.copyOf(request.getResourceGroupsList()),
-                    List.copyOf(request.getLoadFieldsList()))));
-  }
-
-  void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        observer,
-        () -> {
-          if (request.getPartitionNamesCount() == 0) {
-            throw DbException.invalid("due to no partition specified");
-          }
-          return proxy.ddl(
-              context,
-              new DdlRequest.Load(
-                  database,
-                  request.getCollectionName(),
-                  List.copyOf(request.getPartitionNamesList()),
-                  request.getReplicaNumber(),
-                  List.copyOf(request.getResourceGroupsList()),
-                  List.copyOf(request.getLoadFieldsList())));
-        });
-  }
-
-  void loadingProgress(
-      GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    String database = CallContextInterceptor.database(request.getDbName());
-    CollectionTarget target =
-        new CollectionTarget(
-            database, request.getCollectionName(), List.copyOf(request.getPartitionNamesList()));
-    FindCollection find = FindCollection.byName(database, request.getCollectionName());
-    GrpcResponses.respond(
-        observer,
-        () ->
-            proxy
-                .describeCollection(context, find)
-                .thenCombine(
-                    proxy.loadStatus(context, target),
-                    (view, load) -> {
-                      if (load.state() == QueryCoordService.LoadState.NOT_LOADED) {
-                        throw DbException.withFields(
-                            ErrorCode.COLLECTION_NOT_LOADED, "collection", view.meta().id());
-                      }
-                      if (load.memoryError() != null) {
-                        throw DbException.verbatim(
-                            ErrorCode.MEMORY_LIMIT_EXCEEDED, load.memoryError());
-                      }
-                      return load;
-                    }),
-        load ->
-            GetLoadingProgressResponse.newBuilder()
-                .setStatus(WireStatus.success())
-                .setProgress(load.progress())
-                .setRefreshProgress(100)
-                .build(),
-        status -> GetLoadingProgressResponse.newBuilder().setStatus(status).build());
-  }
-
-  void loadState(GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> observer) {
-    CallContext context = CallContextInterceptor.current();
-    CollectionTarget target =
-        new CollectionTarget(
-            CallContextInterceptor.database(request.getDbName()),
-            request.getCollectionName(),
-            List.copyOf(request.getPartitionNamesList()));
-    GrpcResponses.respond(
-        observer,
-        () -> proxy.loadStatus(context, target),
-        load -> loadState(stateOf(load.state())),
-        status ->
-            status.getCode() == ErrorCode.COLLECTION_NOT_FOUND.number()
-                ? loadState(LoadState.LoadStateNotExist)
-                : GetLoadStateResponse.newBuilder().setStatus(status).build());
-  }
-
-  private static GetLoadStateResponse loadState(LoadState state) {
-    return GetLoadStateResponse.newBuilder()
-        .setStatus(WireStatus.success())
-        .setState(state)
-        .build();
-  }
-
-  private static LoadState stateOf(QueryCoordService.LoadState state) {
-    return switch (state) {
-      case NOT_LOADED -> LoadState.LoadStateNotLoad;
-      case LOADING -> LoadState.LoadStateLoading;
-      case LOADED -> LoadState.LoadStateLoaded;
-    };
   }
 }

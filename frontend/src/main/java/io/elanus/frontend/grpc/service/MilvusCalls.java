@@ -11,6 +11,30 @@ import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.proto.common.Status;
 import io.elanus.wire.proto.feder.Feder;
 import io.elanus.wire.proto.milvus.*;
+import io.elanus.wire.proto.milvus.AlterCollectionFunctionRequest;
+import io.elanus.wire.proto.milvus.AlterCollectionRequest;
+import io.elanus.wire.proto.milvus.BatchDescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.BatchDescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.BoolResponse;
+import io.elanus.wire.proto.milvus.CreateCollectionRequest;
+import io.elanus.wire.proto.milvus.DescribeAliasRequest;
+import io.elanus.wire.proto.milvus.DescribeAliasResponse;
+import io.elanus.wire.proto.milvus.DescribeCollectionRequest;
+import io.elanus.wire.proto.milvus.DescribeCollectionResponse;
+import io.elanus.wire.proto.milvus.DescribeDatabaseRequest;
+import io.elanus.wire.proto.milvus.DescribeDatabaseResponse;
+import io.elanus.wire.proto.milvus.HasCollectionRequest;
+import io.elanus.wire.proto.milvus.HasPartitionRequest;
+import io.elanus.wire.proto.milvus.ListAliasesRequest;
+import io.elanus.wire.proto.milvus.ListAliasesResponse;
+import io.elanus.wire.proto.milvus.ListDatabasesResponse;
+import io.elanus.wire.proto.milvus.ShowCollectionsRequest;
+import io.elanus.wire.proto.milvus.ShowCollectionsResponse;
+import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
+import io.elanus.wire.proto.milvus.ShowPartitionsResponse;
+import io.elanus.wire.proto.milvus.TruncateCollectionRequest;
+import io.elanus.wire.proto.milvus.TruncateCollectionResponse;
+import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
 import io.grpc.stub.StreamObserver;
@@ -23,10 +47,15 @@ import java.util.List;
 @SuppressWarnings("deprecation") // Old clients still call the deprecated methods.
 final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   private final CollectionCalls collections;
+  private final DatabaseCalls databases;
+  private final PartitionCalls partitions;
+  private final AliasCalls aliases;
   private final IndexCalls indexes;
+  private final LoadCalls loads;
+  private final SegmentCalls segments;
   private final DataCalls data;
   private final SystemCalls system;
-  private final FlushCalls flushAll;
+  private final FlushCalls flushes;
   private final ReplicationCalls replication;
   private final FileResourceCalls files;
   private final ImportCalls imports;
@@ -43,10 +72,15 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   MilvusCalls(ProxyApi proxy, DataCalls data, ProxyInfo localNode) {
     this.proxy = proxy;
     this.collections = new CollectionCalls(proxy);
+    this.databases = new DatabaseCalls(proxy);
+    this.partitions = new PartitionCalls(proxy);
+    this.aliases = new AliasCalls(proxy);
     this.indexes = new IndexCalls(proxy);
+    this.loads = new LoadCalls(proxy, localNode);
+    this.segments = new SegmentCalls(proxy);
     this.data = data;
     this.system = new SystemCalls(proxy, localNode);
-    this.flushAll = new FlushCalls(proxy);
+    this.flushes = new FlushCalls(proxy);
     this.replication = new ReplicationCalls(proxy);
     this.files = new FileResourceCalls(proxy);
     this.imports = new ImportCalls(proxy);
@@ -64,11 +98,16 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
     return CallContextInterceptor.database(name);
   }
 
+  private void ddl(DdlRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respondWithStatus(observer, () -> proxy.ddl(context, request));
+  }
+
   // Databases.
 
   @Override
   public void createDatabase(CreateDatabaseRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.CreateDatabase(
             request.getDbName(), KeyValuePairs.toMap(request.getPropertiesList())),
         out);
@@ -76,12 +115,12 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropDatabase(DropDatabaseRequest request, StreamObserver<Status> out) {
-    collections.ddl(new DdlRequest.DropDatabase(request.getDbName()), out);
+    ddl(new DdlRequest.DropDatabase(request.getDbName()), out);
   }
 
   @Override
   public void alterDatabase(AlterDatabaseRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.AlterDatabase(
             db(request.getDbName()),
             KeyValuePairs.toMap(request.getPropertiesList()),
@@ -92,13 +131,13 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   @Override
   public void listDatabases(
       ListDatabasesRequest request, StreamObserver<ListDatabasesResponse> out) {
-    collections.listDatabases(out);
+    databases.listDatabases(out);
   }
 
   @Override
   public void describeDatabase(
       DescribeDatabaseRequest request, StreamObserver<DescribeDatabaseResponse> out) {
-    collections.describeDatabase(request, out);
+    databases.describeDatabase(request, out);
   }
 
   // Users.
@@ -214,8 +253,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropCollection(DropCollectionRequest request, StreamObserver<Status> out) {
-    collections.ddl(
-        new DdlRequest.DropCollection(db(request.getDbName()), request.getCollectionName()), out);
+    ddl(new DdlRequest.DropCollection(db(request.getDbName()), request.getCollectionName()), out);
   }
 
   @Override
@@ -249,13 +287,19 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void alterCollection(AlterCollectionRequest request, StreamObserver<Status> out) {
-    collections.alterCollection(request, out);
+    ddl(
+        new DdlRequest.AlterCollection(
+            db(request.getDbName()),
+            request.getCollectionName(),
+            KeyValuePairs.toMap(request.getPropertiesList()),
+            List.copyOf(request.getDeleteKeysList())),
+        out);
   }
 
   @Override
   public void alterCollectionField(
       AlterCollectionFieldRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.AlterField(
             db(request.getDbName()),
             request.getCollectionName(),
@@ -267,23 +311,13 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void addCollectionField(AddCollectionFieldRequest request, StreamObserver<Status> out) {
-    var context = CallContextInterceptor.current();
-    String database = db(request.getDbName());
-    GrpcResponses.respondWithStatus(
-        out,
-        () ->
-            proxy.ddl(
-                context,
-                new DdlRequest.AddField(
-                    database,
-                    request.getCollectionName(),
-                    SchemaConverter.readField(request.getSchema()))));
+    collections.addCollectionField(request, out);
   }
 
   @Override
   public void addCollectionFunction(
       AddCollectionFunctionRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.AddFunction(
             db(request.getDbName()),
             request.getCollectionName(),
@@ -300,7 +334,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   @Override
   public void dropCollectionFunction(
       DropCollectionFunctionRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.DropFunction(
             db(request.getDbName()), request.getCollectionName(), request.getFunctionName()),
         out);
@@ -310,7 +344,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   public void renameCollection(RenameCollectionRequest request, StreamObserver<Status> out) {
     String database = db(request.getDbName());
     String target = request.getNewDBName().isEmpty() ? database : request.getNewDBName();
-    collections.ddl(
+    ddl(
         new DdlRequest.RenameCollection(
             database, request.getOldName(), target, request.getNewName()),
         out);
@@ -319,14 +353,14 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
   @Override
   public void getCollectionStatistics(
       GetCollectionStatisticsRequest request, StreamObserver<GetCollectionStatisticsResponse> out) {
-    system.collectionStatistics(request, out);
+    collections.collectionStatistics(request, out);
   }
 
   // Partitions.
 
   @Override
   public void createPartition(CreatePartitionRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.CreatePartition(
             db(request.getDbName()), request.getCollectionName(), request.getPartitionName()),
         out);
@@ -334,7 +368,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropPartition(DropPartitionRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.DropPartition(
             db(request.getDbName()), request.getCollectionName(), request.getPartitionName()),
         out);
@@ -342,26 +376,26 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> out) {
-    collections.hasPartition(request, out);
+    partitions.hasPartition(request, out);
   }
 
   @Override
   public void showPartitions(
       ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> out) {
-    collections.showPartitions(request, out);
+    partitions.showPartitions(request, out);
   }
 
   @Override
   public void getPartitionStatistics(
       GetPartitionStatisticsRequest request, StreamObserver<GetPartitionStatisticsResponse> out) {
-    system.partitionStatistics(request, out);
+    partitions.partitionStatistics(request, out);
   }
 
   // Aliases.
 
   @Override
   public void createAlias(CreateAliasRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.CreateAlias(
             db(request.getDbName()), request.getCollectionName(), request.getAlias()),
         out);
@@ -369,7 +403,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void alterAlias(AlterAliasRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.AlterAlias(
             db(request.getDbName()), request.getCollectionName(), request.getAlias()),
         out);
@@ -377,18 +411,18 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropAlias(DropAliasRequest request, StreamObserver<Status> out) {
-    collections.ddl(new DdlRequest.DropAlias(db(request.getDbName()), request.getAlias()), out);
+    ddl(new DdlRequest.DropAlias(db(request.getDbName()), request.getAlias()), out);
   }
 
   @Override
   public void describeAlias(
       DescribeAliasRequest request, StreamObserver<DescribeAliasResponse> out) {
-    collections.describeAlias(request, out);
+    aliases.describeAlias(request, out);
   }
 
   @Override
   public void listAliases(ListAliasesRequest request, StreamObserver<ListAliasesResponse> out) {
-    collections.listAliases(request, out);
+    aliases.listAliases(request, out);
   }
 
   // Indexes and loading.
@@ -400,7 +434,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void alterIndex(AlterIndexRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.AlterIndex(
             db(request.getDbName()),
             request.getCollectionName(),
@@ -412,7 +446,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropIndex(DropIndexRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.DropIndex(
             db(request.getDbName()), request.getCollectionName(), request.getIndexName()),
         out);
@@ -444,46 +478,35 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void loadCollection(LoadCollectionRequest request, StreamObserver<Status> out) {
-    indexes.loadCollection(request, out);
+    loads.loadCollection(request, out);
   }
 
   @Override
   public void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> out) {
-    indexes.loadPartitions(request, out);
+    loads.loadPartitions(request, out);
   }
 
   @Override
   public void releaseCollection(ReleaseCollectionRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.Release(db(request.getDbName()), request.getCollectionName(), List.of()),
         out);
   }
 
   @Override
   public void releasePartitions(ReleasePartitionsRequest request, StreamObserver<Status> out) {
-    if (request.getPartitionNamesCount() == 0) {
-      GrpcResponses.send(
-          out,
-          WireStatus.of(
-              DbException.invalid("due to no partition specified"),
-              CallContextInterceptor.current().requestId()));
-      return;
-    }
-    collections.ddl(
-        new DdlRequest.Release(
-            db(request.getDbName()), request.getCollectionName(), request.getPartitionNamesList()),
-        out);
+    loads.releasePartitions(request, out);
   }
 
   @Override
   public void getLoadingProgress(
       GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> out) {
-    indexes.loadingProgress(request, out);
+    loads.loadingProgress(request, out);
   }
 
   @Override
   public void getLoadState(GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> out) {
-    indexes.loadState(request, out);
+    loads.loadState(request, out);
   }
 
   // Data.
@@ -565,7 +588,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void dropResourceGroup(DropResourceGroupRequest request, StreamObserver<Status> out) {
-    collections.ddl(new DdlRequest.DropResourceGroup(request.getResourceGroup()), out);
+    ddl(new DdlRequest.DropResourceGroup(request.getResourceGroup()), out);
   }
 
   @Override
@@ -582,7 +605,7 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void transferNode(TransferNodeRequest request, StreamObserver<Status> out) {
-    collections.ddl(
+    ddl(
         new DdlRequest.TransferNode(
             request.getSourceResourceGroup(),
             request.getTargetResourceGroup(),
@@ -623,75 +646,79 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
 
   @Override
   public void flush(FlushRequest request, StreamObserver<FlushResponse> out) {
-    system.flush(request, out);
+    flushes.flush(request, out);
   }
 
   @Override
   public void flushAll(FlushAllRequest request, StreamObserver<FlushAllResponse> out) {
-    flushAll.flushAll(out);
+    flushes.flushAll(out);
   }
 
   @Override
   public void getFlushAllState(
       GetFlushAllStateRequest request, StreamObserver<GetFlushAllStateResponse> out) {
-    flushAll.flushAllState(request, out);
+    flushes.flushAllState(request, out);
   }
 
   @Override
   public void getFlushState(
       GetFlushStateRequest request, StreamObserver<GetFlushStateResponse> out) {
-    system.flushState(request, out);
+    flushes.flushState(request, out);
   }
 
   @Override
   public void getPersistentSegmentInfo(
       GetPersistentSegmentInfoRequest request,
       StreamObserver<GetPersistentSegmentInfoResponse> out) {
-    system.persistentSegments(request, out);
+    segments.persistentSegments(request, out);
   }
 
   @Override
   public void getQuerySegmentInfo(
       GetQuerySegmentInfoRequest request, StreamObserver<GetQuerySegmentInfoResponse> out) {
-    system.querySegments(request, out);
+    segments.querySegments(request, out);
   }
 
   @Override
   public void getReplicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> out) {
-    system.replicas(request, out);
+    loads.replicas(request, out);
   }
 
   @Override
   public void manualCompaction(
       ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> out) {
-    system.compact(request, out);
+    segments.compact(request, out);
   }
 
   @Override
   public void getCompactionState(
       GetCompactionStateRequest request, StreamObserver<GetCompactionStateResponse> out) {
-    system.compactionState(request, out);
+    segments.compactionState(request, out);
   }
 
   @Override
   public void getCompactionStateWithPlans(
       GetCompactionPlansRequest request, StreamObserver<GetCompactionPlansResponse> out) {
-    system.compactionPlans(request, out);
+    segments.compactionPlans(request, out);
   }
 
   @Override
   public void allocTimestamp(
       AllocTimestampRequest request, StreamObserver<AllocTimestampResponse> out) {
-    var context = CallContextInterceptor.current();
-    GrpcResponses.respond(
-        out,
-        () -> proxy.allocTimestamp(context),
-        timestamp ->
-            AllocTimestampResponse.newBuilder()
-                .setStatus(WireStatus.success())
-                .setTimestamp(timestamp.value())
-                .build(),
-        status -> AllocTimestampResponse.newBuilder().setStatus(status).build());
+    system.allocTimestamp(out);
+  }
+
+  @Override
+  public void updateReplicateConfiguration(
+      UpdateReplicateConfigurationRequest request, StreamObserver<Status> out) {
+    replication.update(request, out);
+  }
+
+  @Override
+  public void getReplicateConfiguration(
+      GetReplicateConfigurationRequest request,
+      StreamObserver<GetReplicateConfigurationResponse> out) {
+    replication.get(out);
   }
 
   // File resources.
@@ -744,19 +771,6 @@ final class MilvusCalls extends MilvusServiceGrpc.MilvusServiceImplBase {
         Feder.DescribeSegmentIndexDataResponse.newBuilder()
             .setStatus(unavailable("unimp"))
             .build());
-  }
-
-  @Override
-  public void updateReplicateConfiguration(
-      UpdateReplicateConfigurationRequest request, StreamObserver<Status> out) {
-    replication.update(request, out);
-  }
-
-  @Override
-  public void getReplicateConfiguration(
-      GetReplicateConfigurationRequest request,
-      StreamObserver<GetReplicateConfigurationResponse> out) {
-    replication.get(out);
   }
 
   @Override

@@ -1,0 +1,137 @@
+package io.elanus.frontend.grpc.convert;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.elanus.base.column.Column;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.QueryReply;
+import io.elanus.role.proxy.api.SearchReply;
+import io.elanus.role.proxy.api.WriteReply;
+import io.elanus.wire.proto.common.HighlightData;
+import io.elanus.wire.proto.common.HighlightResult;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.MutationResult;
+import io.elanus.wire.proto.milvus.QueryResults;
+import io.elanus.wire.proto.milvus.SearchResults;
+import io.elanus.wire.proto.newer.SearchResultDataPart;
+import io.elanus.wire.proto.schema.LongArray;
+import io.elanus.wire.proto.schema.SearchIteratorV2Results;
+import io.elanus.wire.proto.schema.SearchResultData;
+import io.elanus.wire.status.WireStatus;
+import java.util.List;
+
+/// Converts the results of writes, searches and queries to protobuf responses.
+///
+/// Thread-safe.
+public final class ResultWriter {
+  private ResultWriter() {}
+
+  /// Returns the response to a successful write, which lists the offsets below `rows` in
+  /// `succ_index`.
+  public static MutationResult toMutationResult(WriteReply reply, int rows) {
+    MutationResult.Builder out =
+        MutationResult.newBuilder()
+            .setStatus(WireStatus.success())
+            .setIDs(FieldDataWriter.writeIds(reply.keys()))
+            .setAcknowledged(true)
+            .setInsertCnt(reply.inserted())
+            .setDeleteCnt(reply.deleted())
+            .setUpsertCnt(reply.upserted())
+            .setTimestamp(reply.timestamp().value());
+    for (int i = 0; i < rows; i++) {
+      out.addSuccIndex(i);
+    }
+    return out.build();
+  }
+
+  /// Returns the response to a failed write, which lists the offsets below `rows` in `err_index`.
+  public static MutationResult toFailedMutation(Status status, int rows) {
+    MutationResult.Builder out = MutationResult.newBuilder().setStatus(status);
+    for (int i = 0; i < rows; i++) {
+      out.addErrIndex(i);
+    }
+    return out.build();
+  }
+
+  /// Returns the response to a search or hybrid search.
+  public static SearchResults toSearchResults(SearchReply reply) {
+    SearchResultData.Builder data =
+        SearchResultData.newBuilder()
+            .setNumQueries(reply.counts().length)
+            .setTopK(reply.fields().topK())
+            .setIds(FieldDataWriter.writeIds(reply.keys()))
+            .setAllSearchCount(reply.stats().searchedRows())
+            .addAllOutputFields(reply.fields().outputNames())
+            .setPrimaryFieldName(reply.fields().primaryField());
+    for (float score : reply.scores()) {
+      data.addScores(score);
+    }
+    for (int count : reply.counts()) {
+      data.addTopks(count);
+    }
+    data.addAllFieldsData(StructFieldConverter.write(reply.fields().columns()));
+    List<NamedColumn> groups = reply.fields().groups();
+    SearchResultDataPart.Builder extension = SearchResultDataPart.newBuilder();
+    if (groups.size() == 1) {
+      data.setGroupByFieldValue(FieldDataWriter.write(groups.getFirst()));
+    } else {
+      groups.forEach(group -> extension.addGroupByFieldValues(FieldDataWriter.write(group)));
+    }
+    SearchAggregationConverter.write(reply.fields().buckets(), extension);
+    Column elements = reply.fields().elements();
+    if (elements != null) {
+      LongArray.Builder offsets = LongArray.newBuilder();
+      for (int i = 0; i < elements.rows(); i++) {
+        offsets.addData(elements.integerAt(i));
+      }
+      data.setElementIndices(offsets);
+    }
+    reply
+        .fields()
+        .highlights()
+        .forEach(highlight -> data.addHighlightResults(toHighlightResult(highlight)));
+    String token = reply.paging().token();
+    if (token != null) {
+      data.setSearchIteratorV2Results(
+          SearchIteratorV2Results.newBuilder()
+              .setToken(token)
+              .setLastBound(reply.paging().lastBound()));
+    }
+    return SearchResults.newBuilder()
+        .setStatus(WireStatus.success())
+        .setResults(withExtension(data, extension))
+        .setCollectionName(reply.collection())
+        .setSessionTs(reply.paging().sessionTs().value())
+        .build();
+  }
+
+  /// Adds the fields introduced after Milvus 2.6, which the 2.6 message keeps as unknown fields.
+  private static SearchResultData withExtension(
+      SearchResultData.Builder data, SearchResultDataPart.Builder extension) {
+    try {
+      return data.mergeFrom(extension.build().toByteString()).build();
+    } catch (InvalidProtocolBufferException e) {
+      throw new IllegalStateException(e); // Unreachable: the bytes were just serialized.
+    }
+  }
+
+  private static HighlightResult toHighlightResult(SearchReply.Highlight highlight) {
+    HighlightResult.Builder out = HighlightResult.newBuilder().setFieldName(highlight.field());
+    for (List<String> fragments : highlight.fragments()) {
+      out.addDatas(HighlightData.newBuilder().addAllFragments(fragments));
+    }
+    return out.build();
+  }
+
+  /// Returns the response to a query.
+  public static QueryResults toQueryResults(QueryReply reply) {
+    QueryResults.Builder out =
+        QueryResults.newBuilder()
+            .setStatus(WireStatus.success())
+            .setCollectionName(reply.collection())
+            .addAllOutputFields(reply.outputNames())
+            .setPrimaryFieldName(reply.primaryField())
+            .setSessionTs(reply.sessionTs().value());
+    out.addAllFieldsData(StructFieldConverter.write(reply.columns()));
+    return out.build();
+  }
+}

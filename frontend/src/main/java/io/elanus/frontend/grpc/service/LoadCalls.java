@@ -1,0 +1,226 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.CollectionId;
+import io.elanus.frontend.grpc.ProxyInfo;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.CollectionTarget;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.proto.common.LoadState;
+import io.elanus.wire.proto.common.Status;
+import io.elanus.wire.proto.milvus.*;
+import io.elanus.wire.proto.milvus.GetLoadStateRequest;
+import io.elanus.wire.proto.milvus.GetLoadStateResponse;
+import io.elanus.wire.proto.milvus.GetLoadingProgressRequest;
+import io.elanus.wire.proto.milvus.GetLoadingProgressResponse;
+import io.elanus.wire.proto.milvus.GetReplicasRequest;
+import io.elanus.wire.proto.milvus.GetReplicasResponse;
+import io.elanus.wire.proto.milvus.LoadCollectionRequest;
+import io.elanus.wire.proto.milvus.LoadPartitionsRequest;
+import io.elanus.wire.proto.milvus.ReplicaInfo;
+import io.elanus.wire.proto.milvus.ShardReplica;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DdlRequest;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+
+/// Handles the RPCs that load collections and report their load state and replicas.
+///
+/// Thread-safe.
+final class LoadCalls {
+  private final ProxyApi proxy;
+  private final ProxyInfo localNode;
+
+  LoadCalls(ProxyApi proxy, ProxyInfo localNode) {
+    this.proxy = proxy;
+    this.localNode = localNode;
+  }
+
+  void loadCollection(LoadCollectionRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        () ->
+            proxy.ddl(
+                context,
+                new DdlRequest.Load(
+                    database,
+                    request.getCollectionName(),
+                    List.of(),
+                    request.getReplicaNumber(),
+                    List.copyOf(request.getResourceGroupsList()),
+                    List.copyOf(request.getLoadFieldsList()))));
+  }
+
+  void loadPartitions(LoadPartitionsRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        () -> {
+          if (request.getPartitionNamesCount() == 0) {
+            throw DbException.invalid("due to no partition specified");
+          }
+          return proxy.ddl(
+              context,
+              new DdlRequest.Load(
+                  database,
+                  request.getCollectionName(),
+                  List.copyOf(request.getPartitionNamesList()),
+                  request.getReplicaNumber(),
+                  List.copyOf(request.getResourceGroupsList()),
+                  List.copyOf(request.getLoadFieldsList())));
+        });
+  }
+
+  void loadingProgress(
+      GetLoadingProgressRequest request, StreamObserver<GetLoadingProgressResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    CollectionTarget target =
+        new CollectionTarget(
+            database, request.getCollectionName(), List.copyOf(request.getPartitionNamesList()));
+    FindCollection find = FindCollection.byName(database, request.getCollectionName());
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy
+                .describeCollection(context, find)
+                .thenCombine(
+                    proxy.loadStatus(context, target),
+                    (view, load) -> {
+                      if (load.state() == QueryCoordService.LoadState.NOT_LOADED) {
+                        throw DbException.withFields(
+                            ErrorCode.COLLECTION_NOT_LOADED, "collection", view.meta().id());
+                      }
+                      if (load.memoryError() != null) {
+                        throw DbException.verbatim(
+                            ErrorCode.MEMORY_LIMIT_EXCEEDED, load.memoryError());
+                      }
+                      return load;
+                    }),
+        load ->
+            GetLoadingProgressResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setProgress(load.progress())
+                .setRefreshProgress(100)
+                .build(),
+        status -> GetLoadingProgressResponse.newBuilder().setStatus(status).build());
+  }
+
+  void loadState(GetLoadStateRequest request, StreamObserver<GetLoadStateResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    CollectionTarget target =
+        new CollectionTarget(
+            CallContextInterceptor.database(request.getDbName()),
+            request.getCollectionName(),
+            List.copyOf(request.getPartitionNamesList()));
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.loadStatus(context, target),
+        load -> loadState(stateOf(load.state())),
+        status ->
+            status.getCode() == ErrorCode.COLLECTION_NOT_FOUND.number()
+                ? loadState(LoadState.LoadStateNotExist)
+                : GetLoadStateResponse.newBuilder().setStatus(status).build());
+  }
+
+  private static GetLoadStateResponse loadState(LoadState state) {
+    return GetLoadStateResponse.newBuilder()
+        .setStatus(WireStatus.success())
+        .setState(state)
+        .build();
+  }
+
+  private static LoadState stateOf(QueryCoordService.LoadState state) {
+    return switch (state) {
+      case NOT_LOADED -> LoadState.LoadStateNotLoad;
+      case LOADING -> LoadState.LoadStateLoading;
+      case LOADED -> LoadState.LoadStateLoaded;
+    };
+  }
+
+  void replicas(GetReplicasRequest request, StreamObserver<GetReplicasResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String name = request.getCollectionName();
+    FindCollection find =
+        name.isEmpty() && request.getCollectionID() != 0
+            ? FindCollection.byId(new CollectionId(request.getCollectionID()))
+            : FindCollection.byName(database, name);
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy
+                .describeCollection(context, find)
+                .thenCompose(view ->
+                    proxy
+                        .listShards(context, view.meta().owner().databaseName(), view.meta().name())
+                        .thenApply(shards ->
+                            replicas(view.meta().id(), shards, view.meta().partitions()))),
+        response -> response,
+        status -> GetReplicasResponse.newBuilder().setStatus(status).build());
+  }
+
+  /// Replica IDs are synthetic, counting up from the collection ID. All replicas report the same
+  /// shard leaders.
+  private GetReplicasResponse replicas(
+      CollectionId collection, QueryCoordService.ShardList shards, List<PartitionMeta> partitions) {
+    GetReplicasResponse.Builder out =
+        GetReplicasResponse.newBuilder().setStatus(WireStatus.success());
+    for (QueryCoordService.Replica placement : shards.replicas()) {
+      ReplicaInfo.Builder replica =
+          ReplicaInfo.newBuilder()
+              .setReplicaID(collection.value() + out.getReplicasCount())
+              .setCollectionID(collection.value())
+              .setResourceGroupName(placement.resourceGroup());
+      if (shards.loadedPartitions().size() < partitions.size()) {
+        shards.loadedPartitions().forEach(id -> replica.addPartitionIds(id.value()));
+      }
+      Set<Long> nodes = new LinkedHashSet<>();
+      for (QueryCoordService.Shard shard : shards.shards()) {
+        nodes.add(shard.leader().value());
+        replica.addShardReplicas(toShardReplica(shard, placement));
+      }
+      placement.nodes().forEach(node -> nodes.add(node.value()));
+      out.addReplicas(replica.addAllNodeIds(nodes));
+    }
+    return out.build();
+  }
+
+  private ShardReplica toShardReplica(
+      QueryCoordService.Shard shard, QueryCoordService.Replica replica) {
+    Set<Long> nodes = new LinkedHashSet<>(List.of(shard.leader().value()));
+    replica.nodes().forEach(node -> nodes.add(node.value()));
+    return ShardReplica.newBuilder()
+        .setLeaderID(shard.leader().value())
+        .setLeaderAddr(localNode.address())
+        .setDmChannelName(shard.vchannel().name())
+        .addAllNodeIds(nodes)
+        .build();
+  }
+
+  void releasePartitions(ReleasePartitionsRequest request, StreamObserver<Status> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respondWithStatus(
+        observer,
+        () -> {
+          if (request.getPartitionNamesCount() == 0) {
+            throw DbException.invalid("due to no partition specified");
+          }
+          return proxy.ddl(
+              context,
+              new DdlRequest.Release(
+                  database, request.getCollectionName(), request.getPartitionNamesList()));
+        });
+  }
+}

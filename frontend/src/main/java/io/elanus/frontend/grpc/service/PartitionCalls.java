@@ -1,0 +1,129 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.frontend.grpc.convert.KeyValuePairs;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.CollectionTarget;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.validation.NameValidator;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.meta.PartitionMeta;
+import io.elanus.wire.proto.milvus.BoolResponse;
+import io.elanus.wire.proto.milvus.GetPartitionStatisticsRequest;
+import io.elanus.wire.proto.milvus.GetPartitionStatisticsResponse;
+import io.elanus.wire.proto.milvus.HasPartitionRequest;
+import io.elanus.wire.proto.milvus.ShowPartitionsRequest;
+import io.elanus.wire.proto.milvus.ShowPartitionsResponse;
+import io.elanus.wire.proto.milvus.ShowType;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/// Handles the RPCs that read partitions.
+///
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
+final class PartitionCalls {
+  private final ProxyApi proxy;
+
+  PartitionCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String partition = request.getPartitionName();
+    FindCollection find =
+        FindCollection.byName(
+            CallContextInterceptor.database(request.getDbName()), request.getCollectionName());
+    GrpcResponses.respond(
+        observer,
+        () -> {
+          NameValidator.checkPartition(partition, true);
+          return proxy.describeCollection(context, find);
+        },
+        view -> GrpcResponses.bool(view.meta().partition(partition) != null),
+        status -> BoolResponse.newBuilder().setStatus(status).build());
+  }
+
+  void showPartitions(
+      ShowPartitionsRequest request, StreamObserver<ShowPartitionsResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String name = request.getCollectionName();
+    FindCollection find =
+        name.isEmpty() && request.getCollectionID() != 0
+            ? FindCollection.byId(new CollectionId(request.getCollectionID()))
+            : FindCollection.byName(database, name);
+    boolean inMemory = request.getType() == ShowType.InMemory;
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy
+                .describeCollection(context, find)
+                .thenCompose(view -> listPartitions(context, view.meta(), inMemory)),
+        partitions -> toPartitionList(partitions, new HashSet<>(request.getPartitionNamesList())),
+        status -> ShowPartitionsResponse.newBuilder().setStatus(status).build());
+  }
+
+  private record ListedPartition(PartitionMeta partition, int percent) {}
+
+  private CompletableFuture<List<ListedPartition>> listPartitions(
+      CallContext context, CollectionMeta meta, boolean inMemory) {
+    if (!inMemory) {
+      return CompletableFuture.completedFuture(
+          meta.partitions().stream().map(p -> new ListedPartition(p, 0)).toList());
+    }
+    CollectionTarget target =
+        new CollectionTarget(meta.owner().databaseName(), meta.name(), List.of());
+    return proxy
+        .loadStatus(context, target)
+        .thenApply(load ->
+            meta.partitions().stream()
+                .filter(p -> load.loadedPartitions().contains(p.id()))
+                .map(p -> new ListedPartition(p, load.progress()))
+                .toList());
+  }
+
+  private static ShowPartitionsResponse toPartitionList(
+      List<ListedPartition> partitions, Set<String> names) {
+    ShowPartitionsResponse.Builder out =
+        ShowPartitionsResponse.newBuilder().setStatus(WireStatus.success());
+    for (ListedPartition listed : partitions) {
+      PartitionMeta partition = listed.partition();
+      if (names.isEmpty() || names.contains(partition.name())) {
+        out.addPartitionNames(partition.name());
+        out.addPartitionIDs(partition.id().value());
+        out.addCreatedTimestamps(partition.createdTs().value());
+        out.addCreatedUtcTimestamps(partition.createdTs().physicalMs());
+        out.addInMemoryPercentages(listed.percent());
+      }
+    }
+    return out.build();
+  }
+
+  void partitionStatistics(
+      GetPartitionStatisticsRequest request,
+      StreamObserver<GetPartitionStatisticsResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    CollectionTarget target =
+        new CollectionTarget(
+            CallContextInterceptor.database(request.getDbName()),
+            request.getCollectionName(),
+            List.of(request.getPartitionName()));
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.countRows(context, target),
+        count ->
+            GetPartitionStatisticsResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .addStats(KeyValuePairs.of("row_count", Long.toString(count.rows())))
+                .build(),
+        status -> GetPartitionStatisticsResponse.newBuilder().setStatus(status).build());
+  }
+}

@@ -1,0 +1,179 @@
+package io.elanus.frontend.grpc.service;
+
+import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.SegmentId;
+import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.SegmentMeta;
+import io.elanus.wire.proto.common.CompactionState;
+import io.elanus.wire.proto.common.SegmentLevel;
+import io.elanus.wire.proto.milvus.CompactionMergeInfo;
+import io.elanus.wire.proto.milvus.GetCompactionPlansRequest;
+import io.elanus.wire.proto.milvus.GetCompactionPlansResponse;
+import io.elanus.wire.proto.milvus.GetCompactionStateRequest;
+import io.elanus.wire.proto.milvus.GetCompactionStateResponse;
+import io.elanus.wire.proto.milvus.GetPersistentSegmentInfoRequest;
+import io.elanus.wire.proto.milvus.GetPersistentSegmentInfoResponse;
+import io.elanus.wire.proto.milvus.GetQuerySegmentInfoRequest;
+import io.elanus.wire.proto.milvus.GetQuerySegmentInfoResponse;
+import io.elanus.wire.proto.milvus.ManualCompactionRequest;
+import io.elanus.wire.proto.milvus.ManualCompactionResponse;
+import io.elanus.wire.proto.milvus.PersistentSegmentInfo;
+import io.elanus.wire.proto.milvus.QuerySegmentInfo;
+import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService.FindCollection;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.QueryCoordService;
+import io.elanus.wire.status.WireStatus;
+import io.grpc.stub.StreamObserver;
+import java.util.Map;
+import java.util.TreeMap;
+
+/// Handles the RPCs that list and compact segments.
+///
+/// Thread-safe.
+@SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
+final class SegmentCalls {
+  private final ProxyApi proxy;
+
+  SegmentCalls(ProxyApi proxy) {
+    this.proxy = proxy;
+  }
+
+  void persistentSegments(
+      GetPersistentSegmentInfoRequest request,
+      StreamObserver<GetPersistentSegmentInfoResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.listSegments(context, database, request.getCollectionName()),
+        list -> {
+          GetPersistentSegmentInfoResponse.Builder out =
+              GetPersistentSegmentInfoResponse.newBuilder().setStatus(WireStatus.success());
+          for (SegmentMeta segment : list.segments()) {
+            out.addInfos(
+                PersistentSegmentInfo.newBuilder()
+                    .setSegmentID(segment.id().value())
+                    .setCollectionID(segment.location().collectionId().value())
+                    .setPartitionID(segment.location().partitionId().value())
+                    .setNumRows(segment.stats().rows())
+                    .setStateValue(segment.state().number())
+                    .setLevel(SegmentLevel.L1));
+          }
+          return out.build();
+        },
+        status -> GetPersistentSegmentInfoResponse.newBuilder().setStatus(status).build());
+  }
+
+  void querySegments(
+      GetQuerySegmentInfoRequest request, StreamObserver<GetQuerySegmentInfoResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    String name = request.getCollectionName();
+    GrpcResponses.respond(
+        observer,
+        () ->
+            proxy
+                .listLoadedSegments(context, database, name)
+                .thenCombine(
+                    proxy.describeCollection(context, FindCollection.byName(database, name)),
+                    (list, view) -> toQuerySegments(list, view.meta().id())),
+        response -> response,
+        status -> GetQuerySegmentInfoResponse.newBuilder().setStatus(status).build());
+  }
+
+  private static GetQuerySegmentInfoResponse toQuerySegments(
+      QueryCoordService.LoadedSegmentList list, CollectionId collection) {
+    Map<SegmentId, QuerySegmentInfo.Builder> infos = new TreeMap<>();
+    for (QueryCoordService.LoadedSegment copy : list.segments()) {
+      infos
+          .computeIfAbsent(
+              copy.id(),
+              id ->
+                  QuerySegmentInfo.newBuilder()
+                      .setSegmentID(id.value())
+                      .setCollectionID(collection.value())
+                      .setPartitionID(copy.partitionId().value())
+                      .setMemSize(copy.memoryBytes())
+                      .setNumRows(copy.rows())
+                      .setNodeID(copy.node().value())
+                      .setState(io.elanus.wire.proto.common.SegmentState.Sealed)
+                      .setLevel(SegmentLevel.L1))
+          .addNodeIds(copy.node().value());
+    }
+    GetQuerySegmentInfoResponse.Builder out =
+        GetQuerySegmentInfoResponse.newBuilder().setStatus(WireStatus.success());
+    infos.values().forEach(out::addInfos);
+    return out.build();
+  }
+
+  void compact(ManualCompactionRequest request, StreamObserver<ManualCompactionResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    String database = CallContextInterceptor.database(request.getDbName());
+    boolean major = request.getMajorCompaction();
+    GrpcResponses.respond(
+        observer,
+        () ->
+            request.getCollectionName().isEmpty()
+                ? proxy
+                    .describeCollection(
+                        context, FindCollection.byId(new CollectionId(request.getCollectionID())))
+                    .thenCompose(view ->
+                        proxy.compact(
+                            context, view.meta().owner().databaseName(), view.meta().name(), major))
+                : proxy.compact(context, database, request.getCollectionName(), major),
+        started ->
+            ManualCompactionResponse.newBuilder()
+                .setStatus(WireStatus.success())
+                .setCompactionID(started.compactionId())
+                .setCompactionPlanCount(started.plans())
+                .build(),
+        status -> ManualCompactionResponse.newBuilder().setStatus(status).build());
+  }
+
+  private static CompactionState stateOf(DataCoordService.CompactionStatus status) {
+    return status.completed() ? CompactionState.Completed : CompactionState.Executing;
+  }
+
+  void compactionState(
+      GetCompactionStateRequest request, StreamObserver<GetCompactionStateResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.compactionStatus(context, request.getCompactionID()),
+        found ->
+            GetCompactionStateResponse.newBuilder()
+                .setStatus(WireStatus.success().toBuilder().setReason(found.failReason()))
+                .setState(stateOf(found))
+                .setExecutingPlanNo(found.executing())
+                .setCompletedPlanNo(found.done())
+                .setFailedPlanNo(found.failed())
+                .build(),
+        status -> GetCompactionStateResponse.newBuilder().setStatus(status).build());
+  }
+
+  void compactionPlans(
+      GetCompactionPlansRequest request, StreamObserver<GetCompactionPlansResponse> observer) {
+    CallContext context = CallContextInterceptor.current();
+    GrpcResponses.respond(
+        observer,
+        () -> proxy.compactionStatus(context, request.getCompactionID()),
+        found -> {
+          GetCompactionPlansResponse.Builder out =
+              GetCompactionPlansResponse.newBuilder()
+                  .setStatus(WireStatus.success())
+                  .setState(stateOf(found));
+          for (DataCoordService.MergedSegments merge : found.merges()) {
+            for (SegmentId target : merge.targets()) {
+              CompactionMergeInfo.Builder info =
+                  CompactionMergeInfo.newBuilder().setTarget(target.value());
+              merge.sources().forEach(source -> info.addSources(source.value()));
+              out.addMergeInfos(info);
+            }
+          }
+          return out.build();
+        },
+        status -> GetCompactionPlansResponse.newBuilder().setStatus(status).build());
+  }
+}
