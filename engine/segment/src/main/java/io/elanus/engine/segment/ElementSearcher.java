@@ -2,10 +2,10 @@ package io.elanus.engine.segment;
 
 import io.elanus.engine.expr.eval.ElementFilter;
 import io.elanus.engine.expr.source.ColumnSource;
-import io.elanus.engine.index.vector.ListOffsets;
 import io.elanus.engine.index.vector.RowSet;
 import io.elanus.engine.index.vector.TopK;
 import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.ListOffsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 /// the segment: the list of the first row, then that of the second.
 ///
 /// Thread-safe: immutable.
-final class ElementSearcher implements HitIdMapping {
+public final class ElementSearcher implements HitIdMapping {
   private final List<Chunk> chunks;
   private final int[] firstElements;
 
   /// Lists of rows that lie together, from row `firstRow` on of the segment, a multiple of 64.
-  record Chunk(ListOffsets offsets, ColumnSource source, int firstRow) {}
+  public record Chunk(ListOffsets offsets, ColumnSource source, int firstRow) {}
 
-  ElementSearcher(List<Chunk> chunks) {
+  public ElementSearcher(List<Chunk> chunks) {
     this.chunks = chunks;
     this.firstElements = new int[chunks.size() + 1];
     for (int i = 0; i < chunks.size(); i++) {
@@ -59,7 +59,7 @@ final class ElementSearcher implements HitIdMapping {
 
   /// Offers the best elements of the selected rows, of those that pass the search's filter of
   /// elements. `indexOf` has the index over all vectors of a part.
-  void search(
+  public void search(
       SearchSpec spec,
       @Nullable RowSet rows,
       int fromQuery,

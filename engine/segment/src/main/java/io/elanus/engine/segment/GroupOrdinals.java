@@ -48,7 +48,7 @@ public final class GroupOrdinals {
   }
 
   /// The rows of `selection` that are in one of `values`, or with `exclude` those in none.
-  Selection narrow(Selection selection, Set<Object> values, boolean exclude) {
+  public Selection narrow(Selection selection, Set<Object> values, boolean exclude) {
     int[] groupOf;
     BitSet marked = new BitSet();
     IntStream.Builder overflow = IntStream.builder();
@@ -137,8 +137,8 @@ public final class GroupOrdinals {
     }
   }
 
-  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
-  static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
+  /// The groups of rows, as [GroupKey#valueAt] has them.
+  public static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
     var fetched = segment.fetch(rows, key.fields());
     var column = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));
     WorkScope.reserve(GroupKey.boxedBytes(column));
@@ -152,13 +152,13 @@ public final class GroupOrdinals {
   /// The groups of a segment's rows by the last keys that were asked for.
   ///
   /// Thread-safe: by its own lock.
-  static final class Cache {
+  public static final class Cache {
     private static final int MAX_ENTRIES = 2;
 
     @GuardedBy("this")
     private final Map<GroupKey, GroupOrdinals> byKey = new LinkedHashMap<>(4, 0.75f, true);
 
-    synchronized GroupOrdinals of(Segment segment, GroupKey key) {
+    public synchronized GroupOrdinals of(Segment segment, GroupKey key) {
       // Rows that a search may not see must not fail it.
       GroupKey lenient = new GroupKey(key.field(), key.path(), key.jsonType(), false, key.others());
       GroupOrdinals groups = byKey.computeIfAbsent(lenient, k -> new GroupOrdinals(segment, k));

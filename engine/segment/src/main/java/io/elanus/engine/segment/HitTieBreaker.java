@@ -7,11 +7,11 @@ import java.util.Arrays;
 /// answer of an exact search doesn't depend on where in which segment a row lies.
 ///
 /// Thread-safe: stateless.
-final class HitTieBreaker {
+public final class HitTieBreaker {
   private HitTieBreaker() {}
 
   /// Orders finished hits of a segment; elements of a row by their place in it.
-  static void breakTies(Segment segment, HitIdMapping mapping, TopK hits) {
+  public static void breakTies(Segment segment, HitIdMapping mapping, TopK hits) {
     int size = hits.size();
     int to;
     for (int from = 0; from < size; from = to) {

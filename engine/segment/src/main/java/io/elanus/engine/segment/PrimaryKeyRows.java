@@ -9,7 +9,7 @@ import java.util.function.UnaryOperator;
 /// What both kinds of segment do with lists of rows.
 ///
 /// Thread-safe: stateless.
-final class PrimaryKeyRows {
+public final class PrimaryKeyRows {
   private static final int BLOCK_ROWS = 4096;
 
   /// Sorting needs two copies of the keys and of their order besides the input.
@@ -18,7 +18,7 @@ final class PrimaryKeyRows {
   private PrimaryKeyRows() {}
 
   /// Reserves the memory of the string keys of `rows`.
-  static void reserveStrings(Segment.FieldReader keys, int[] rows) {
+  public static void reserveStrings(Segment.FieldReader keys, int[] rows) {
     long bytes = 0;
     for (int row : rows) {
       bytes += 48 + 2L * keys.dataBytes(row);
@@ -47,7 +47,7 @@ final class PrimaryKeyRows {
   }
 
   /// The rows in key order, of equal keys the newest, at most `limit` (-1 = all).
-  static int[] firstByKey(Segment segment, int[] rows, long limit) {
+  public static int[] firstByKey(Segment segment, int[] rows, long limit) {
     return selectInBlocks(
         rows, limit < 0 ? rows.length : limit, block -> firstOfBlock(segment, block, limit));
   }
@@ -74,14 +74,14 @@ final class PrimaryKeyRows {
   }
 
   /// The row with the larger timestamp, the later one when they are equal.
-  static int newer(Segment segment, int a, int b) {
+  public static int newer(Segment segment, int a, int b) {
     int byTs = Long.compareUnsigned(segment.rowTsAt(a), segment.rowTsAt(b));
     return byTs != 0 ? (byTs > 0 ? a : b) : Math.max(a, b);
   }
 
   /// The rows of `candidates`, ascending and each once, that pass what the filter asks besides
   /// keys.
-  static Selection applyResidualFilter(
+  public static Selection applyResidualFilter(
       Segment segment, SegmentFilter filter, int bound, int[] candidates, int count) {
     int[] rows = Arrays.copyOf(candidates, count);
     Arrays.sort(rows);

@@ -3,7 +3,8 @@ package io.elanus.engine.segment;
 import io.elanus.base.column.PrimaryKeys;
 import java.util.Arrays;
 
-/// Sorts primary keys on the heap. Whole segments are sorted by [RowSorter].
+/// Sorts primary keys on the heap. Whole segments are sorted by
+/// [io.elanus.engine.segment.format.RowSorter].
 ///
 /// Thread-safe: stateless.
 public final class PrimaryKeySorter {

@@ -28,7 +28,7 @@ public record ReadPoint(HybridTs readTs, HybridTs expired) {
   }
 
   /// Whether a row of this timestamp is neither too new nor expired.
-  boolean covers(long rowTs) {
+  public boolean covers(long rowTs) {
     return Long.compareUnsigned(rowTs, readTs.value()) <= 0
         && Long.compareUnsigned(rowTs, expired.value()) > 0;
   }

@@ -8,7 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.MetricType;
 import io.elanus.engine.expr.eval.ElementFilter;
-import io.elanus.engine.index.vector.IndexParams;
+import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.SearchParams;
 import io.elanus.engine.index.vector.VectorIndex;
@@ -36,7 +36,7 @@ public final class SearchSpec {
   private record Limits(int k, int requestedK, int minEf, boolean exhaustive) {}
 
   /// Parameters as one type reads them, and those of other types.
-  private record Parsed(IndexType type, SearchParams params, @Nullable Parsed others) {}
+  private record Parsed(IndexType type, SearchParams params, @Nullable Parsed next) {}
 
   public SearchSpec(
       FieldId field, MetricType metric, Column queries, int k, Map<String, String> params) {
@@ -61,7 +61,7 @@ public final class SearchSpec {
   }
 
   /// The same search for more hits than its user asked for, by whose `k` parameters are checked.
-  SearchSpec withK(int newK) {
+  public SearchSpec withK(int newK) {
     return new SearchSpec(
         field,
         metric,
@@ -91,12 +91,12 @@ public final class SearchSpec {
     return new SearchSpec(field, metric, queries, exact, params, elementType, elementFilter);
   }
 
-  boolean isExhaustive() {
+  public boolean isExhaustive() {
     return limits.exhaustive;
   }
 
   /// Returns the index to search in place of a segment's own.
-  VectorIndex searcher(VectorIndex index) {
+  public VectorIndex searcher(VectorIndex index) {
     return limits.exhaustive ? index.exhaustive() : index;
   }
 
@@ -118,7 +118,7 @@ public final class SearchSpec {
   }
 
   /// The type of the vectors in lists.
-  DataType elementType() {
+  public DataType elementType() {
     return elementType;
   }
 
@@ -127,7 +127,7 @@ public final class SearchSpec {
   }
 
   /// Whether the search finds single elements of a field of lists.
-  boolean isElementLevel(DataType fieldType) {
+  public boolean isElementLevel(DataType fieldType) {
     return fieldType == DataType.ARRAY_OF_VECTOR && queries.type() != fieldType;
   }
 
@@ -144,7 +144,7 @@ public final class SearchSpec {
   }
 
   /// Refuses queries that are not of a field's type and dimension.
-  void checkQueries(DataType type, int dim) {
+  public void checkQueries(DataType type, int dim) {
     if (queries.type() != type) {
       throw DbException.invalid("vector type mismatch", type, queries.type());
     }
@@ -161,10 +161,9 @@ public final class SearchSpec {
     return queries.rows();
   }
 
-  /// The parameters as an index of this type reads them; errors as in
-  /// [io.elanus.engine.index.vector.IndexParams#parseSearch].
+  /// The parameters as an index of this type reads them; errors as in [IndexParams#parseSearch].
   public SearchParams paramsFor(IndexType type) {
-    for (Parsed entry = parsed; entry != null; entry = entry.others) {
+    for (Parsed entry = parsed; entry != null; entry = entry.next) {
       if (entry.type == type) {
         return entry.params;
       }

@@ -9,8 +9,9 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
 import io.elanus.engine.expr.eval.GroupKey;
-import io.elanus.engine.index.vector.TermStatistics;
 import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
+import io.elanus.engine.segment.memory.DefaultColumns;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -75,7 +76,7 @@ public interface Segment {
   /// The primary keys of rows.
   PrimaryKeys keysAt(int[] rows);
 
-  /// The timestamp of a row, a [io.elanus.base.time.HybridTs] value.
+  /// The timestamp of a row, a [HybridTs] value.
   long rowTsAt(int row);
 
   /// Reads a field of single rows; one that these rows don't have reads as its default or null.

@@ -10,6 +10,7 @@ import io.elanus.engine.expr.parse.FilterExpressions;
 import io.elanus.engine.expr.tree.Expr;
 import io.elanus.engine.expr.tree.ExprAnalysis;
 import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.engine.segment.format.ZonePredicate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -51,8 +52,7 @@ public final class SegmentFilter {
     return List.copyOf(fields);
   }
 
-  /// Parses and compiles; null when every row passes. Errors as in
-  /// [io.elanus.engine.expr.parse.FilterExpressions].
+  /// Parses and compiles; null when every row passes. Errors as in [FilterExpressions].
   public static @Nullable SegmentFilter compile(String text, CollectionSchema schema) {
     return of(FilterExpressions.parseForQuery(text, schema, Map.of()), schema);
   }
@@ -63,15 +63,15 @@ public final class SegmentFilter {
   }
 
   /// Which of `rows` pass, a bit each.
-  long[] test(Segment segment, int[] rows) {
+  public long[] test(Segment segment, int[] rows) {
     return RowBatches.test(segment, rows, fields, predicate);
   }
 
-  CompiledFilter predicate() {
+  public CompiledFilter predicate() {
     return predicate;
   }
 
-  @Nullable PrimaryKeyLookup lookup() {
+  public @Nullable PrimaryKeyLookup lookup() {
     return lookup;
   }
 
@@ -89,7 +89,7 @@ public final class SegmentFilter {
     return elementFilter;
   }
 
-  List<ZonePredicate> zonePredicates() {
+  public List<ZonePredicate> zonePredicates() {
     return zonePredicates;
   }
 }

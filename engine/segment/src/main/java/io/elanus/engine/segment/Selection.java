@@ -18,15 +18,15 @@ public final class Selection {
     this.list = list;
   }
 
-  static Selection all(int bound) {
+  public static Selection all(int bound) {
     return new Selection(bound, null, null);
   }
 
-  static Selection of(RowSet set) {
+  public static Selection of(RowSet set) {
     return set.isFull() ? all(set.rows()) : new Selection(set.rows(), set, null);
   }
 
-  static Selection ofList(int bound, int[] ascending) {
+  public static Selection ofList(int bound, int[] ascending) {
     return new Selection(bound, null, ascending);
   }
 
@@ -48,7 +48,7 @@ public final class Selection {
   }
 
   /// The selection as a set; null when it is everything below the bound.
-  @Nullable RowSet asSet() {
+  public @Nullable RowSet asSet() {
     if (list == null) {
       return set;
     }
@@ -59,7 +59,7 @@ public final class Selection {
     return RowSet.of(words, bound);
   }
 
-  boolean contains(int row) {
+  public boolean contains(int row) {
     if (list != null) {
       return java.util.Arrays.binarySearch(list, row) >= 0;
     }

@@ -16,19 +16,19 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// Schemas and rows of tests.
-final class SegmentFixtures {
+public final class SegmentFixtures {
   static final FieldId KEY = new FieldId(100);
-  static final FieldId VECTOR = new FieldId(101);
-  static final FieldId NUMBER = new FieldId(102);
-  static final FieldId TEXT = new FieldId(103);
+  public static final FieldId VECTOR = new FieldId(101);
+  public static final FieldId NUMBER = new FieldId(102);
+  public static final FieldId TEXT = new FieldId(103);
   static final FieldId REAL = new FieldId(104);
   static final FieldId ARRAY = new FieldId(105);
-  static final int DIM = 4;
+  public static final int DIM = 4;
 
   private SegmentFixtures() {}
 
   /// What a row holds; the key is `key`, as number or as text.
-  record Row(
+  public record Row(
       long key,
       float[] vector,
       @Nullable Long number,
@@ -36,7 +36,7 @@ final class SegmentFixtures {
       float real,
       @Nullable List<String> array) {}
 
-  static CollectionSchema schema(boolean stringKeys) {
+  public static CollectionSchema schema(boolean stringKeys) {
     FieldSchema key =
         FieldSchema.of(KEY.value(), "pk", stringKeys ? DataType.VARCHAR : DataType.INT64)
             .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
@@ -71,7 +71,7 @@ final class SegmentFixtures {
             array));
   }
 
-  static Column queries(float[] query) {
+  public static Column queries(float[] query) {
     ColumnBuilder queries = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, query.length / DIM);
     for (int position = 0; position < query.length; position += DIM) {
       queries.addFloatVector(query, position);
@@ -79,11 +79,11 @@ final class SegmentFixtures {
     return queries.build();
   }
 
-  static String stringKey(long key) {
+  public static String stringKey(long key) {
     return "k" + key;
   }
 
-  static Row row(Rng rng, long key) {
+  public static Row row(Rng rng, long key) {
     float[] vector = new float[DIM];
     for (int i = 0; i < DIM; i++) {
       vector[i] = rng.nextInt(2000) / 1000f - 1;
@@ -103,7 +103,7 @@ final class SegmentFixtures {
     return array;
   }
 
-  static ColumnBatch batch(List<Row> rows, boolean stringKeys) {
+  public static ColumnBatch batch(List<Row> rows, boolean stringKeys) {
     int n = rows.size();
     ColumnBuilder key = new ColumnBuilder(stringKeys ? DataType.VARCHAR : DataType.INT64, 0, n);
     ColumnBuilder vector = new ColumnBuilder(DataType.FLOAT_VECTOR, DIM, n);

@@ -5,10 +5,10 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /// Values of columns as texts that compare.
-final class TestColumns {
+public final class TestColumns {
   private TestColumns() {}
 
-  static String valueAt(@Nullable Column column, int row) {
+  public static String valueAt(@Nullable Column column, int row) {
     if (column == null) {
       return "no column";
     }

@@ -6,7 +6,7 @@ import static io.elanus.role.streaming.StreamingFixtures.manualFlush;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.SegmentId;
-import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStat;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;

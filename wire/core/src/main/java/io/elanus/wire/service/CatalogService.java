@@ -155,7 +155,7 @@ public interface CatalogService {
     }
   }
 
-  /// `contentPath` is [FileResourceMeta#contentPath].
+  /// `contentPath` is [io.elanus.wire.meta.FileResourceMeta#contentPath].
   record ReadFile(@JsonProperty("content") String contentPath, long offset) {}
 
   /// Nobody may write the bytes.

@@ -103,7 +103,7 @@ public interface QueryNodeService {
   /// Hits of all queries one after another (`counts[i]` for query `i`), best first; `rowTs` is the
   /// insert timestamp, by which duplicates of a key are told apart; `rows` locates each hit. With
   /// grouping, a column of `groups` has each hit's group, under the grouping field's id; another
-  /// one is [CollectionSchema#ELEMENT] when hits are elements of structs.
+  /// one is [io.elanus.base.schema.CollectionSchema#ELEMENT] when hits are elements of structs.
   record SegmentHits(
       int[] counts,
       PrimaryKeys keys,

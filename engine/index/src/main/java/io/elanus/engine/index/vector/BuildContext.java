@@ -25,11 +25,11 @@ public record BuildContext(long seed, Executor executor, int parallelism, Worksp
     return new BuildContext(seed, Runnable::run, 1);
   }
 
-  MemorySegment allocate(long sizeBytes) {
+  public MemorySegment allocate(long sizeBytes) {
     return workspace.allocate(sizeBytes);
   }
 
-  void checkCancelled() {
+  public void checkCancelled() {
     workspace.check();
   }
 }

@@ -3,9 +3,9 @@ package io.elanus.engine.index.vector;
 import io.elanus.engine.index.vector.quantize.Quantization;
 import org.jspecify.annotations.Nullable;
 
-/// What to build, after defaults and checks (see [IndexParams#parseBuild]). `m` and
-/// `efConstruction` count for graphs, `nlist` for inverted lists; `quantization` is null where
-/// searches read the vectors themselves; `minHashParams` count for MinHash signatures.
+/// What to build, after defaults and checks (see [io.elanus.engine.index.IndexParams#parseBuild]).
+/// `m` and `efConstruction` count for graphs, `nlist` for inverted lists; `quantization` is null
+/// where searches read the vectors themselves; `minHashParams` count for MinHash signatures.
 ///
 /// Immutable.
 public record BuildParams(

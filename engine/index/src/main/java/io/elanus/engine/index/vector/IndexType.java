@@ -32,10 +32,10 @@ public enum IndexType {
   /// Rows by the bands of their MinHash signatures.
   MINHASH_LSH,
   /// The server's choice: a graph with M=16, efConstruction=240 whose blocks carry the codes of a
-  /// row's neighbours beside their ids ([NeighbourCodes]); twice as fast as HNSW at equal recall,
-  /// for several times its memory. Where codes don't pay (few or very many dimensions, bits, rows
-  /// that they don't tell apart) a plain graph, an exact index for metrics that know no distance,
-  /// postings for sparse vectors.
+  /// row's neighbours beside their ids ([io.elanus.engine.index.vector.hnsw.NeighbourCodes]); twice
+  /// as fast as HNSW at equal recall, for several times its memory. Where codes don't pay (few or
+  /// very many dimensions, bits, rows that they don't tell apart) a plain graph, an exact index for
+  /// metrics that know no distance, postings for sparse vectors.
   AUTOINDEX;
 
   /// The type of this exact name, or null.

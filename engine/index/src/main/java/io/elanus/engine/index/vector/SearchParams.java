@@ -24,7 +24,7 @@ public record SearchParams(
     float rangeFilter,
     float refineK,
     SparseParams sparse,
-    MinHashParams bands,
+    MinHashParams minHash,
     boolean reproducible) {
   /// Everything by default, no range.
   public static final SearchParams DEFAULT = new SearchParams(0, 0, Float.NaN, Float.NaN);
@@ -36,8 +36,8 @@ public record SearchParams(
       float rangeFilter,
       float refineK,
       SparseParams sparse,
-      MinHashParams bands) {
-    this(ef, nprobe, radius, rangeFilter, refineK, sparse, bands, false);
+      MinHashParams minHash) {
+    this(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, false);
   }
 
   /// For dense vectors.
@@ -60,21 +60,21 @@ public record SearchParams(
 
   public SearchParams withRange(float newRadius, float newRangeFilter) {
     return new SearchParams(
-        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, bands, reproducible);
+        ef, nprobe, newRadius, newRangeFilter, refineK, sparse, minHash, reproducible);
   }
 
   public SearchParams withEf(int newEf) {
     return new SearchParams(
-        newEf, nprobe, radius, rangeFilter, refineK, sparse, bands, reproducible);
+        newEf, nprobe, radius, rangeFilter, refineK, sparse, minHash, reproducible);
   }
 
   public SearchParams withRefineK(float newRefineK) {
     return new SearchParams(
-        ef, nprobe, radius, rangeFilter, newRefineK, sparse, bands, reproducible);
+        ef, nprobe, radius, rangeFilter, newRefineK, sparse, minHash, reproducible);
   }
 
   public SearchParams withReproducibleScores() {
-    return new SearchParams(ef, nprobe, radius, rangeFilter, refineK, sparse, bands, true);
+    return new SearchParams(ef, nprobe, radius, rangeFilter, refineK, sparse, minHash, true);
   }
 
   public boolean isRange() {

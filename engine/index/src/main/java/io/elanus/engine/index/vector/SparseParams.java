@@ -17,7 +17,7 @@ public record SparseParams(
 
   /// Never falls with `value`, never rises with `length`: so of several entries the largest value
   /// and the smallest length bound them all.
-  double impact(float value, float length) {
+  public double impact(float value, float length) {
     if (!isBm25 || value == 0) {
       return value;
     }

@@ -17,7 +17,7 @@ public final class TopK {
   private static final int[] NO_ROWS = {};
 
   /// Takes nothing.
-  static final TopK NONE = new TopK();
+  public static final TopK NONE = new TopK();
 
   private long[] keys;
   private int k;
@@ -49,13 +49,13 @@ public final class TopK {
   }
 
   /// Bits that compare like the float; both zeros are one value.
-  static int orderedBits(float value) {
+  public static int orderedBits(float value) {
     int bits = Float.floatToRawIntBits(value + 0.0f);
     return bits ^ ((bits >> 31) & 0x7FFFFFFF);
   }
 
   /// The inverse of [#orderedBits].
-  static float ofOrderedBits(int bits) {
+  public static float ofOrderedBits(int bits) {
     return Float.intBitsToFloat(bits ^ ((bits >> 31) & 0x7FFFFFFF));
   }
 
@@ -131,12 +131,12 @@ public final class TopK {
   }
 
   /// True when only a better hit than [#worstScore] (or an equal one of a lower row) can enter.
-  boolean isFull() {
+  public boolean isFull() {
     return size == k;
   }
 
   /// Score of the worst hit while the keys are a heap, i.e. before [#finish].
-  float worstScore() {
+  public float worstScore() {
     return size == 0 ? Float.NaN : scoreAt(0);
   }
 
@@ -155,7 +155,7 @@ public final class TopK {
     }
   }
 
-  int k() {
+  public int k() {
     return k;
   }
 

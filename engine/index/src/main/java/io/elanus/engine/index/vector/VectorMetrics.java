@@ -11,7 +11,7 @@ public final class VectorMetrics {
   private VectorMetrics() {}
 
   /// Whether vectors of this type can be compared by this metric.
-  public static boolean fits(DataType dataType, MetricType metric) {
+  public static boolean supports(DataType dataType, MetricType metric) {
     return switch (dataType) {
       case FLOAT_VECTOR, FLOAT16_VECTOR, BFLOAT16_VECTOR, INT8_VECTOR ->
           metric == MetricType.L2 || metric == MetricType.IP || metric == MetricType.COSINE;
@@ -27,9 +27,9 @@ public final class VectorMetrics {
   }
 
   /// Why vectors of this type can't be compared by the metric of this name; null when they can.
-  public static @Nullable String metricFault(DataType dataType, String name) {
+  public static @Nullable String validationError(DataType dataType, String name) {
     for (MetricType metric : MetricType.values()) {
-      if (metric.name().equalsIgnoreCase(name) && fits(dataType, metric)) {
+      if (metric.name().equalsIgnoreCase(name) && supports(dataType, metric)) {
         return null;
       }
     }

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.within;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.VectorIndexBuilder;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
 import org.junit.jupiter.api.Test;
 
 class RowSetTest {
@@ -40,11 +41,11 @@ class RowSetTest {
   @Test
   void indexesRejectFilterOfWrongSize() {
     TestVectors base = TestVectors.clustered(1, 100, 4, 3);
-    for (BuildParams kind :
+    for (BuildParams buildParams :
         new BuildParams[] {BuildParams.flat(), BuildParams.hnsw(4, 20), BuildParams.ivfFlat(2)}) {
       VectorIndex index =
           VectorIndexBuilder.build(
-              kind, MetricType.L2, base.column(), BuildContext.singleThreaded(1));
+              buildParams, MetricType.L2, base.column(), BuildContext.singleThreaded(1));
       assertThatExceptionOfType(InvariantViolation.class)
           .isThrownBy(() ->
               index.search(base.column(), 0, 1, SearchParams.DEFAULT, RowSet.all(101), new TopK()));

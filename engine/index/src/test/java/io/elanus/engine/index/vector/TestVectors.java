@@ -11,9 +11,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /// Seeded vectors and the naive answers about them.
-final class TestVectors {
-  final int dim;
-  final float[][] rows;
+public final class TestVectors {
+  public final int dim;
+  public final float[][] rows;
 
   private TestVectors(int dim, float[][] rows) {
     this.dim = dim;
@@ -21,7 +21,7 @@ final class TestVectors {
   }
 
   /// Points around `clusters` centres: what graphs and lists are made for.
-  static TestVectors clustered(long seed, int count, int dim, int clusters) {
+  public static TestVectors clustered(long seed, int count, int dim, int clusters) {
     SplittableRandom random = new SplittableRandom(seed);
     float[][] centres = new float[clusters][dim];
     for (float[] centre : centres) {
@@ -43,7 +43,7 @@ final class TestVectors {
     return new TestVectors(rows[0].length, rows);
   }
 
-  TestVectors slice(int from, int to) {
+  public TestVectors slice(int from, int to) {
     return new TestVectors(dim, java.util.Arrays.copyOfRange(rows, from, to));
   }
 
@@ -62,11 +62,11 @@ final class TestVectors {
     return new TestVectors(dim, changed);
   }
 
-  Column column() {
+  public Column column() {
     return column(rows);
   }
 
-  static Column column(float[]... vectors) {
+  public static Column column(float[]... vectors) {
     int dim = vectors[0].length;
     ColumnBuilder builder = new ColumnBuilder(DataType.FLOAT_VECTOR, dim, vectors.length);
     for (float[] vector : vectors) {
@@ -112,7 +112,7 @@ final class TestVectors {
     return passing.subList(0, Math.min(k, passing.size()));
   }
 
-  static RowSet randomSet(long seed, int rows, double fraction) {
+  public static RowSet randomSet(long seed, int rows, double fraction) {
     SplittableRandom random = new SplittableRandom(seed);
     long[] words = new long[(rows + 63) / 64];
     for (int row = 0; row < rows; row++) {
@@ -123,7 +123,7 @@ final class TestVectors {
     return RowSet.of(words, rows);
   }
 
-  static List<Integer> rowsOf(TopK hits) {
+  public static List<Integer> rowsOf(TopK hits) {
     List<Integer> found = new ArrayList<>();
     for (int i = 0; i < hits.size(); i++) {
       found.add(hits.rowAt(i));

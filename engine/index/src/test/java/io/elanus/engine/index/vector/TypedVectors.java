@@ -10,7 +10,7 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /// Seeded vectors of every dense type, edge values among them, and what float64 says of them.
-final class TypedVectors {
+public final class TypedVectors {
   static final List<DataType> NUMERIC_TYPES =
       List.of(
           DataType.FLOAT_VECTOR,
@@ -37,7 +37,7 @@ final class TypedVectors {
   }
 
   /// The same without edge values.
-  static Column clustered(DataType type, long seed, int rows, int dim, int clusters) {
+  public static Column clustered(DataType type, long seed, int rows, int dim, int clusters) {
     return clustered(type, seed, rows, dim, clusters, Integer.MAX_VALUE);
   }
 

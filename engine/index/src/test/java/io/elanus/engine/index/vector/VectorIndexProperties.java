@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.within;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.flat.FlatIndex;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -22,11 +24,13 @@ class VectorIndexProperties {
   private static final List<MetricType> METRICS =
       List.of(MetricType.L2, MetricType.IP, MetricType.COSINE);
 
-  private static final List<BuildParams> KINDS =
+  private static final List<BuildParams> INDEX_PARAMS =
       List.of(BuildParams.flat(), BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16));
 
-  private static VectorIndex build(BuildParams kind, MetricType metric, TestVectors vectors) {
-    return VectorIndexBuilder.build(kind, metric, vectors.column(), BuildContext.singleThreaded(7));
+  private static VectorIndex build(
+      BuildParams buildParams, MetricType metric, TestVectors vectors) {
+    return VectorIndexBuilder.build(
+        buildParams, metric, vectors.column(), BuildContext.singleThreaded(7));
   }
 
   private static SearchParams highRecallParams() {
@@ -59,10 +63,10 @@ class VectorIndexProperties {
       TestVectors all = TestVectors.clustered(3, 6060, 24, 40);
       TestVectors base = all.slice(0, 6000);
       TestVectors queries = all.slice(6000, 6060);
-      for (BuildParams kind : KINDS) {
-        VectorIndex index = build(kind, metric, base);
+      for (BuildParams buildParams : INDEX_PARAMS) {
+        VectorIndex index = build(buildParams, metric, base);
         double recall = TestVectors.recall(index, base, queries, 10, highRecallParams(), null);
-        assertThat(recall).as("%s %s", kind.type(), metric).isGreaterThan(0.95);
+        assertThat(recall).as("%s %s", buildParams.type(), metric).isGreaterThan(0.95);
       }
     }
   }
@@ -72,8 +76,8 @@ class VectorIndexProperties {
     TestVectors all = TestVectors.clustered(5, 3010, 20, 10);
     TestVectors base = all.slice(0, 3000);
     for (MetricType metric : METRICS) {
-      for (BuildParams kind : KINDS) {
-        VectorIndex index = build(kind, metric, base);
+      for (BuildParams buildParams : INDEX_PARAMS) {
+        VectorIndex index = build(buildParams, metric, base);
         TopK out = new TopK();
         for (float[] query : all.slice(3000, 3010).rows) {
           index.search(TestVectors.column(query), 0, 20, highRecallParams(), null, out);
@@ -98,8 +102,8 @@ class VectorIndexProperties {
   void returnsFullResultWithinFilter() {
     TestVectors all = TestVectors.clustered(9, 20_020, 16, 50);
     TestVectors base = all.slice(0, 20_000);
-    for (BuildParams kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.L2, base);
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      VectorIndex index = build(buildParams, MetricType.L2, base);
       for (double selectivity : new double[] {0, 0.0002, 0.01, 0.2, 0.4, 0.55, 0.7, 0.95}) {
         RowSet filter = TestVectors.randomSet(4, 20_000, selectivity);
         TopK out = new TopK();
@@ -107,7 +111,7 @@ class VectorIndexProperties {
           index.search(TestVectors.column(query), 0, 10, SearchParams.ofEf(16), filter, out);
           assertThat(TestVectors.rowsOf(out)).allMatch(filter::contains).doesNotHaveDuplicates();
           assertThat(out.size())
-              .as("%s share %s", kind.type(), selectivity)
+              .as("%s share %s", buildParams.type(), selectivity)
               .isEqualTo(Math.min(10, filter.cardinality()));
         }
       }
@@ -124,14 +128,14 @@ class VectorIndexProperties {
     }
     filters.put("one side", setOf(base, row -> row[0] > 0.2));
     filters.put("islands", setOf(base, row -> (Math.round(row[0]) + Math.round(row[1])) % 2 == 0));
-    for (BuildParams kind :
+    for (BuildParams buildParams :
         List.of(BuildParams.hnsw(12, 100), new BuildParams(IndexType.AUTOINDEX, 12, 100, 0))) {
-      VectorIndex index = build(kind, MetricType.L2, base);
+      VectorIndex index = build(buildParams, MetricType.L2, base);
       filters.forEach((name, filter) -> {
         double recall =
             TestVectors.recall(
                 index, base, all.slice(40_000, 40_030), 10, SearchParams.ofEf(64), filter);
-        assertThat(recall).as("%s, %s", kind.type(), name).isGreaterThan(0.95);
+        assertThat(recall).as("%s, %s", buildParams.type(), name).isGreaterThan(0.95);
       });
     }
   }
@@ -148,8 +152,8 @@ class VectorIndexProperties {
   void returnsAllRowsWhenKExceedsRowCount() {
     TestVectors base = TestVectors.clustered(2, 300, 5, 4);
     for (MetricType metric : METRICS) {
-      for (BuildParams kind : KINDS) {
-        VectorIndex index = build(kind, metric, base);
+      for (BuildParams buildParams : INDEX_PARAMS) {
+        VectorIndex index = build(buildParams, metric, base);
         TopK out = new TopK();
         index.search(TestVectors.column(base.rows[0]), 0, 16_384, SearchParams.DEFAULT, null, out);
         assertThat(TestVectors.rowsOf(out)).hasSize(300).doesNotHaveDuplicates();
@@ -164,9 +168,10 @@ class VectorIndexProperties {
         new io.elanus.base.column.ColumnBuilder(io.elanus.base.schema.DataType.FLOAT_VECTOR, 5, 1)
             .build();
     assertThat(none.rows).isEmpty();
-    for (BuildParams kind : KINDS) {
+    for (BuildParams buildParams : INDEX_PARAMS) {
       VectorIndex index =
-          VectorIndexBuilder.build(kind, MetricType.COSINE, column, BuildContext.singleThreaded(1));
+          VectorIndexBuilder.build(
+              buildParams, MetricType.COSINE, column, BuildContext.singleThreaded(1));
       TopK out = new TopK();
       index.search(TestVectors.column(new float[5]), 0, 10, SearchParams.DEFAULT, null, out);
       assertThat(out.size()).isZero();
@@ -180,12 +185,12 @@ class VectorIndexProperties {
       rows[i] = new float[] {i % 500, 1};
     }
     TestVectors base = TestVectors.of(rows);
-    for (BuildParams kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.L2, base);
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      VectorIndex index = build(buildParams, MetricType.L2, base);
       TopK out = new TopK();
       index.search(TestVectors.column(new float[] {250, 1}), 0, 4, highRecallParams(), null, out);
       assertThat(TestVectors.rowsOf(out))
-          .as("%s", kind.type())
+          .as("%s", buildParams.type())
           .containsExactly(250, 750, 1250, 1750);
     }
   }
@@ -193,8 +198,8 @@ class VectorIndexProperties {
   @Test
   void zeroVectorsScoreZeroUnderCosine() {
     TestVectors base = TestVectors.of(new float[] {0, 0}, new float[] {1, 0}, new float[] {-1, 0});
-    for (BuildParams kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.COSINE, base);
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      VectorIndex index = build(buildParams, MetricType.COSINE, base);
       TopK out = new TopK();
 
       index.search(TestVectors.column(new float[] {2, 0}), 0, 3, SearchParams.DEFAULT, null, out);
@@ -221,10 +226,10 @@ class VectorIndexProperties {
             default -> new float[] {0.6f, 0.85f};
           };
       SearchParams params = highRecallParams().withRange(bounds[0], bounds[1]);
-      for (BuildParams kind : KINDS) {
-        VectorIndex index = build(kind, metric, base);
+      for (BuildParams buildParams : INDEX_PARAMS) {
+        VectorIndex index = build(buildParams, metric, base);
         double recall = TestVectors.recall(index, base, queries, 50, params, null);
-        assertThat(recall).as("%s %s", kind.type(), metric).isGreaterThan(0.93);
+        assertThat(recall).as("%s %s", buildParams.type(), metric).isGreaterThan(0.93);
         TopK out = new TopK();
         for (float[] query : queries.rows) {
           index.search(
@@ -264,8 +269,8 @@ class VectorIndexProperties {
     TestVectors base = all.slice(0, 5000);
     RowSet filter = TestVectors.randomSet(6, 5000, 0.3);
     Column queries = all.slice(5000, 5100).column();
-    for (BuildParams kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.COSINE, base);
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      VectorIndex index = build(buildParams, MetricType.COSINE, base);
       TopK[] outs = new TopK[100];
       for (int i = 0; i < outs.length; i++) {
         outs[i] = new TopK();
@@ -288,13 +293,13 @@ class VectorIndexProperties {
     TestVectors all = TestVectors.clustered(3, 8060, 24, 40);
     TestVectors base = all.slice(0, 8000);
     try (ExecutorService pool = Executors.newFixedThreadPool(4)) {
-      for (BuildParams kind : KINDS) {
+      for (BuildParams buildParams : INDEX_PARAMS) {
         VectorIndex index =
             VectorIndexBuilder.build(
-                kind, MetricType.L2, base.column(), new BuildContext(7, pool, 4));
+                buildParams, MetricType.L2, base.column(), new BuildContext(7, pool, 4));
         double recall =
             TestVectors.recall(index, base, all.slice(8000, 8060), 10, highRecallParams(), null);
-        assertThat(recall).as("%s", kind.type()).isGreaterThan(0.95);
+        assertThat(recall).as("%s", buildParams.type()).isGreaterThan(0.95);
       }
     }
   }
@@ -303,8 +308,8 @@ class VectorIndexProperties {
   void concurrentSearchesMatchSerialSearches() throws Exception {
     TestVectors all = TestVectors.clustered(3, 8100, 24, 40);
     TestVectors base = all.slice(0, 8000);
-    for (BuildParams kind : KINDS) {
-      VectorIndex index = build(kind, MetricType.IP, base);
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      VectorIndex index = build(buildParams, MetricType.IP, base);
       List<List<Integer>> serial = new ArrayList<>();
       TopK out = new TopK();
       for (float[] query : all.slice(8000, 8100).rows) {

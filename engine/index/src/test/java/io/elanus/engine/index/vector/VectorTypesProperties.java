@@ -7,6 +7,9 @@ import io.elanus.base.column.Column;
 import io.elanus.base.column.ColumnBuilder;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.VectorIndexFormat;
+import io.elanus.engine.index.vector.flat.FlatIndex;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -24,8 +27,8 @@ class VectorTypesProperties {
     return types;
   }
 
-  private static VectorIndex build(BuildParams kind, MetricType metric, Column vectors) {
-    return VectorIndexBuilder.build(kind, metric, vectors, BuildContext.singleThreaded(7));
+  private static VectorIndex build(BuildParams buildParams, MetricType metric, Column vectors) {
+    return VectorIndexBuilder.build(buildParams, metric, vectors, BuildContext.singleThreaded(7));
   }
 
   /// Rounding of sums of `dim` products of numbers up to 250.
@@ -104,15 +107,15 @@ class VectorTypesProperties {
   void hnswAndIvfReachHighRecallForEveryType() {
     // So few that a graph is really walked: wider searches scan this many rows.
     SearchParams params = new SearchParams(64, 12, Float.NaN, Float.NaN);
-    List<BuildParams> kinds =
+    List<BuildParams> indexParams =
         List.of(BuildParams.hnsw(8, 80), BuildParams.ivfFlat(16), BuildParams.auto());
     for (DataType type : types()) {
       Column rows = TypedVectors.clustered(type, 3, 3300, 64, 40);
       Column queries = TypedVectors.clustered(type, 3, 3330, 64, 40);
       for (MetricType metric : TypedVectors.metrics(type)) {
-        for (BuildParams kind : kinds) {
-          double recall = recall(build(kind, metric, rows), queries, 3300, params);
-          assertThat(recall).as("%s %s %s", type, metric, kind.type()).isGreaterThan(0.95);
+        for (BuildParams buildParams : indexParams) {
+          double recall = recall(build(buildParams, metric, rows), queries, 3300, params);
+          assertThat(recall).as("%s %s %s", type, metric, buildParams.type()).isGreaterThan(0.95);
         }
       }
     }
@@ -140,13 +143,13 @@ class VectorTypesProperties {
     for (DataType type : types()) {
       Column rows = TypedVectors.clustered(type, 5, 900, 48, 9);
       for (MetricType metric : TypedVectors.metrics(type)) {
-        for (BuildParams kind :
+        for (BuildParams buildParams :
             List.of(
                 BuildParams.flat(),
                 BuildParams.hnsw(6, 40),
                 BuildParams.ivfFlat(12),
                 BuildParams.auto())) {
-          VectorIndex built = build(kind, metric, rows);
+          VectorIndex built = build(buildParams, metric, rows);
           ByteArrayOutputStream bytes = new ByteArrayOutputStream();
           VectorIndexFormat.write(built, bytes);
           assertThat(bytes.size()).isEqualTo((int) VectorIndexFormat.sizeBytes(built));
@@ -158,7 +161,7 @@ class VectorTypesProperties {
             built.search(rows, 40 * q, K, SearchParams.DEFAULT, null, before);
             opened.search(rows, 40 * q, K, SearchParams.DEFAULT, null, after);
             assertThat(TestVectors.rowsOf(after))
-                .as("%s %s %s", type, metric, kind.type())
+                .as("%s %s %s", type, metric, buildParams.type())
                 .isEqualTo(TestVectors.rowsOf(before));
           }
         }

@@ -8,7 +8,7 @@ import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.CheckFile;

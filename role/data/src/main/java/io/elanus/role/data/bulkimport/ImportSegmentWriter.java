@@ -7,7 +7,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.common.ingest.RowPartitioner;
-import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.ImportFile;

@@ -2,7 +2,7 @@ package io.elanus.role.data.compaction;
 
 import io.elanus.base.column.Column;
 import io.elanus.base.column.PrimaryKeys;
-import io.elanus.engine.segment.RowSorter;
+import io.elanus.engine.segment.format.RowSorter;
 import java.util.stream.IntStream;
 
 /// Values of a scalar field in a form that sorts: whole numbers and texts as they are, others as

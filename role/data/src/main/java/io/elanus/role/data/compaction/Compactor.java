@@ -3,7 +3,7 @@ package io.elanus.role.data.compaction;
 import io.elanus.base.error.DbException;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
-import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;

@@ -5,7 +5,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;

@@ -1,9 +1,9 @@
 package io.elanus.role.data.compaction;
 
 import io.elanus.base.memory.Workspace;
-import io.elanus.engine.segment.SealedSegment;
-import io.elanus.engine.segment.SegmentMemory;
-import io.elanus.engine.segment.StoredFile;
+import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.StoredFile;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;

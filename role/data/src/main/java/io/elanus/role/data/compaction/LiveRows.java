@@ -1,7 +1,7 @@
 package io.elanus.role.data.compaction;
 
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import java.util.stream.IntStream;
 
 /// The rows of a stored segment that no delete covers and that have not expired, ascending. Valid

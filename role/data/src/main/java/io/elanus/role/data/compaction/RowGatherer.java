@@ -8,7 +8,7 @@ import io.elanus.base.id.FieldId;
 import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.segment.DefaultColumns;
+import io.elanus.engine.segment.memory.DefaultColumns;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;

@@ -11,15 +11,15 @@ import io.elanus.base.schema.MetricType;
 import io.elanus.engine.expr.eval.ScalarIndexBuilder;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndexFormat;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.VectorIndexFormat;
 import io.elanus.engine.index.vector.BuildContext;
 import io.elanus.engine.index.vector.BuildParams;
-import io.elanus.engine.index.vector.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorIndex;
-import io.elanus.engine.index.vector.VectorIndexBuilder;
-import io.elanus.engine.index.vector.VectorIndexFormat;
-import io.elanus.engine.segment.SealedSegment;
-import io.elanus.engine.segment.SegmentMemory;
+import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.SegmentIndexMeta;
@@ -30,8 +30,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /// Builds the index of one segment. The object is stored whole or not at all, and carries checksums
-/// of every section ([io.elanus.engine.index.vector.VectorIndexFormat],
-/// [io.elanus.engine.expr.index.ScalarIndexFormat]).
+/// of every section ([VectorIndexFormat], [ScalarIndexFormat]).
 ///
 /// Confined to the caller, which it blocks.
 public final class IndexBuildTask {

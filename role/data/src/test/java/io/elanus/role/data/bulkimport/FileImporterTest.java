@@ -25,7 +25,7 @@ import io.elanus.base.schema.FunctionType;
 import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.common.ingest.KeyHashing;
-import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;

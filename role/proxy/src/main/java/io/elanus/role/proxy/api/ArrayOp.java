@@ -42,7 +42,7 @@ public enum ArrayOp {
     return ops;
   }
 
-  /// The new array, of [ArrayRows]' bytes as both others.
+  /// The new array, of [io.elanus.base.column.ArrayRows]' bytes as both others.
   public byte[] apply(DataType element, byte[] stored, byte[] operand) {
     ArrayRows.Writer out = new ArrayRows.Writer(element);
     List<ByteBuffer> operands = ArrayRows.elements(element, operand);

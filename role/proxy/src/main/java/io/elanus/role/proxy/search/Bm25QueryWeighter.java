@@ -1,7 +1,7 @@
 package io.elanus.role.proxy.search;
 
 import io.elanus.base.error.Invariant;
-import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.role.proxy.cache.CachedCollection;
 import io.elanus.role.proxy.read.ShardReader;
 import io.elanus.wire.service.CallContext;

@@ -8,7 +8,7 @@ import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.MetricType;
-import io.elanus.engine.index.vector.IndexFamilies;
+import io.elanus.engine.index.IndexFamilies;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.role.proxy.api.SearchReply;
 import io.elanus.role.proxy.cache.CachedCollection;

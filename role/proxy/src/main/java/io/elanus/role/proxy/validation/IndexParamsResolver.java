@@ -12,7 +12,7 @@ import io.elanus.common.ingest.JsonText;
 import io.elanus.common.ingest.StructRows;
 import io.elanus.engine.expr.parse.FieldNames;
 import io.elanus.engine.expr.tree.FieldRef;
-import io.elanus.engine.index.vector.IndexParams;
+import io.elanus.engine.index.IndexParams;
 import io.elanus.engine.index.vector.IndexType;
 import io.elanus.engine.index.vector.VectorMetrics;
 import java.util.List;
@@ -133,7 +133,7 @@ public final class IndexParamsResolver {
   /// Lists are compared as a whole or by their vectors.
   private static @Nullable String listMetricFault(DataType element, String name) {
     for (MetricType metric : MetricType.values()) {
-      if (metric.name().equals(name) && VectorMetrics.fits(element, metric.elementMetric())) {
+      if (metric.name().equals(name) && VectorMetrics.supports(element, metric.elementMetric())) {
         return null;
       }
     }
@@ -184,7 +184,7 @@ public final class IndexParamsResolver {
     String message =
         field.type() == DataType.ARRAY_OF_VECTOR
             ? listMetricFault(field.arrayElement(), metric)
-            : VectorMetrics.metricFault(field.type(), metric);
+            : VectorMetrics.validationError(field.type(), metric);
     if (message != null) {
       throw DbException.invalid(message, "valid index params", "invalid index params");
     }

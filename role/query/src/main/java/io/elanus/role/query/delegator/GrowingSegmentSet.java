@@ -6,7 +6,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.GrowingSegment;
+import io.elanus.engine.segment.growing.GrowingSegment;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.elanus.role.query.delegator;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.role.query.search.SegmentTarget;
 import io.elanus.role.query.search.SegmentWork;

@@ -1,8 +1,8 @@
 package io.elanus.role.query.load;
 
 import io.elanus.base.memory.MemoryBudget;
-import io.elanus.engine.segment.SegmentMemory;
-import io.elanus.engine.segment.StoredFile;
+import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.role.query.load.LoadDefaults.FileMode;
 import java.lang.foreign.Arena;

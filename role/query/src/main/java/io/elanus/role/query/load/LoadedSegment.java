@@ -3,7 +3,7 @@ package io.elanus.role.query.load;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
-import io.elanus.engine.segment.SealedSegment;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.Execution;
 import io.elanus.base.work.FairPool;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.ReadPoint;
 import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.SegmentFilter;

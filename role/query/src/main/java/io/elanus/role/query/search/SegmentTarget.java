@@ -3,9 +3,9 @@ package io.elanus.role.query.search;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.trace.Span;
 import io.elanus.engine.segment.ReadPoint;
-import io.elanus.engine.segment.SealedSegment;
 import io.elanus.engine.segment.Segment;
 import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.sealed.SealedSegment;
 import org.jspecify.annotations.Nullable;
 
 /// A segment that a read looks at, held by whoever made the target, and when it looks.

@@ -2,7 +2,7 @@ package io.elanus.role.query.search;
 
 import io.elanus.base.id.FieldId;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.index.vector.TermStatistics;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
 import io.elanus.engine.segment.Segment;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;

@@ -12,7 +12,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
-import io.elanus.engine.segment.StoredFile;
+import io.elanus.engine.segment.format.StoredFile;
 import io.elanus.engine.storage.object.ObjectStat;
 import io.elanus.wire.meta.LoadMode;
 import io.elanus.wire.meta.LoadModes;

@@ -3,7 +3,7 @@ package io.elanus.role.streaming.flush;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.DeltaLog;
+import io.elanus.engine.segment.format.DeltaLog;
 import io.elanus.wire.message.Message;
 import java.util.ArrayList;
 import java.util.Arrays;

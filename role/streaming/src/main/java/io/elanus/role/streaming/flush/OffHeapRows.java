@@ -11,7 +11,7 @@ import io.elanus.base.memory.MemoryBudget;
 import io.elanus.base.memory.MemoryUse;
 import io.elanus.base.memory.Reservation;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.segment.format.SegmentWriter;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.SegmentAllocator;

@@ -4,7 +4,7 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
-import io.elanus.engine.segment.SegmentWriter;
+import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
 

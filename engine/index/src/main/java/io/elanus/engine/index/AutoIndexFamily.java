@@ -1,0 +1,81 @@
+package io.elanus.engine.index;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.VectorMetrics;
+import io.elanus.engine.index.vector.flat.FlatFamily;
+import io.elanus.engine.index.vector.hnsw.HnswFamily;
+import io.elanus.engine.index.vector.minhash.MinHashFamily;
+import io.elanus.engine.index.vector.sparse.SparseFamily;
+import io.elanus.engine.index.vector.spi.IndexCodec;
+import io.elanus.engine.index.vector.spi.IndexFamily;
+import io.elanus.engine.index.vector.spi.IndexParamParser;
+import io.elanus.engine.index.vector.spi.InvalidParamException;
+import java.util.Map;
+
+/// Implements AUTOINDEX, which takes no build parameters and delegates to the family that suits the
+/// data type and metric.
+///
+/// Thread-safe: stateless.
+final class AutoIndexFamily implements IndexFamily {
+  static final IndexFamily INSTANCE = new AutoIndexFamily();
+
+  /// Higher than the default of HNSW, because users of AUTOINDEX expect good recall without tuning.
+  private static final int DEFAULT_EF = 64;
+
+  private AutoIndexFamily() {}
+
+  @Override
+  public boolean supports(IndexType type, DataType dataType) {
+    return dataType == DataType.SPARSE_FLOAT_VECTOR
+        || HnswFamily.INSTANCE.supports(IndexType.HNSW, dataType);
+  }
+
+  @Override
+  public boolean supportsMetric(IndexType type, MetricType metric) {
+    return !VectorMetrics.isStructure(metric);
+  }
+
+  @Override
+  public BuildParams parseBuild(IndexType type, Map<String, String> params) {
+    return BuildParams.auto();
+  }
+
+  @Override
+  public Map<String, String> persistedParams(BuildParams params) {
+    return HnswFamily.INSTANCE.persistedParams(params);
+  }
+
+  @Override
+  public int parseEf(IndexType type, int k, int minEf, Map<String, String> params)
+      throws InvalidParamException {
+    return IndexParamParser.candidateCount(params, "ef", Math.max(k, DEFAULT_EF), k, minEf);
+  }
+
+  @Override
+  public VectorIndex build(
+      BuildParams params, MetricType metric, Column vectors, BuildContext context) {
+    return delegate(vectors.type(), metric).build(params, metric, vectors, context);
+  }
+
+  private static IndexFamily delegate(DataType dataType, MetricType metric) {
+    if (dataType == DataType.SPARSE_FLOAT_VECTOR) {
+      return SparseFamily.INSTANCE;
+    }
+    if (metric == MetricType.MHJACCARD) {
+      return MinHashFamily.INSTANCE;
+    }
+    return VectorMetrics.isStructure(metric) ? FlatFamily.INSTANCE : HnswFamily.INSTANCE;
+  }
+
+  /// Returns the HNSW codec: only a graph with neighbour codes reports AUTOINDEX as its type.
+  @Override
+  public IndexCodec codec() {
+    return HnswFamily.INSTANCE.codec();
+  }
+}

@@ -1,0 +1,40 @@
+package io.elanus.engine.index;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.minhash.MinHashIndex;
+import io.elanus.engine.index.vector.sparse.SparseIndex;
+
+/// Builds vector indexes. Dense columns must not contain nulls. A native or mapped column is read
+/// in place and must outlive the index; a heap column is copied to native memory where needed.
+///
+/// Thread-safe: stateless.
+public final class VectorIndexBuilder {
+  private VectorIndexBuilder() {}
+
+  /// Builds an index, blocking until it is complete. Fails if the context's workspace is cancelled
+  /// or cannot supply the memory.
+  ///
+  /// @param params parameters that passed [IndexParams#validateBuild] for this data type and metric
+  /// @return an index that is valid until the context's workspace is closed
+  public static VectorIndex build(
+      BuildParams params, MetricType metric, Column vectors, BuildContext context) {
+    return IndexFamilies.of(params.type()).build(params, metric, vectors, context);
+  }
+
+  /// Returns a brute-force index for a column that has no index. For COSINE, this computes the
+  /// norms of all rows.
+  public static VectorIndex exact(Column vectors, MetricType metric) {
+    if (metric == MetricType.MHJACCARD) {
+      return MinHashIndex.bruteForce(vectors);
+    }
+    return vectors.type() == DataType.SPARSE_FLOAT_VECTOR
+        ? SparseIndex.bruteForce(vectors, metric)
+        : FlatIndex.of(vectors, metric);
+  }
+}

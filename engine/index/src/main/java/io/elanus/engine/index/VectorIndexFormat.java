@@ -1,0 +1,70 @@
+package io.elanus.engine.index;
+
+import io.elanus.base.column.Column;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.spi.IndexCodec;
+import io.elanus.engine.index.vector.spi.IndexFileReader;
+import io.elanus.engine.index.vector.spi.IndexFileWriter;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.foreign.MemorySegment;
+import java.nio.channels.Channels;
+import java.nio.channels.WritableByteChannel;
+
+/// Writes a vector index as one immutable file, and opens such a file for searching in place. The
+/// original vectors stay in the segment's column.
+///
+/// The container is shared, and each family's [IndexCodec] defines its sections. The format is
+/// specified in docs/internals/format/index-files.md.
+///
+/// Thread-safe: stateless.
+public final class VectorIndexFormat {
+  private VectorIndexFormat() {}
+
+  /// Returns the size of the file that `write` produces.
+  public static long sizeBytes(VectorIndex index) {
+    return encode(index).sizeBytes();
+  }
+
+  /// Writes the index of a vector column and leaves the stream open.
+  public static void write(VectorIndex index, OutputStream out) throws IOException {
+    write(index, Channels.newChannel(out));
+  }
+
+  /// Writes the index of a vector column and leaves the channel open.
+  public static void write(VectorIndex index, WritableByteChannel out) throws IOException {
+    write(index, false, out);
+  }
+
+  /// Writes an index at the channel's position and leaves the channel open.
+  ///
+  /// @param isEmbeddingList whether the vectors are the elements of an ARRAY_OF_VECTOR column
+  public static void write(VectorIndex index, boolean isEmbeddingList, WritableByteChannel out)
+      throws IOException {
+    encode(index).writeTo(out, isEmbeddingList);
+  }
+
+  /// Opens an index and verifies its checksums, which reads the whole file.
+  ///
+  /// @param key the object key, for error messages
+  /// @param file the file's bytes; native or mapped memory is used in place and must outlive the
+  ///   index, heap memory is copied
+  /// @param column the vectors or embedding lists that the index was built from
+  /// @throws io.elanus.base.error.DbException DATA_INTEGRITY if the file is corrupt, has an unknown
+  ///   kind or does not match `column`; OPERATION_UNSUPPORTED if a newer version wrote it
+  public static VectorIndex open(String key, MemorySegment file, Column column) {
+    IndexFileReader reader = new IndexFileReader(key, file, column);
+    for (IndexType type : IndexType.values()) {
+      IndexCodec codec = IndexFamilies.of(type).codec();
+      if (codec.reads(reader.kind())) {
+        return codec.decode(reader);
+      }
+    }
+    throw reader.unsupportedKind();
+  }
+
+  private static IndexFileWriter encode(VectorIndex index) {
+    return IndexFamilies.of(index.type()).codec().encode(index);
+  }
+}

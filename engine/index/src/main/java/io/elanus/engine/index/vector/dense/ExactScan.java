@@ -1,0 +1,179 @@
+package io.elanus.engine.index.vector.dense;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.util.ScoredId;
+import org.jspecify.annotations.Nullable;
+
+/// Scores rows one after another, in tiles that stay in the second-level cache while several
+/// queries pass over them.
+///
+/// Confined to the caller.
+public final class ExactScan {
+  /// Bytes of rows in one tile.
+  private static final int TILE_BYTES = 128 << 10;
+
+  private static final int MAX_TILE_ROWS = 1024;
+
+  /// No more than a [SearchScratch] always has room for.
+  private static final int RESCORE_BATCH_SIZE = 64;
+
+  private final VectorRows rows;
+  private final SearchParams params;
+  private final QueryBatch queries;
+  private final int firstRow;
+  private final int tileRows;
+  private final float[] similarities;
+  private final int[] ids;
+  private final Cancellation cancellation = WorkScope.cancellation();
+
+  private ExactScan(VectorRows rows, int firstRow, SearchParams params, SearchScratch scratch) {
+    this.rows = rows;
+    this.firstRow = firstRow;
+    this.params = params;
+    this.queries = scratch.queries;
+    this.tileRows = tileRows(rows.matrix().strideBytes());
+    scratch.ensureBatch(tileRows);
+    this.similarities = scratch.similarities;
+    this.ids = scratch.ids;
+  }
+
+  private static int tileRows(long rowBytes) {
+    return Math.clamp((TILE_BYTES / rowBytes) & ~3L, 16, MAX_TILE_ROWS);
+  }
+
+  /// Offers every row of `filter` (null: every row) to the result of each query of the scratch.
+  public static void scan(
+      VectorRows rows, SearchParams params, @Nullable RowSet filter, SearchScratch scratch) {
+    scan(rows, 0, params, filter, scratch);
+  }
+
+  /// The same where `rows` are those from `firstRow` on, a multiple of 64, of what the filter is
+  /// about; hits are numbered as there.
+  public static void scan(
+      VectorRows rows,
+      int firstRow,
+      SearchParams params,
+      @Nullable RowSet filter,
+      SearchScratch scratch) {
+    if (params.reproducible() && rows.column().type() != DataType.BINARY_VECTOR) {
+      QueryBatch queries = scratch.queries;
+      for (int q = 0; q < queries.count(); q++) {
+        new ReproducibleScan(rows, params, queries.address(q))
+            .scan(firstRow, filter, queries.out(q));
+      }
+      return;
+    }
+    ExactScan scan = new ExactScan(rows, firstRow, params, scratch);
+    if (filter == null || filter.isFull()) {
+      scan.scanAll();
+    } else {
+      scan.scanFiltered(filter);
+    }
+  }
+
+  private void scanAll() {
+    int count = rows.count();
+    for (int from = 0; from < count; from += tileRows) {
+      cancellation.check();
+      int tile = Math.min(tileRows, count - from);
+      for (int q = 0; q < queries.count(); q++) {
+        rows.scoreRange(queries.address(q), queries.factor(q), from, tile, similarities);
+        offerBlock(queries.out(q), from, tile);
+      }
+    }
+  }
+
+  private void scanFiltered(RowSet filter) {
+    long[] words = filter.words();
+    int firstWord = firstRow >> 6;
+    int endWord = firstWord + ((rows.count() + 63) >> 6);
+    int n = 0;
+    for (int w = firstWord; w < endWord; w++) {
+      long bits = words[w];
+      while (bits != 0) {
+        ids[n++] = (w << 6) + Long.numberOfTrailingZeros(bits) - firstRow;
+        bits &= bits - 1;
+        if (n == tileRows) {
+          scoreIds(n);
+          n = 0;
+        }
+      }
+    }
+    scoreIds(n);
+  }
+
+  private void scoreIds(int n) {
+    cancellation.check();
+    for (int q = 0; q < queries.count(); q++) {
+      rows.scoreRows(queries.address(q), queries.factor(q), ids, n, similarities);
+      offerGathered(rows, firstRow, params, ids, similarities, n, queries.out(q));
+    }
+  }
+
+  private void offerBlock(TopK out, int from, int count) {
+    float floor = minCompetitiveSimilarity(rows, out);
+    for (int i = 0; i < count; i++) {
+      if (similarities[i] >= floor) {
+        float score = rows.toScore(similarities[i]);
+        if (params.inRange(score, rows.metric())) {
+          out.offer(firstRow + from + i, score);
+          floor = minCompetitiveSimilarity(rows, out);
+        }
+      }
+    }
+  }
+
+  /// Offers `firstRow + ids[i]` with `similarities[i]`, for `i < n`.
+  public static void offerGathered(
+      VectorRows rows,
+      int firstRow,
+      SearchParams params,
+      int[] ids,
+      float[] similarities,
+      int n,
+      TopK out) {
+    float floor = minCompetitiveSimilarity(rows, out);
+    for (int i = 0; i < n; i++) {
+      if (similarities[i] >= floor) {
+        float score = rows.toScore(similarities[i]);
+        if (params.inRange(score, rows.metric())) {
+          out.offer(firstRow + ids[i], score);
+          floor = minCompetitiveSimilarity(rows, out);
+        }
+      }
+    }
+  }
+
+  /// Offers the first `count` rows of the scratch's pool, those of `filter` (null: all), with the
+  /// scores of their vectors.
+  public static void rescore(
+      VectorRows rows, SearchScratch scratch, int count, @Nullable RowSet filter, TopK out) {
+    QueryBatch queries = scratch.queries;
+    int next = 0;
+    while (next < count) {
+      WorkScope.checkCancelled();
+      int n = 0;
+      for (; next < count && n < RESCORE_BATCH_SIZE; next++) {
+        int row = ScoredId.id(scratch.pool.keys[next]);
+        if (filter == null || filter.contains(row)) {
+          scratch.ids[n++] = row;
+        }
+      }
+      rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+      offerGathered(rows, 0, SearchParams.DEFAULT, scratch.ids, scratch.similarities, n, out);
+    }
+  }
+
+  /// The similarity below which nothing enters.
+  private static float minCompetitiveSimilarity(VectorRows rows, TopK out) {
+    if (!out.isFull()) {
+      return Float.NEGATIVE_INFINITY;
+    }
+    return rows.metric().isLargerBetter() ? out.worstScore() : -out.worstScore();
+  }
+}

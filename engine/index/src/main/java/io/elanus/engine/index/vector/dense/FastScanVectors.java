@@ -1,0 +1,110 @@
+package io.elanus.engine.index.vector.dense;
+
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.kernel.FastScanKernels;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.quantize.Quantization;
+import io.elanus.engine.index.vector.quantize.QuantizedQuery;
+import io.elanus.engine.index.vector.quantize.Quantizer;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import org.jspecify.annotations.Nullable;
+
+/// Codes made of independent halves of bytes, 16 positions a group, so that one instruction looks
+/// up a half of all 16 (André, Kermarrec and Le Scouarnec, 2015). For lists, which are read in a
+/// stream.
+///
+/// | part | content |
+/// | --- | --- |
+/// | codes | a group of [FastScanKernels] per 16 positions |
+/// | factors | float32 per position, rounded up to groups; RaBitQ only |
+/// | parts of distances | the same; L2 only |
+///
+/// Immutable.
+public final class FastScanVectors extends QuantizedVectors {
+  private static final int LANES = 16;
+
+  private final long factors;
+  private final long corrections;
+
+  FastScanVectors(
+      IndexType type,
+      Quantization quantization,
+      Quantizer quantizer,
+      VectorRows rows,
+      MemorySegment codes) {
+    super(type, quantization, quantizer, rows, codes);
+    long padded = padded(rows);
+    factors = codes.address() + padded * codeBytes;
+    corrections = factors + (isScaled ? 4 * padded : 0);
+  }
+
+  /// Whether each half of a byte adds to a product by itself, and is so coarse that rounding what
+  /// it adds ([QuantizedQuery#prepareFastScan]) costs no recall.
+  static boolean supports(Quantization quantization) {
+    return quantization.kind() == Quantization.Kind.RABITQ
+        || (quantization.kind() == Quantization.Kind.PQ
+            && quantization.bits() == 4
+            && quantization.isRefined());
+  }
+
+  private static long padded(VectorRows rows) {
+    return (rows.count() + LANES - 1L) / LANES * LANES;
+  }
+
+  static long requiredBytes(Quantization quantization, VectorRows rows) {
+    int extraBytes =
+        (quantization.kind() == Quantization.Kind.RABITQ ? 4 : 0) + (rows.isL2() ? 4 : 0);
+    return padded(rows) * (Quantizer.codeBytes(quantization, rows.dim()) + extraBytes);
+  }
+
+  @Override
+  public void prepareQuery(long query, QuantizedQuery out) {
+    super.prepareQuery(query, out);
+    out.prepareFastScan(codeBytes);
+  }
+
+  @Override
+  public void estimate(
+      QuantizedQuery query, float base, int @Nullable [] ids, int from, int count, float[] out) {
+    if (count == 0) {
+      return;
+    }
+    int first = from / LANES * LANES;
+    int n = (ids == null ? from + count : ids[count - 1] + 1) - first;
+    float[] products = query.dotProducts(codes.address() + (long) codeBytes * first, codeBytes, n);
+    if (isScaled) {
+      float[] rowFactors = query.copyFloats(factors + 4L * first, n);
+      for (int i = 0; i < n; i++) {
+        products[i] *= rowFactors[i];
+      }
+    }
+    if (isL2) {
+      float[] rowCorrections = query.copyFloats(corrections + 4L * first, n);
+      for (int i = 0; i < n; i++) {
+        products[i] = 2 * products[i] + rowCorrections[i];
+      }
+    }
+    for (int i = 0; i < count; i++) {
+      out[i] = base + products[(ids == null ? from + i : ids[i]) - first];
+    }
+  }
+
+  @Override
+  void write(int position, MemorySegment code, float factor) {
+    long group = codes.address() + (long) codeBytes * LANES * (position / LANES);
+    long lane = group + FastScanKernels.laneOf(position % LANES);
+    for (int i = 0; i < codeBytes; i++) {
+      byte nibbles = code.get(ValueLayout.JAVA_BYTE, i);
+      NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, lane + (long) LANES * i, nibbles);
+    }
+    if (isScaled) {
+      NativeMemory.putFloat(factors + 4L * position, factor);
+    }
+  }
+
+  @Override
+  long correctionAddress(int position) {
+    return corrections + 4L * position;
+  }
+}

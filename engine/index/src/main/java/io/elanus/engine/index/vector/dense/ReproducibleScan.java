@@ -1,0 +1,117 @@
+package io.elanus.engine.index.vector.dense;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.kernel.NarrowKernels;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.VectorKernels;
+import java.lang.foreign.Arena;
+import org.jspecify.annotations.Nullable;
+
+/// An exact scan whose scores are a function of the two vectors alone.
+///
+/// The SIMD kernels add their lanes in an order that depends on the processor and on whether the
+/// JIT has compiled them yet, so the last bits of a score vary. An iterator that resumes behind a
+/// score would then skip or repeat rows. Here the kernels only rule out rows, with a margin for
+/// their rounding error, and the remaining rows are summed in order in float64.
+///
+/// Confined to the caller.
+final class ReproducibleScan {
+  private static final VectorKernels KERNELS = VectorKernels.BEST;
+
+  /// Below this, float32 products underflow and the relative error bound does not hold.
+  private static final double TINY = 1e-30;
+
+  private final VectorRows rows;
+  private final SearchParams params;
+  private final MetricType metric;
+  private final long query;
+  private final int dim;
+  private final double queryNorm;
+
+  /// Four times the worst relative error of a float32 sum of `dim` products in any order.
+  private final double error;
+
+  /// `query` is the address of float32 numbers.
+  ReproducibleScan(VectorRows rows, SearchParams params, long query) {
+    this.rows = rows;
+    this.params = params;
+    this.metric = rows.metric();
+    this.query = query;
+    this.dim = rows.dim();
+    this.queryNorm = Math.sqrt(dot(query, query));
+    this.error = (dim + 4) * 0x1p-22;
+  }
+
+  /// Offers the rows of `filter`, or all if it is null, numbered from `firstRow`.
+  void scan(int firstRow, @Nullable RowSet filter, TopK out) {
+    Cancellation cancellation = WorkScope.cancellation();
+    NarrowKernels narrow = NarrowKernels.of(rows.column().type());
+    try (Arena arena = Arena.ofConfined()) {
+      long widened = arena.allocate(4L * dim, 64).address();
+      for (int row = 0; row < rows.count(); row++) {
+        if (filter != null && !filter.contains(firstRow + row)) {
+          continue;
+        }
+        cancellation.check();
+        long vector = rows.matrix().addressOf(row);
+        if (narrow != null) {
+          narrow.widen(vector, dim, widened);
+          vector = widened;
+        }
+        if (!isRuledOut(vector, out)) {
+          float score = score(vector);
+          if (params.inRange(score, metric)) {
+            out.offer(firstRow + row, score);
+          }
+        }
+      }
+    }
+  }
+
+  /// Comparisons with NaN, from an absent bound or an overflow, rule nothing out.
+  private boolean isRuledOut(long vector, TopK out) {
+    float worst = out.isFull() ? out.worstScore() : params.radius();
+    float best = params.isRange() ? params.rangeFilter() : Float.NaN;
+    if (metric == MetricType.L2) {
+      double estimate = KERNELS.squaredL2(query, vector, dim);
+      double margin = error * estimate + TINY;
+      return estimate - margin > worst || estimate + margin < best;
+    }
+    double squared = KERNELS.dot(vector, vector, dim);
+    double estimate = KERNELS.dot(query, vector, dim);
+    if (squared < TINY || !Double.isFinite(squared + estimate)) {
+      return false;
+    }
+    double norms = queryNorm * Math.sqrt(squared);
+    double margin = error * norms + TINY;
+    double scale = metric == MetricType.COSINE ? norms : 1;
+    return estimate + margin < worst * scale || estimate - margin > best * scale;
+  }
+
+  private float score(long vector) {
+    if (metric == MetricType.L2) {
+      double sum = 0;
+      for (long pos = 0; pos < 4L * dim; pos += 4) {
+        double difference =
+            (double) NativeMemory.floatAt(query + pos) - NativeMemory.floatAt(vector + pos);
+        sum += difference * difference;
+      }
+      return (float) sum;
+    }
+    double scale = metric == MetricType.COSINE ? queryNorm * Math.sqrt(dot(vector, vector)) : 1;
+    return scale == 0 ? 0 : (float) (dot(query, vector) / scale);
+  }
+
+  private double dot(long a, long b) {
+    double sum = 0;
+    for (long pos = 0; pos < 4L * dim; pos += 4) {
+      sum += (double) NativeMemory.floatAt(a + pos) * NativeMemory.floatAt(b + pos);
+    }
+    return sum;
+  }
+}

@@ -1,0 +1,77 @@
+package io.elanus.engine.index.vector.dense;
+
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
+import io.elanus.engine.index.vector.quantize.Quantization;
+import io.elanus.engine.index.vector.quantize.QuantizedQuery;
+import io.elanus.engine.index.vector.quantize.Quantizer;
+import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
+
+/// Each row's code, factor and part of distances side by side: a walk reads rows from all over.
+///
+/// Immutable.
+public final class RowMajorVectors extends QuantizedVectors {
+  private final RowMatrix matrix;
+
+  RowMajorVectors(
+      IndexType type,
+      Quantization quantization,
+      Quantizer quantizer,
+      VectorRows rows,
+      MemorySegment codes) {
+    super(type, quantization, quantizer, rows, codes);
+    matrix =
+        new RowMatrix(codes.address(), strideBytes(quantization, rows), rows.dim(), rows.count());
+  }
+
+  private static int strideBytes(Quantization quantization, VectorRows rows) {
+    boolean isScaled = quantization.kind() == Quantization.Kind.RABITQ;
+    return Quantizer.codeBytes(quantization, rows.dim())
+        + (isScaled ? 4 : 0)
+        + (rows.isL2() ? 4 : 0);
+  }
+
+  static long requiredBytes(Quantization quantization, VectorRows rows) {
+    return (long) strideBytes(quantization, rows) * rows.count();
+  }
+
+  @Override
+  public void estimate(
+      QuantizedQuery query, float base, int @Nullable [] ids, int from, int count, float[] out) {
+    if (count == 0) {
+      return;
+    }
+    quantizer.dotProducts(query, matrix, ids, from, count, out);
+    if (!isL2 && !isScaled) {
+      for (int i = 0; i < count; i++) {
+        out[i] += base;
+      }
+      return;
+    }
+    for (int i = 0; i < count; i++) {
+      long extra = matrix.addressOf(ids == null ? from + i : ids[i]) + codeBytes;
+      float product = out[i];
+      if (isScaled) {
+        product *= NativeMemory.floatAt(extra);
+        extra += 4;
+      }
+      out[i] = base + (isL2 ? 2 * product + NativeMemory.floatAt(extra) : product);
+    }
+  }
+
+  @Override
+  void write(int position, MemorySegment code, float factor) {
+    long address = matrix.addressOf(position);
+    MemorySegment.copy(code, 0, NativeMemory.ALL, address, codeBytes);
+    if (isScaled) {
+      NativeMemory.putFloat(address + codeBytes, factor);
+    }
+  }
+
+  @Override
+  long correctionAddress(int position) {
+    return matrix.addressOf(position) + codeBytes + (isScaled ? 4 : 0);
+  }
+}

@@ -1,0 +1,79 @@
+package io.elanus.engine.index.vector.dense;
+
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.quantize.QuantizedQuery;
+import io.elanus.engine.index.vector.util.CandidatePool;
+import io.elanus.engine.index.vector.util.LongHeap;
+import io.elanus.engine.index.vector.util.ReservoirTopK;
+import io.elanus.engine.index.vector.util.ScratchPool;
+import java.util.Arrays;
+
+/// What a search needs beside its result; grows to the largest search it has served.
+///
+/// Confined to the caller, from a [ScratchPool].
+public final class SearchScratch {
+  public static final ScratchPool<SearchScratch> POOL =
+      new ScratchPool<>(SearchScratch::new, SearchScratch::sizeBytes);
+
+  public final QueryBatch queries = new QueryBatch();
+  public int[] ids = new int[64];
+  public int[] auxIds = new int[64];
+  public float[] similarities = new float[64];
+  public long[] visited = new long[16];
+  public final CandidatePool pool = new CandidatePool();
+  public short[] codeScores = new short[0];
+  public byte[] codeTable = new byte[0];
+  public float[] partialScores = new float[0];
+  public float[] codeQuery = new float[0];
+
+  public final QuantizedQuery quantizedQuery = new QuantizedQuery();
+
+  /// Only there so that reads made for their side effect on the cache have a use.
+  public long prefetchSink;
+
+  public final LongHeap candidates = new LongHeap();
+  public final TopK results = new TopK();
+  public final ReservoirTopK reservoir = new ReservoirTopK();
+
+  /// Room for `n` rows scored at once.
+  public void ensureBatch(int n) {
+    if (ids.length < n) {
+      ids = new int[n];
+      auxIds = new int[n];
+      similarities = new float[n];
+    }
+  }
+
+  /// Room for a table and a block's scores.
+  public void ensureCodes(int subspaces, int subDim, int neighbours) {
+    // The kernels take the shape from the arrays, and the previous search may have had another.
+    if (codeTable.length != 16 * subspaces || codeQuery.length != subspaces * subDim) {
+      codeTable = new byte[16 * subspaces];
+      partialScores = new float[16 * subspaces];
+      codeQuery = new float[subspaces * subDim];
+    }
+    if (codeScores.length < neighbours) {
+      codeScores = new short[neighbours];
+    }
+  }
+
+  /// An empty visited set over `n` nodes.
+  public void resetVisited(int n) {
+    int words = (n + 63) >> 6;
+    if (visited.length < words) {
+      visited = new long[words];
+    } else {
+      Arrays.fill(visited, 0, words, 0);
+    }
+  }
+
+  /// Returns the heap size of the buffers that grow with the segment or the search parameters.
+  public long sizeBytes() {
+    return 12L * ids.length
+        + 8L * (visited.length + pool.keys.length)
+        + quantizedQuery.sizeBytes()
+        + candidates.sizeBytes()
+        + results.sizeBytes()
+        + reservoir.sizeBytes();
+  }
+}

@@ -1,0 +1,102 @@
+package io.elanus.engine.index.vector.flat;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.DenseIndex;
+import io.elanus.engine.index.vector.dense.ExactScan;
+import io.elanus.engine.index.vector.dense.SearchScratch;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import java.lang.foreign.MemorySegment;
+import org.jspecify.annotations.Nullable;
+
+/// Exact search: scores every row of the filter. Several queries share one pass over the rows.
+///
+/// A column on the heap is copied to native memory when the index is made.
+///
+/// Thread-safe: immutable.
+public final class FlatIndex implements DenseIndex {
+  /// Queries that pass over a tile of rows together.
+  private static final int QUERY_BATCH_SIZE = 64;
+
+  private final VectorRows rows;
+
+  public FlatIndex(VectorRows rows) {
+    this.rows = rows;
+  }
+
+  /// An exact index over the column; for COSINE this computes the norms once.
+  public static FlatIndex of(Column vectors, MetricType metric) {
+    return new FlatIndex(VectorRows.of(vectors, metric));
+  }
+
+  @Override
+  public IndexType type() {
+    return IndexType.FLAT;
+  }
+
+  @Override
+  public long sizeBytes() {
+    MemorySegment norms = rows.norms();
+    return norms == null ? 0 : norms.byteSize();
+  }
+
+  @Override
+  public VectorRows vectorRows() {
+    return rows;
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return this;
+  }
+
+  @Override
+  public void search(
+      Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
+    rows.checkFilter(filter);
+    SearchScratch scratch = SearchScratch.POOL.acquire();
+    out.reset(k, rows.metric());
+    scratch.queries.set(rows, queries, query, out);
+    scan(scratch, params, filter);
+    SearchScratch.POOL.release(scratch);
+    out.finish();
+  }
+
+  @Override
+  public void searchAll(
+      Column queries,
+      int from,
+      int to,
+      int k,
+      SearchParams params,
+      @Nullable RowSet filter,
+      TopK[] outs) {
+    rows.checkFilter(filter);
+    SearchScratch scratch = SearchScratch.POOL.acquire();
+    for (int q = from; q < to; q++) {
+      outs[q].reset(k, rows.metric());
+    }
+    for (int q = from; q < to; q += QUERY_BATCH_SIZE) {
+      scratch.queries.set(rows, queries, q, Math.min(QUERY_BATCH_SIZE, to - q), outs);
+      scan(scratch, params, filter);
+    }
+    SearchScratch.POOL.release(scratch);
+    for (int q = from; q < to; q++) {
+      outs[q].finish();
+    }
+  }
+
+  private void scan(SearchScratch scratch, SearchParams params, @Nullable RowSet filter) {
+    try {
+      ExactScan.scan(rows, params, filter, scratch);
+    } finally {
+      rows.keepAlive();
+    }
+    scratch.queries.clear();
+  }
+}

@@ -1,0 +1,250 @@
+package io.elanus.engine.index.vector.hnsw;
+
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.dense.SearchScratch;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.util.ParallelRows;
+import io.elanus.engine.index.vector.util.ScoredId;
+import java.lang.foreign.MemorySegment;
+import java.util.SplittableRandom;
+
+/// Builds the graph of an [HnswIndex].
+///
+/// The level of each row is drawn from the seed and the row alone, before anything is inserted. So
+/// the row that reaches highest is known: it goes in first and stays the entry point, and no thread
+/// ever has to change that. The rest follows in row order, the first thousand on one thread, so
+/// that later ones find a graph to walk.
+///
+/// Thread-safe: inserts run on several threads; each link list is written under its stripe.
+final class HnswBuilder {
+  private static final int SERIAL_ROWS = 1000;
+  private static final int MAX_LEVEL = 24;
+
+  /// Spreads consecutive row numbers over the range of seeds.
+  private static final long SEED_STRIDE = 0x9E3779B97F4A7C15L;
+
+  private final VectorRows rows;
+  private final NeighbourTable table0;
+  private final NeighbourTable upperTable;
+  private final HnswGraph graph;
+  private final int entryRow;
+  private final Workspace temporary;
+
+  private HnswBuilder(
+      VectorRows rows, int m, int efConstruction, BuildContext context, Workspace temporary) {
+    long seed = context.seed();
+    this.temporary = temporary;
+    this.rows = rows;
+    int count = rows.count();
+    double scale = 1 / Math.log(m);
+    int upperCount = 0;
+    int listCount = 0;
+    for (int row = 0; row < count; row++) {
+      int level = levelOf(seed, row, scale);
+      upperCount += level > 0 ? 1 : 0;
+      listCount += level;
+    }
+    MemorySegment upperRows = context.allocate(4L * upperCount);
+    MemorySegment upperStarts = context.allocate(4L * (upperCount + 1));
+    int slot = 0;
+    int start = 0;
+    int maxLevel = 0;
+    int entrySlot = -1;
+    int entry = 0;
+    for (int row = 0; row < count; row++) {
+      int level = levelOf(seed, row, scale);
+      if (level > 0) {
+        NativeMemory.putInt(upperRows.address() + 4L * slot, row);
+        NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
+        start += level;
+        if (level > maxLevel) {
+          maxLevel = level;
+          entrySlot = slot;
+          entry = row;
+        }
+        slot++;
+      }
+    }
+    NativeMemory.putInt(upperStarts.address() + 4L * slot, start);
+    table0 = new NeighbourTable(count, 2 * m, context.workspace(), temporary);
+    upperTable = new NeighbourTable(listCount, m, context.workspace(), temporary);
+    entryRow = entry;
+    graph =
+        new HnswGraph(
+            new HnswGraph.Shape(m, efConstruction, count, upperCount, maxLevel, entrySlot),
+            new MemorySegment[] {table0.links, upperRows, upperStarts, upperTable.links});
+  }
+
+  /// The graph over all rows.
+  static HnswGraph build(VectorRows rows, int m, int efConstruction, BuildContext context) {
+    int serial = Math.min(rows.count(), SERIAL_ROWS);
+    BuildContext serialContext =
+        new BuildContext(context.seed(), context.executor(), 1, context.workspace());
+    try (Workspace temporary = context.workspace().phase()) {
+      HnswBuilder builder = new HnswBuilder(rows, m, efConstruction, context, temporary);
+      ParallelRows.run(0, serial, serialContext, builder::worker);
+      ParallelRows.run(serial, rows.count(), context, builder::worker);
+      return builder.graph;
+    } finally {
+      rows.keepAlive();
+    }
+  }
+
+  private static int levelOf(long seed, int row, double scale) {
+    long bits = new SplittableRandom(seed ^ row * SEED_STRIDE).nextLong();
+    double uniform = ((bits >>> 11) + 1) * 0x1.0p-53;
+    return (int) Math.min(MAX_LEVEL, -Math.log(uniform) * scale);
+  }
+
+  private ParallelRows.Worker worker() {
+    Inserter inserter = new Inserter();
+    return row -> {
+      if (row != entryRow) {
+        inserter.insert(row);
+      }
+    };
+  }
+
+  /// One thread's tools.
+  ///
+  /// Confined to the caller.
+  private final class Inserter {
+    private final SearchScratch scratch = new SearchScratch();
+    private final MemorySegment query = temporary.allocate(rows.queryBytes());
+    private final HnswSearcher searcher =
+        new HnswSearcher(graph, rows, scratch, temporary.cancellation());
+    private final int ef = Math.clamp(graph.rows, 1, Math.max(graph.efConstruction, graph.m));
+    private final NeighbourSelector selected = new NeighbourSelector(rows, ef + 1, temporary);
+    private final NeighbourSelector pruner =
+        new NeighbourSelector(rows, graph.maxDegree0 + 1, temporary);
+
+    void insert(int row) {
+      try {
+        connectAll(row);
+      } finally {
+        java.lang.ref.Reference.reachabilityFence(this);
+      }
+    }
+
+    private void connectAll(int row) {
+      int slot = graph.slotOfRow(row);
+      int level = slot < 0 ? 0 : graph.levelOfSlot(slot);
+      searcher.setQuery(rows.asQuery(row, query.address()), rows.rowFactor(row));
+      searcher.descend(level);
+      for (int l = Math.min(level, graph.maxLevel); l > 0; l--) {
+        searcher.searchUpperLevel(l, ef);
+        selectNeighbours(slot, true);
+        int ownList = graph.upperListIndex(slot, l);
+        connect(upperTable, ownList);
+        for (int i = 0; i < selected.count; i++) {
+          int neighbourList = graph.upperListIndex(selected.ids[i], l);
+          link(upperTable, neighbourList, slot, row, selected.scores[i]);
+        }
+      }
+      searcher.searchLevel0(ef);
+      selectNeighbours(row, false);
+      connect(table0, row);
+      for (int i = 0; i < selected.count; i++) {
+        link(table0, selected.ids[i], row, row, selected.scores[i]);
+      }
+    }
+
+    /// The best `m` diverse nodes of the walk's pool, without `self`.
+    private void selectNeighbours(int self, boolean isUpper) {
+      selected.clear(ef + 1);
+      for (int i = 0; i < scratch.pool.size; i++) {
+        long key = scratch.pool.keys[i];
+        int node = ScoredId.id(key);
+        if (node != self) {
+          int row = isUpper ? graph.rowOfSlot(node) : node;
+          selected.add(node, row, ScoredId.similarity(key), false);
+        }
+      }
+      selected.select(graph.m);
+    }
+
+    /// Writes the new node's own list. Another thread may have linked to the node already: what it
+    /// wrote moves behind the chosen ones.
+    private void connect(NeighbourTable table, int list) {
+      synchronized (table.lockOf(list)) {
+        int existing = table.count(list);
+        if (existing > 0) {
+          keepEarlierLinks(table, list, existing);
+        }
+        for (int i = 0; i < selected.count; i++) {
+          table.put(list, i, selected.ids[i], selected.scores[i]);
+        }
+        table.setDiverseCount(list, selected.count);
+      }
+    }
+
+    private void keepEarlierLinks(NeighbourTable table, int list, int existing) {
+      int[] ids = new int[existing];
+      float[] similarities = new float[existing];
+      int n = 0;
+      for (int i = 0; i < existing; i++) {
+        int id = table.idAt(list, i);
+        if (!isSelected(id)) {
+          ids[n] = id;
+          similarities[n++] = table.similarityAt(list, i);
+        }
+      }
+      table.truncate(list, 0);
+      int position = selected.count;
+      for (int i = 0; i < n && position < table.width; i++) {
+        table.put(list, position++, ids[i], similarities[i]);
+      }
+    }
+
+    private boolean isSelected(int id) {
+      for (int i = 0; i < selected.count; i++) {
+        if (selected.ids[i] == id) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    /// Adds a link from list `list` to `id` (whose row is `row`); a full list is selected anew.
+    private void link(NeighbourTable table, int list, int id, int row, float similarity) {
+      synchronized (table.lockOf(list)) {
+        int n = table.count(list);
+        for (int i = 0; i < n; i++) {
+          if (table.idAt(list, i) == id) {
+            return;
+          }
+        }
+        if (n < table.width) {
+          table.put(list, n, id, similarity);
+          return;
+        }
+        prune(table, list, id, row, similarity);
+      }
+    }
+
+    private void prune(NeighbourTable table, int list, int id, int row, float similarity) {
+      boolean isUpper = table == upperTable;
+      pruner.clear(table.width + 1);
+      int diverse = table.diverseCount(list);
+      for (int i = 0; i < table.width; i++) {
+        int other = table.idAt(list, i);
+        int otherRow = isUpper ? graph.rowOfSlot(other) : other;
+        float linkSimilarity = table.similarityAt(list, i);
+        if (i < diverse) {
+          pruner.add(other, otherRow, linkSimilarity, true);
+        } else {
+          pruner.addSorted(other, otherRow, linkSimilarity);
+        }
+      }
+      pruner.addSorted(id, row, similarity);
+      pruner.select(table.width);
+      for (int i = 0; i < pruner.count; i++) {
+        table.put(list, i, pruner.ids[i], pruner.scores[i]);
+      }
+      table.truncate(list, pruner.count);
+      table.setDiverseCount(list, pruner.count);
+    }
+  }
+}

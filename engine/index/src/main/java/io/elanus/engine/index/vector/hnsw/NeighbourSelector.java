@@ -1,0 +1,125 @@
+package io.elanus.engine.index.vector.hnsw;
+
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import java.lang.foreign.MemorySegment;
+
+/// Chooses which candidates a node keeps as neighbours: from best to worst, a candidate stays when
+/// no kept one is nearer to it than the node is (Malkov and Yashunin, algorithm 4, nothing kept
+/// back).
+///
+/// Whether of two candidates the nearer one shadows the other does not change over time. So links
+/// that came out of one selection together ("diverse") are never compared with one another again,
+/// which saves most of the work when a full list takes one more link.
+///
+/// Confined to the caller, which keeps it reachable while it selects.
+final class NeighbourSelector {
+  private static final int BATCH = 4;
+
+  private final VectorRows rows;
+  private final Workspace workspace;
+  private final float[] similarities = new float[BATCH];
+  private final int[] batch = new int[BATCH];
+  private final MemorySegment wideRow;
+  int[] ids;
+  int[] rowIds;
+  float[] scores;
+  boolean[] diverse;
+  int count;
+  private int[] kept;
+
+  NeighbourSelector(VectorRows rows, int capacity, Workspace workspace) {
+    this.workspace = workspace;
+    this.rows = rows;
+    wideRow = workspace.allocate(rows.queryBytes());
+    ids = new int[capacity];
+    rowIds = new int[capacity];
+    scores = new float[capacity];
+    diverse = new boolean[capacity];
+    kept = new int[capacity];
+  }
+
+  void clear(int capacity) {
+    count = 0;
+    if (ids.length < capacity) {
+      ids = new int[capacity];
+      rowIds = new int[capacity];
+      scores = new float[capacity];
+      diverse = new boolean[capacity];
+      kept = new int[capacity];
+    }
+  }
+
+  /// Appends a candidate; the caller appends in falling order of similarity.
+  void add(int id, int row, float similarity, boolean isDiverse) {
+    ids[count] = id;
+    rowIds[count] = row;
+    scores[count] = similarity;
+    diverse[count++] = isDiverse;
+  }
+
+  /// Inserts a candidate behind those that are as good or better.
+  void addSorted(int id, int row, float similarity) {
+    int position = count++;
+    while (position > 0 && scores[position - 1] < similarity) {
+      ids[position] = ids[position - 1];
+      rowIds[position] = rowIds[position - 1];
+      scores[position] = scores[position - 1];
+      diverse[position] = diverse[position - 1];
+      position--;
+    }
+    ids[position] = id;
+    rowIds[position] = row;
+    scores[position] = similarity;
+    diverse[position] = false;
+  }
+
+  /// Moves up to `limit` chosen candidates to the front, in order, and sets `count`.
+  void select(int limit) {
+    int n = 0;
+    for (int i = 0; i < count && n < limit; i++) {
+      workspace.check();
+      if (!isOccluded(i, n)) {
+        kept[n++] = i;
+      }
+    }
+    for (int i = 0; i < n; i++) {
+      int from = kept[i];
+      ids[i] = ids[from];
+      rowIds[i] = rowIds[from];
+      scores[i] = scores[from];
+      diverse[i] = diverse[from];
+    }
+    count = n;
+  }
+
+  private boolean isOccluded(int candidate, int keptCount) {
+    long query = rows.asQuery(rowIds[candidate], wideRow.address());
+    float factor = rows.rowFactor(rowIds[candidate]);
+    boolean isKnownDiverse = diverse[candidate];
+    int n = 0;
+    for (int j = 0; j < keptCount; j++) {
+      int other = kept[j];
+      if (isKnownDiverse && diverse[other]) {
+        continue;
+      }
+      batch[n++] = rowIds[other];
+      if (n == BATCH) {
+        if (anyNearer(query, factor, n, scores[candidate])) {
+          return true;
+        }
+        n = 0;
+      }
+    }
+    return n > 0 && anyNearer(query, factor, n, scores[candidate]);
+  }
+
+  private boolean anyNearer(long query, float factor, int n, float similarity) {
+    rows.scoreRows(query, factor, batch, n, similarities);
+    boolean nearer = false;
+    for (int i = 0; i < n; i++) {
+      nearer |= similarities[i] > similarity;
+    }
+    return nearer;
+  }
+}

@@ -1,0 +1,126 @@
+package io.elanus.engine.index.vector.ivf;
+
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.kernel.BitKernels;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
+import io.elanus.engine.index.vector.util.ParallelRows;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+
+/// [KMeans] for rows of bits: the nearest centroid is the one with the fewest differing bits, a
+/// centroid has the bits that more than half of its rows have.
+///
+/// Confined to the caller; assignment of rows is spread over threads.
+final class BinaryKMeans {
+  private static final int ITERATIONS = 6;
+
+  private final RowMatrix rows;
+  private final int k;
+  private final int bytes;
+  private final BuildContext context;
+  private final MemorySegment memory;
+
+  BinaryKMeans(RowMatrix rows, int k, BuildContext context) {
+    this.rows = rows;
+    this.k = k;
+    this.bytes = (int) rows.strideBytes();
+    this.context = context;
+    this.memory = context.allocate((long) bytes * k);
+  }
+
+  private long centroid(int c) {
+    return memory.address() + (long) bytes * c;
+  }
+
+  /// The centroids, `k` rows of bits, trained on every `step`th row.
+  MemorySegment train(int step) {
+    int sampled = (rows.rows() + step - 1) / step;
+    for (int c = 0; c < k && sampled > 0; c++) {
+      long row = rows.addressOf((int) ((long) c * sampled / k) * step);
+      MemorySegment.copy(NativeMemory.ALL, row, NativeMemory.ALL, centroid(c), bytes);
+    }
+    for (int i = 0; i < ITERATIONS; i++) {
+      try (Workspace iteration = context.workspace().phase()) {
+        iteration.reserveHeap(4L * sampled + 24L * k);
+        update(assign(step, iteration), step);
+      }
+    }
+    return memory;
+  }
+
+  private void update(IntArray nearest, int step) {
+    int[][] members = members(nearest);
+    int[] counts = new int[8 * bytes];
+    for (int c = 0; c < k; c++) {
+      if (members[c].length == 0) {
+        continue; // It keeps its place: rows may come to it when the others have moved.
+      }
+      java.util.Arrays.fill(counts, 0);
+      for (int member : members[c]) {
+        context.checkCancelled();
+        count(rows.addressOf(member * step), counts);
+      }
+      for (int b = 0; b < bytes; b++) {
+        int value = 0;
+        for (int bit = 0; bit < 8; bit++) {
+          value |= 2 * counts[8 * b + bit] > members[c].length ? 1 << bit : 0;
+        }
+        NativeMemory.ALL.set(ValueLayout.JAVA_BYTE, centroid(c) + b, (byte) value);
+      }
+    }
+  }
+
+  private void count(long row, int[] counts) {
+    for (int b = 0; b < bytes; b++) {
+      int value = NativeMemory.ALL.get(ValueLayout.JAVA_BYTE, row + b);
+      for (int bit = 0; bit < 8; bit++) {
+        counts[8 * b + bit] += value >> bit & 1;
+      }
+    }
+  }
+
+  private int[][] members(IntArray nearest) {
+    int[] sizes = new int[k];
+    for (int i = 0; i < nearest.length(); i++) {
+      sizes[nearest.get(i)]++;
+    }
+    int[][] members = new int[k][];
+    for (int c = 0; c < k; c++) {
+      members[c] = new int[sizes[c]];
+    }
+    for (int i = nearest.length() - 1; i >= 0; i--) {
+      members[nearest.get(i)][--sizes[nearest.get(i)]] = i;
+    }
+    return members;
+  }
+
+  /// The nearest centroid of every `step`th row.
+  IntArray assign(int step, Workspace workspace) {
+    IntArray nearest = IntArray.allocate(workspace, (rows.rows() + step - 1) / step);
+    ParallelRows.run(
+        0,
+        nearest.length(),
+        context,
+        () ->
+            i -> {
+              nearest.set(i, nearest(rows.addressOf(i * step)));
+            });
+    return nearest;
+  }
+
+  private int nearest(long row) {
+    int best = 0;
+    int fewest = Integer.MAX_VALUE;
+    for (int c = 0; c < k; c++) {
+      int differing = BitKernels.hamming(row, centroid(c), bytes);
+      if (differing < fewest) {
+        fewest = differing;
+        best = c;
+      }
+    }
+    return best;
+  }
+}

@@ -1,0 +1,89 @@
+package io.elanus.engine.index.vector.ivf;
+
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.dense.TrainingSample;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import java.lang.foreign.MemorySegment;
+
+/// Trains centroids on a sample and assigns every row to its nearest one. The same seed gives the
+/// same lists whatever the parallelism.
+///
+/// Confined to the caller.
+final class IvfBuilder {
+  private static final int SAMPLE_ROWS_PER_LIST = 128;
+
+  private IvfBuilder() {}
+
+  /// Lists without vectors when `params` asks for codes.
+  static IvfLists build(VectorRows rows, BuildParams params, BuildContext context) {
+    int nlist = IvfLists.effectiveNlist(params.nlist(), rows.count());
+    int sampled = nlist * SAMPLE_ROWS_PER_LIST;
+    if (rows.isBinary()) {
+      BinaryKMeans means = new BinaryKMeans(rows.matrix(), nlist, context);
+      try (Workspace training = context.workspace().phase()) {
+        MemorySegment centroids = means.train(Math.max(1, rows.count() / sampled));
+        return group(rows, nlist, centroids, means.assign(1, training), true, context);
+      } finally {
+        rows.keepAlive();
+      }
+    }
+    boolean spherical = rows.metric() == MetricType.COSINE;
+    try (Workspace training = context.workspace().phase()) {
+      TrainingSample sample = TrainingSample.draw(rows, sampled, context.seed(), training);
+      KMeans means = new KMeans(sample.matrix(), nlist, spherical, context);
+      MemorySegment centroids = means.train(training);
+      return group(
+          rows,
+          nlist,
+          centroids,
+          means.assign(rows, training),
+          params.quantization() == null,
+          context);
+    } finally {
+      rows.keepAlive();
+    }
+  }
+
+  private static IvfLists group(
+      VectorRows rows,
+      int nlist,
+      MemorySegment centroids,
+      IntArray lists,
+      boolean withVectors,
+      BuildContext context) {
+    int[] next = new int[nlist + 1];
+    for (int row = 0; row < lists.length(); row++) {
+      next[lists.get(row) + 1]++;
+    }
+    MemorySegment starts = context.allocate(4L * (nlist + 1));
+    for (int i = 0; i < nlist; i++) {
+      next[i + 1] += next[i];
+      NativeMemory.putInt(starts.address() + 4L * (i + 1), next[i + 1]);
+    }
+    MemorySegment ids = context.allocate(4L * lists.length());
+    long stride = rows.matrix().strideBytes();
+    MemorySegment vectors = context.allocate(withVectors ? stride * lists.length() : 0);
+    for (int row = 0; row < lists.length(); row++) {
+      context.checkCancelled();
+      int position = next[lists.get(row)]++;
+      NativeMemory.putInt(ids.address() + 4L * position, row);
+      long to = vectors.address() + stride * position;
+      if (!withVectors) {
+        continue;
+      }
+      if (rows.isFloat32()) {
+        TrainingSample.copyRow(rows, row, to);
+      } else {
+        long from = rows.matrix().addressOf(row);
+        MemorySegment.copy(NativeMemory.ALL, from, NativeMemory.ALL, to, stride);
+      }
+    }
+    MemorySegment[] sections = {centroids, starts, ids, vectors};
+    return new IvfLists(rows, nlist, sections);
+  }
+}

@@ -1,0 +1,324 @@
+package io.elanus.engine.index.vector.ivf;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.DenseIndex;
+import io.elanus.engine.index.vector.dense.ExactScan;
+import io.elanus.engine.index.vector.dense.QuantizedVectors;
+import io.elanus.engine.index.vector.dense.QueryBatch;
+import io.elanus.engine.index.vector.dense.SearchScratch;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.flat.FlatIndex;
+import io.elanus.engine.index.vector.util.LongHeap;
+import io.elanus.engine.index.vector.util.ReservoirTopK;
+import io.elanus.engine.index.vector.util.ScoredId;
+import java.lang.foreign.MemorySegment;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/// Inverted lists: a search scores the rows of the `nprobe` lists whose centroids are nearest.
+///
+/// It goes on to further lists when those gave fewer than `k` hits, so a selective filter still
+/// gets its rows; when the filter leaves fewer rows than `nprobe` lists hold, it is scanned
+/// exactly. A range search goes on until two lists in a row gave nothing.
+///
+/// Lists may hold codes instead of vectors ([QuantizedVectors]). Those rank the rows, and the
+/// stored vectors score as many as the search refines; a range search reads the vectors.
+///
+/// Several queries at once read a list of vectors once for all that probe it.
+///
+/// Thread-safe: immutable.
+public final class IvfIndex implements DenseIndex {
+  /// `nprobe` when the caller gives none.
+  static final int DEFAULT_NPROBE = 8;
+
+  private static final int MAX_LISTS_OUT_OF_RANGE = 2;
+
+  /// Positions of a list that are scored at once.
+  static final int BATCH_SIZE = 256;
+
+  /// Queries that pass through the lists together, and lists that they may want altogether.
+  private static final int QUERY_BATCH_SIZE = 64;
+
+  private static final int MAX_PROBES_PER_BATCH = 1 << 16;
+
+  private final VectorRows rows;
+  private final IvfLists lists;
+  private final @Nullable QuantizedVectors codes;
+
+  IvfIndex(VectorRows rows, IvfLists lists, @Nullable QuantizedVectors codes) {
+    this.rows = rows;
+    this.lists = lists;
+    this.codes = codes;
+  }
+
+  @Nullable QuantizedVectors codes() {
+    return codes;
+  }
+
+  @Override
+  public IndexType type() {
+    return codes == null ? IndexType.IVF_FLAT : codes.type;
+  }
+
+  @Override
+  public long sizeBytes() {
+    MemorySegment norms = rows.norms();
+    long quantized = codes == null ? 0 : codes.sizeBytes();
+    return lists.sizeBytes() + quantized + (norms == null ? 0 : norms.byteSize());
+  }
+
+  @Override
+  public VectorRows vectorRows() {
+    return rows;
+  }
+
+  @Override
+  public VectorIndex exhaustive() {
+    return new FlatIndex(rows);
+  }
+
+  IvfLists lists() {
+    return lists;
+  }
+
+  @Override
+  public void search(
+      Column queries, int query, int k, SearchParams params, @Nullable RowSet filter, TopK out) {
+    RowSet accepted = filter == null || filter.isFull() ? null : filter;
+    rows.checkFilter(filter);
+    SearchScratch scratch = SearchScratch.POOL.acquire();
+    out.reset(k, rows.metric());
+    scratch.queries.set(rows, queries, query, out);
+    int nprobe = nprobe(params);
+    try {
+      if (isScanCheaper(accepted, nprobe, k)) {
+        ExactScan.scan(rows, params, accepted, scratch);
+      } else if (codes != null && !params.isRange()) {
+        probeQuantized(scratch, codes, params, accepted, nprobe, out);
+      } else {
+        probe(scratch, params, accepted, nprobe, out);
+      }
+    } finally {
+      rows.keepAlive();
+      java.lang.ref.Reference.reachabilityFence(lists);
+      java.lang.ref.Reference.reachabilityFence(codes);
+    }
+    out.finish();
+    scratch.queries.clear();
+    SearchScratch.POOL.release(scratch);
+  }
+
+  private int nprobe(SearchParams params) {
+    return Math.min(params.nprobe() > 0 ? params.nprobe() : DEFAULT_NPROBE, lists.nlist);
+  }
+
+  private boolean isScanCheaper(@Nullable RowSet accepted, int nprobe, int k) {
+    int matching = accepted == null ? rows.count() : accepted.cardinality();
+    return matching <= Math.max((long) rows.count() * nprobe / lists.nlist, k);
+  }
+
+  /// A list is read once for all queries that probe it.
+  @Override
+  public void searchAll(
+      Column queries,
+      int from,
+      int to,
+      int k,
+      SearchParams params,
+      @Nullable RowSet filter,
+      TopK[] outs) {
+    RowSet accepted = filter == null || filter.isFull() ? null : filter;
+    int nprobe = nprobe(params);
+    if (codes != null || params.isRange() || isScanCheaper(accepted, nprobe, k)) {
+      DenseIndex.super.searchAll(queries, from, to, k, params, filter, outs);
+      return;
+    }
+    rows.checkFilter(filter);
+    SearchScratch scratch = SearchScratch.POOL.acquire();
+    int batchSize = Math.clamp(MAX_PROBES_PER_BATCH / nprobe, 1, QUERY_BATCH_SIZE);
+    for (int q = from; q < to; q += batchSize) {
+      int end = Math.min(q + batchSize, to);
+      for (int i = q; i < end; i++) {
+        outs[i].reset(k, rows.metric());
+      }
+      scratch.queries.set(rows, queries, q, end - q, outs);
+      try {
+        probeBatch(scratch, params, accepted, nprobe);
+      } finally {
+        rows.keepAlive();
+        java.lang.ref.Reference.reachabilityFence(lists);
+      }
+      scratch.queries.clear();
+    }
+    SearchScratch.POOL.release(scratch);
+    for (int q = from; q < to; q++) {
+      if (outs[q].isFull()) {
+        outs[q].finish();
+      } else {
+        search(queries, q, k, params, filter, outs[q]);
+      }
+    }
+  }
+
+  private void probeBatch(
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe) {
+    QueryBatch queries = scratch.queries;
+    long[] probes = new long[queries.count() * nprobe]; // The list above the query.
+    for (int q = 0; q < queries.count(); q++) {
+      LongHeap order = rankLists(scratch, q);
+      for (int i = 0; i < nprobe; i++) {
+        probes[q * nprobe + i] = (long) ScoredId.id(order.pop()) << 32 | q;
+      }
+    }
+    Arrays.sort(probes);
+    int next = 0;
+    while (next < probes.length) {
+      int first = next;
+      int list = (int) (probes[first] >> 32);
+      while (next < probes.length && probes[next] >> 32 == list) {
+        next++;
+      }
+      int end = lists.start(list + 1);
+      for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+        int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+        for (int i = first; i < next; i++) {
+          int q = (int) probes[i];
+          score(scratch, q, accepted, from, n);
+          ExactScan.offerGathered(
+              rows, 0, params, scratch.ids, scratch.similarities, n, queries.out(q));
+        }
+      }
+    }
+  }
+
+  private void probe(
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int nprobe, TopK out) {
+    LongHeap order = rankLists(scratch, 0);
+    // What is nearer than a range, as all that earlier pages of an iterator gave, ends no search.
+    SearchParams radius = params.withRange(params.radius(), Float.NaN);
+    int consecutiveMisses = 0;
+    for (int probed = 0; !order.isEmpty(); probed++) {
+      if (probed >= nprobe
+          && (params.isRange() ? consecutiveMisses >= MAX_LISTS_OUT_OF_RANGE : out.isFull())) {
+        break;
+      }
+      float nearest = scanList(scratch, params, accepted, ScoredId.id(order.pop()), out);
+      if (nearest > Float.NEGATIVE_INFINITY) {
+        consecutiveMisses =
+            radius.inRange(rows.toScore(nearest), rows.metric()) ? 0 : consecutiveMisses + 1;
+      }
+    }
+  }
+
+  private void probeQuantized(
+      SearchScratch scratch,
+      QuantizedVectors quantized,
+      SearchParams params,
+      @Nullable RowSet accepted,
+      int nprobe,
+      TopK out) {
+    LongHeap order = rankLists(scratch, 0);
+    ReservoirTopK best = scratch.reservoir;
+    best.reset(quantized.rerankCount(out.k(), params));
+    quantized.prepareQuery(scratch.queries.address(0), scratch.quantizedQuery);
+    for (int probed = 0; !order.isEmpty() && (probed < nprobe || !best.isFull()); probed++) {
+      long next = order.pop();
+      int list = ScoredId.id(next);
+      float base = ScoredId.similarity(next);
+      int end = lists.start(list + 1);
+      for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+        int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+        int[] positions = accepted == null ? null : scratch.auxIds;
+        quantized.estimate(scratch.quantizedQuery, base, positions, from, n, scratch.similarities);
+        offer(scratch, n);
+      }
+    }
+    int found = best.finish();
+    for (int from = 0; from < found; from += BATCH_SIZE) {
+      int n = Math.min(BATCH_SIZE, found - from);
+      for (int i = 0; i < n; i++) {
+        scratch.ids[i] = ScoredId.id(best.key(from + i));
+      }
+      scoreVectors(scratch, n);
+      ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
+    }
+  }
+
+  private static void offer(SearchScratch scratch, int n) {
+    ReservoirTopK best = scratch.reservoir;
+    float floor = ScoredId.similarity(best.worst());
+    for (int i = 0; i < n; i++) {
+      // Also true without a floor, which is no number then.
+      if (!(scratch.similarities[i] < floor)) {
+        best.offer(ScoredId.pack(scratch.similarities[i], scratch.ids[i]));
+      }
+    }
+  }
+
+  /// The rows of the set at the positions `from .. to`, and where those are.
+  private int collectPositions(SearchScratch scratch, @Nullable RowSet accepted, int from, int to) {
+    WorkScope.checkCancelled();
+    int n = 0;
+    for (int position = from; position < to; position++) {
+      int row = lists.rowIdAt(position);
+      scratch.auxIds[n] = position;
+      scratch.ids[n] = row;
+      n += accepted == null || accepted.contains(row) ? 1 : 0;
+    }
+    return n;
+  }
+
+  private void scoreVectors(SearchScratch scratch, int n) {
+    WorkScope.checkCancelled();
+    QueryBatch queries = scratch.queries;
+    rows.scoreRows(queries.address(0), queries.factor(0), scratch.ids, n, scratch.similarities);
+  }
+
+  /// The lists, those nearest to a query first.
+  private LongHeap rankLists(SearchScratch scratch, int query) {
+    WorkScope.checkCancelled();
+    scratch.ensureBatch(Math.max(BATCH_SIZE, lists.nlist));
+    lists.scoreCentroids(scratch.queries.address(query), scratch.similarities);
+    LongHeap order = scratch.candidates;
+    order.clear();
+    for (int i = 0; i < lists.nlist; i++) {
+      order.push(ScoredId.pack(scratch.similarities[i], i));
+    }
+    return order;
+  }
+
+  /// Scores one list; the greatest similarity of its rows, negative infinity when it has none.
+  private float scanList(
+      SearchScratch scratch, SearchParams params, @Nullable RowSet accepted, int list, TopK out) {
+    int end = lists.start(list + 1);
+    float nearest = Float.NEGATIVE_INFINITY;
+    for (int from = lists.start(list); from < end; from += BATCH_SIZE) {
+      int n = collectPositions(scratch, accepted, from, Math.min(end, from + BATCH_SIZE));
+      score(scratch, 0, accepted, from, n);
+      ExactScan.offerGathered(rows, 0, params, scratch.ids, scratch.similarities, n, out);
+      for (int i = 0; i < n; i++) {
+        nearest = Math.max(nearest, scratch.similarities[i]);
+      }
+    }
+    return nearest;
+  }
+
+  /// Scores the `n` rows that [#collectPositions] found from `from` on.
+  private void score(SearchScratch scratch, int query, @Nullable RowSet accepted, int from, int n) {
+    long address = scratch.queries.address(query);
+    float factor = scratch.queries.factor(query);
+    if (codes != null) {
+      scoreVectors(scratch, n);
+    } else if (accepted == null) {
+      lists.scoreRange(address, factor, from, n, scratch.similarities);
+    } else {
+      lists.scorePositions(address, factor, scratch.auxIds, n, scratch.similarities);
+    }
+  }
+}

@@ -1,0 +1,165 @@
+package io.elanus.engine.index.vector.ivf;
+
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.dense.VectorRows;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
+import io.elanus.engine.index.vector.kernel.VectorKernels;
+import io.elanus.engine.index.vector.util.ParallelRows;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+
+/// Lloyd's iterations over a sample. The nearest centroid is the one with the largest `x·c -
+/// |c|²/2`, which needs one inner product a pair; with unit centroids that is the largest cosine.
+///
+/// Confined to the caller; assignment of rows is spread over threads.
+final class KMeans {
+  private static final int ITERATIONS = 10;
+  private static final VectorKernels KERNELS = VectorKernels.BEST;
+
+  private final RowMatrix sample;
+  private final int k;
+  private final boolean spherical;
+  private final BuildContext context;
+  private final MemorySegment memory;
+  private final RowMatrix centroids;
+  private final float[] halfNorms;
+
+  KMeans(RowMatrix sample, int k, boolean spherical, BuildContext context) {
+    this.sample = sample;
+    this.k = k;
+    this.spherical = spherical;
+    this.context = context;
+    int dim = sample.dim();
+    memory = context.allocate(4L * dim * k);
+    centroids = new RowMatrix(memory.address(), 4L * dim, dim, k);
+    halfNorms = new float[k];
+  }
+
+  /// The trained centroids, `k × dim`.
+  MemorySegment train(Workspace training) {
+    for (int c = 0; c < k; c++) {
+      // The sample is in row order and its rows were drawn evenly, so equal steps are a fair start.
+      int row = (int) ((long) c * sample.rows() / k);
+      MemorySegment.copy(
+          NativeMemory.ALL,
+          sample.addressOf(row),
+          memory,
+          c * sample.strideBytes(),
+          sample.strideBytes());
+    }
+    finishCentroids();
+    IntArray nearest = IntArray.allocate(training, sample.rows());
+    MemorySegment sums = training.allocate(8L * k * sample.dim());
+    for (int i = 0; i < ITERATIONS; i++) {
+      update(assign(nearest, 0, (row, _) -> sample.addressOf(row)), sums);
+    }
+    return memory;
+  }
+
+  private void update(IntArray nearest, MemorySegment sums) {
+    int dim = sample.dim();
+    sums.fill((byte) 0);
+    int[] counts = new int[k];
+    for (int row = 0; row < nearest.length(); row++) {
+      context.checkCancelled();
+      int c = nearest.get(row);
+      counts[c]++;
+      long address = sample.addressOf(row);
+      for (int i = 0; i < dim; i++) {
+        long s = (long) c * dim + i;
+        sums.setAtIndex(
+            ValueLayout.JAVA_DOUBLE,
+            s,
+            sums.getAtIndex(ValueLayout.JAVA_DOUBLE, s) + NativeMemory.floatAt(address + 4L * i));
+      }
+    }
+    int[] weights = counts.clone();
+    for (int c = 0; c < k; c++) {
+      context.checkCancelled();
+      int from = counts[c] > 0 ? c : halveLargest(weights);
+      // An empty cluster takes half of the largest one, a hair's breadth beside it.
+      float shift = from == c ? 0 : 1e-3f;
+      for (int i = 0; i < dim; i++) {
+        float mean =
+            (float)
+                (sums.getAtIndex(ValueLayout.JAVA_DOUBLE, (long) from * dim + i) / counts[from]);
+        float sign = (i & 1) == 0 ? 1 : -1;
+        NativeMemory.putFloat(centroids.addressOf(c) + 4L * i, mean * (1 + sign * shift));
+      }
+    }
+    finishCentroids();
+  }
+
+  private static int halveLargest(int[] weights) {
+    int best = 0;
+    for (int i = 1; i < weights.length; i++) {
+      if (weights[i] > weights[best]) {
+        best = i;
+      }
+    }
+    weights[best] /= 2;
+    return best;
+  }
+
+  private void finishCentroids() {
+    for (int c = 0; c < k; c++) {
+      long address = centroids.addressOf(c);
+      float squared = KERNELS.dot(address, address, centroids.dim());
+      if (spherical) {
+        float inverse = VectorKernels.inverseNorm(squared);
+        for (int i = 0; i < centroids.dim(); i++) {
+          NativeMemory.putFloat(address + 4L * i, inverse * NativeMemory.floatAt(address + 4L * i));
+        }
+        halfNorms[c] = 0;
+      } else {
+        halfNorms[c] = squared / 2;
+      }
+    }
+  }
+
+  /// The nearest centroid of each row.
+  IntArray assign(VectorRows rows, Workspace workspace) {
+    return assign(IntArray.allocate(workspace, rows.count()), rows.queryBytes(), rows::asQuery);
+  }
+
+  /// Where a row lies as float32 numbers: in place or copied to the buffer.
+  private interface WideRow {
+    long at(int row, long buffer);
+  }
+
+  private IntArray assign(IntArray nearest, int bufferBytes, WideRow wide) {
+    ParallelRows.run(
+        0,
+        nearest.length(),
+        context,
+        () -> {
+          float[] dots = new float[k];
+          MemorySegment buffer = context.allocate(bufferBytes);
+          return row -> {
+            try {
+              nearest.set(row, nearest(wide.at(row, buffer.address()), dots));
+            } finally {
+              java.lang.ref.Reference.reachabilityFence(buffer);
+            }
+          };
+        });
+    return nearest;
+  }
+
+  private int nearest(long row, float[] dots) {
+    KERNELS.dotBlock(row, centroids, 0, k, dots);
+    int best = 0;
+    float max = Float.NEGATIVE_INFINITY;
+    for (int c = 0; c < k; c++) {
+      float value = dots[c] - halfNorms[c];
+      if (value > max) {
+        max = value;
+        best = c;
+      }
+    }
+    return best;
+  }
+}

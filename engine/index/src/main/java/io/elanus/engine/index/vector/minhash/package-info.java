@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.index.vector.minhash;
+
+import org.jspecify.annotations.NullMarked;

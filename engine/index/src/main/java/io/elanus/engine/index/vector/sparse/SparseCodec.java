@@ -1,0 +1,75 @@
+package io.elanus.engine.index.vector.sparse;
+
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.spi.IndexCodec;
+import io.elanus.engine.index.vector.spi.IndexFileReader;
+import io.elanus.engine.index.vector.spi.IndexFileWriter;
+import java.lang.foreign.MemorySegment;
+
+/// Stores a [SparseIndex]. The header parameters are the number of terms, the number of postings
+/// and the length of the skip data in units of 4 bytes. Sections 30 to 36 hold the
+/// [SparsePostings].
+///
+/// Thread-safe: stateless.
+final class SparseCodec implements IndexCodec {
+  /// Postings without skip data. No longer written; on open, they are rebuilt from the column.
+  private static final int KIND_LEGACY = 5;
+
+  private static final int KIND = 11;
+  private static final int VERSION = 5;
+  private static final int FIRST_SECTION = 30;
+
+  @Override
+  public boolean reads(int kind) {
+    return kind == KIND || kind == KIND_LEGACY;
+  }
+
+  @Override
+  public IndexFileWriter encode(VectorIndex index) {
+    SparsePostings postings = ((SparseIndex) index).postings();
+    IndexFileWriter file =
+        new IndexFileWriter(
+            index,
+            KIND,
+            VERSION,
+            postings.termCount,
+            postings.postingCount(),
+            postings.skipDataLength());
+    for (int i = 0; i < SparsePostings.SECTION_COUNT; i++) {
+      file.addSection(FIRST_SECTION + i, postings.sections[i]);
+    }
+    return file;
+  }
+
+  @Override
+  public VectorIndex decode(IndexFileReader file) {
+    if (file.vectors().type() != DataType.SPARSE_FLOAT_VECTOR) {
+      throw file.unsupportedKind();
+    }
+    SparseRows rows = SparseRows.of(file.vectors());
+    SparsePostings postings =
+        file.kind() == KIND_LEGACY
+            ? SparsePostingsBuilder.build(rows, file.metric(), Workspace.UNTRACKED)
+            : readPostings(file);
+    return new SparseIndex(rows, file.metric(), postings);
+  }
+
+  private static SparsePostings readPostings(IndexFileReader file) {
+    long terms = file.param(0);
+    long postings = file.param(1);
+    long skipData = file.param(2);
+    if (terms < 0 || postings < 0) {
+      throw file.corrupt("invalid counts: " + terms + " terms, " + postings + " postings");
+    }
+    long lengths = file.metric() == MetricType.BM25 ? file.vectors().rows() : 0;
+    long[] counts = {terms, terms + 1, postings, postings, terms + 1, skipData, lengths};
+    MemorySegment[] sections = new MemorySegment[SparsePostings.SECTION_COUNT];
+    for (int i = 0; i < sections.length; i++) {
+      sections[i] = file.section(FIRST_SECTION + i, 4 * counts[i]);
+    }
+    return new SparsePostings(sections);
+  }
+}

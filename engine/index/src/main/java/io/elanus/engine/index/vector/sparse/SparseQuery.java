@@ -1,0 +1,103 @@
+package io.elanus.engine.index.vector.sparse;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.work.WorkScope;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+
+/// The terms of one sparse query, by rising index, and a table that finds them. Reusable.
+///
+/// Confined to the caller.
+final class SparseQuery {
+  /// No vector has this index.
+  private static final int EMPTY = -1;
+
+  private static final int GOLDEN_RATIO = 0x9E3779B9;
+
+  /// A term, its weight and up to four slots of the table.
+  private static final long TERM_BYTES = 40;
+
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfFloat FLOAT =
+      ValueLayout.JAVA_FLOAT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  int[] terms = new int[64];
+  float[] weights = new float[64];
+  int count;
+  private int[] keys = new int[0];
+  private float[] values = new float[0];
+  private int shift;
+
+  /// Takes row `row` of a SPARSE_FLOAT_VECTOR column without the smallest `dropRatio` of its
+  /// values; equal ones stay.
+  void set(Column queries, int row, float dropRatio) {
+    MemorySegment data = queries.data();
+    int from = queries.offsetAt(row);
+    int entries = queries.lengthBytesAt(row) / SparseRows.ENTRY_BYTES;
+    if (terms.length < entries) {
+      WorkScope.reserve(TERM_BYTES * (entries - terms.length));
+      terms = new int[entries];
+      weights = new float[entries];
+    }
+    for (int i = 0; i < entries; i++) {
+      weights[i] = data.get(FLOAT, from + 8L * i + 4);
+    }
+    float min = threshold(entries, dropRatio);
+    count = 0;
+    for (int i = 0; i < entries; i++) {
+      float weight = data.get(FLOAT, from + 8L * i + 4);
+      if (weight > 0 && weight >= min) {
+        terms[count] = data.get(INT, from + 8L * i);
+        weights[count++] = weight;
+      }
+    }
+    fillTable();
+  }
+
+  private float threshold(int entries, float dropRatio) {
+    int dropped = (int) (dropRatio * entries);
+    if (dropped == 0) {
+      return 0;
+    }
+    float[] sorted = Arrays.copyOf(weights, entries);
+    Arrays.sort(sorted);
+    return sorted[dropped];
+  }
+
+  private void fillTable() {
+    int size = Integer.highestOneBit(Math.max(4, count)) << 2;
+    if (keys.length != size) {
+      keys = new int[size];
+      values = new float[size];
+      shift = Integer.numberOfLeadingZeros(size) + 1;
+    }
+    Arrays.fill(keys, EMPTY);
+    for (int i = 0; i < count; i++) {
+      int slot = (terms[i] * GOLDEN_RATIO) >>> shift;
+      while (keys[slot] != EMPTY) {
+        slot = (slot + 1) & (size - 1);
+      }
+      keys[slot] = terms[i];
+      values[slot] = weights[i];
+    }
+  }
+
+  /// The weight of a term, 0 when the query doesn't have it.
+  float weightOf(int term) {
+    int slot = (term * GOLDEN_RATIO) >>> shift;
+    while (keys[slot] != EMPTY) {
+      if (keys[slot] == term) {
+        return values[slot];
+      }
+      slot = (slot + 1) & (keys.length - 1);
+    }
+    return 0;
+  }
+
+  long sizeBytes() {
+    return TERM_BYTES * terms.length;
+  }
+}

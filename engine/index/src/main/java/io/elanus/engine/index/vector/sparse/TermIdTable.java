@@ -1,0 +1,74 @@
+package io.elanus.engine.index.vector.sparse;
+
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.Workspace;
+
+/// An off-heap hash table from the terms of sparse vectors to consecutive ids, in order of first
+/// use.
+///
+/// Not thread-safe.
+final class TermIdTable {
+  private final Workspace workspace;
+
+  /// The id plus one, or zero if free; at most half full.
+  private IntArray slots;
+
+  private IntArray terms;
+  private IntArray counts;
+  private int size;
+
+  TermIdTable(Workspace workspace) {
+    this.workspace = workspace;
+    slots = IntArray.allocate(workspace, 1024);
+    terms = IntArray.allocate(workspace, 512);
+    counts = IntArray.allocate(workspace, 512);
+  }
+
+  /// Counts one occurrence of `term`.
+  void add(int term) {
+    if (size == terms.length()) {
+      grow();
+    }
+    int slot = slotOf(term);
+    if (slots.get(slot) == 0) {
+      terms.set(size++, term);
+      slots.set(slot, size);
+    }
+    counts.getAndIncrement(slots.get(slot) - 1);
+  }
+
+  int size() {
+    return size;
+  }
+
+  int idOf(int term) {
+    return slots.get(slotOf(term)) - 1;
+  }
+
+  int term(int id) {
+    return terms.get(id);
+  }
+
+  int count(int id) {
+    return counts.get(id);
+  }
+
+  private int slotOf(int term) {
+    int mask = slots.length() - 1;
+    int slot = (int) ((term * 0x9E3779B97F4A7C15L) >>> 32) & mask;
+    while (slots.get(slot) != 0 && terms.get(slots.get(slot) - 1) != term) {
+      slot = (slot + 1) & mask;
+    }
+    return slot;
+  }
+
+  private void grow() {
+    terms = terms.doubled(workspace);
+    counts = counts.doubled(workspace);
+    slots = IntArray.allocate(workspace, 2 * slots.length());
+    for (int id = 0; id < size; id++) {
+      workspace.check();
+      slots.set(slotOf(terms.get(id)), id + 1);
+    }
+  }
+}

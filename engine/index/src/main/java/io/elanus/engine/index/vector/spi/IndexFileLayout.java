@@ -1,0 +1,67 @@
+package io.elanus.engine.index.vector.spi;
+
+import io.elanus.base.schema.MetricType;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/// Defines the container format that all vector index files share. All values are little-endian.
+///
+/// | offset | bytes | content |
+/// | --- | --- | --- |
+/// | 0 | 8 | magic `ELANVIDX` |
+/// | 8 | 4 | oldest format version that can represent this index |
+/// | 12 | 4 | kind, which selects the [IndexCodec] |
+/// | 16 | 2 | metric: position in [#METRICS], from 1 |
+/// | 18 | 2 | data type number of the elements of an embedding list, otherwise 0 |
+/// | 20 | 4 | dimension; 0 for sparse vectors |
+/// | 24 | 4 | number of vectors |
+/// | 28 | 24 | six int32 parameters, defined by the codec |
+/// | 52 | 4 | `n`, the number of sections |
+/// | 56 | 24 `n` | per section: int32 id, int32 CRC32C, int64 offset, int64 length |
+/// | 56 + 24 `n` | 4 | CRC32C of the preceding bytes |
+///
+/// The sections follow in table order, zero-padded to start at multiples of 64 bytes. The version,
+/// the section count and the header checksum keep their positions in every version, so that a
+/// reader can distinguish a newer file from a corrupt one.
+///
+/// Thread-safe: stateless.
+final class IndexFileLayout {
+  static final long MAGIC = 0x58444956_4E414C45L;
+  static final int LATEST_VERSION = 6;
+  static final int EMBEDDING_LIST_VERSION = 6;
+  static final int PARAM_COUNT = 6;
+  static final int SECTION_TABLE_OFFSET = 56;
+  static final int SECTION_ENTRY_BYTES = 24;
+
+  /// Sections are processed in chunks, because a `ByteBuffer` cannot exceed 2 GiB.
+  static final int CHUNK_BYTES = 1 << 24;
+
+  /// The order is persistent: append only.
+  static final List<MetricType> METRICS =
+      List.of(
+          MetricType.L2,
+          MetricType.IP,
+          MetricType.COSINE,
+          MetricType.HAMMING,
+          MetricType.JACCARD,
+          MetricType.SUBSTRUCTURE,
+          MetricType.SUPERSTRUCTURE,
+          MetricType.BM25,
+          MetricType.MHJACCARD);
+
+  private IndexFileLayout() {}
+
+  static int headerBytes(int sectionCount) {
+    return SECTION_TABLE_OFFSET + SECTION_ENTRY_BYTES * sectionCount + Integer.BYTES;
+  }
+
+  static int checksum(MemorySegment bytes) {
+    CRC32C crc = new CRC32C();
+    for (long offset = 0; offset < bytes.byteSize(); offset += CHUNK_BYTES) {
+      long length = Math.min(CHUNK_BYTES, bytes.byteSize() - offset);
+      crc.update(bytes.asSlice(offset, length).asByteBuffer());
+    }
+    return (int) crc.getValue();
+  }
+}

@@ -1,0 +1,169 @@
+package io.elanus.engine.index.vector.spi;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.FormatErrors;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.VectorMetrics;
+import io.elanus.engine.index.vector.kernel.NativeMemory;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.List;
+import java.util.Locale;
+
+/// Gives an [IndexCodec] verified access to a file in the format of [IndexFileLayout].
+///
+/// Immutable.
+public final class IndexFileReader {
+  private static final int VERSION_OFFSET = 8;
+  private static final int KIND_OFFSET = 12;
+  private static final int METRIC_OFFSET = 16;
+  private static final int DIM_OFFSET = 20;
+  private static final int ROWS_OFFSET = 24;
+  private static final int PARAMS_OFFSET = 28;
+  private static final int SECTION_COUNT_OFFSET = 52;
+  private static final int MAX_SECTIONS = 16;
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfLong LONG =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private final String key;
+  private final MemorySegment bytes;
+  private final Column vectors;
+  private final MetricType metric;
+
+  /// Verifies the header and checks it against the indexed column.
+  ///
+  /// @param key the object key, for error messages
+  /// @param file the whole file; used in place if it is native or mapped, otherwise copied
+  /// @throws DbException DATA_INTEGRITY if the header is corrupt or does not match `column`,
+  ///   OPERATION_UNSUPPORTED if a newer version wrote the file
+  public IndexFileReader(String key, MemorySegment file, Column column) {
+    this.key = key;
+    this.bytes = NativeMemory.toNative(file);
+    checkHeader();
+    this.vectors = indexedVectors(column, intAt(METRIC_OFFSET) >>> 16);
+    if (intAt(DIM_OFFSET) != vectors.dim() || intAt(ROWS_OFFSET) != vectors.rows()) {
+      throw corrupt(
+          String.format(
+              Locale.ROOT,
+              "built for %d rows of %d dimensions, but the column has %d rows of %d",
+              intAt(ROWS_OFFSET),
+              intAt(DIM_OFFSET),
+              vectors.rows(),
+              vectors.dim()));
+    }
+    this.metric = metricOf(intAt(METRIC_OFFSET) & 0xFFFF, vectors.type());
+  }
+
+  /// Returns the number that identifies the file's layout.
+  public int kind() {
+    return intAt(KIND_OFFSET);
+  }
+
+  public MetricType metric() {
+    return metric;
+  }
+
+  /// Returns the indexed vectors: the column itself, or the elements of its embedding lists.
+  public Column vectors() {
+    return vectors;
+  }
+
+  /// Returns the codec's header parameter at `index`, from 0 to 5.
+  public int param(int index) {
+    return intAt(PARAMS_OFFSET + 4L * index);
+  }
+
+  /// Verifies the checksum of a section and returns the section as a slice of native memory.
+  ///
+  /// @param length the expected length in bytes
+  /// @throws DbException DATA_INTEGRITY if the section is missing, corrupt or of another length
+  public MemorySegment section(int id, long length) {
+    for (int i = 0; i < intAt(SECTION_COUNT_OFFSET); i++) {
+      long entry =
+          IndexFileLayout.SECTION_TABLE_OFFSET + (long) IndexFileLayout.SECTION_ENTRY_BYTES * i;
+      if (intAt(entry) == id) {
+        long offset = bytes.get(LONG, entry + 8);
+        long actual = bytes.get(LONG, entry + 16);
+        if (actual != length || offset < 0 || offset > bytes.byteSize() - length) {
+          throw corrupt("section " + id + " has invalid bounds: " + actual + " bytes at " + offset);
+        }
+        MemorySegment section = bytes.asSlice(offset, length);
+        if (IndexFileLayout.checksum(section) != intAt(entry + 4)) {
+          throw corrupt("checksum of section " + id + " does not match");
+        }
+        return section;
+      }
+    }
+    throw corrupt("section " + id + " is missing");
+  }
+
+  /// Returns a DATA_INTEGRITY error that names this file.
+  public DbException corrupt(String detail) {
+    return DbException.described(
+        ErrorCode.DATA_INTEGRITY, "object " + key + ": vector index: " + detail);
+  }
+
+  /// Returns the error for a kind that is unknown, or invalid for the data type and metric.
+  public DbException unsupportedKind() {
+    return corrupt(
+        "unsupported kind " + kind() + " for " + vectors.type().wireName() + " and " + metric);
+  }
+
+  private void checkHeader() {
+    if (bytes.byteSize() < IndexFileLayout.headerBytes(0)
+        || bytes.get(LONG, 0) != IndexFileLayout.MAGIC) {
+      throw corrupt("no index header");
+    }
+    int sectionCount = intAt(SECTION_COUNT_OFFSET);
+    if (sectionCount < 0
+        || sectionCount > MAX_SECTIONS
+        || bytes.byteSize() < IndexFileLayout.headerBytes(sectionCount)) {
+      throw corrupt("invalid section count " + sectionCount);
+    }
+    int checksumOffset = IndexFileLayout.headerBytes(sectionCount) - Integer.BYTES;
+    if (IndexFileLayout.checksum(bytes.asSlice(0, checksumOffset)) != intAt(checksumOffset)) {
+      throw corrupt("header checksum does not match");
+    }
+    int version = intAt(VERSION_OFFSET);
+    if (version > IndexFileLayout.LATEST_VERSION) {
+      throw FormatErrors.versionTooNew("object " + key, version, IndexFileLayout.LATEST_VERSION);
+    }
+    if (version < 1) {
+      throw corrupt("invalid format version " + version);
+    }
+  }
+
+  private Column indexedVectors(Column column, int elementType) {
+    boolean isEmbeddingList = column.type() == DataType.ARRAY_OF_VECTOR;
+    if (elementType == 0 && !isEmbeddingList) {
+      return column;
+    }
+    for (DataType type : DataType.values()) {
+      if (isEmbeddingList
+          && type.isVector()
+          && !type.isVariableWidth()
+          && type.number() == elementType) {
+        return column.elements(type);
+      }
+    }
+    throw corrupt("invalid element type " + elementType + " for " + column.type().wireName());
+  }
+
+  private MetricType metricOf(int id, DataType dataType) {
+    List<MetricType> metrics = IndexFileLayout.METRICS;
+    if (id < 1 || id > metrics.size() || !VectorMetrics.supports(dataType, metrics.get(id - 1))) {
+      throw corrupt("invalid metric " + id + " for " + dataType.wireName());
+    }
+    return metrics.get(id - 1);
+  }
+
+  private int intAt(long offset) {
+    return bytes.get(INT, offset);
+  }
+}

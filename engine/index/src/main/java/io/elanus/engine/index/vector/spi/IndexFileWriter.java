@@ -1,0 +1,110 @@
+package io.elanus.engine.index.vector.spi;
+
+import io.elanus.base.error.Invariant;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.WritableByteChannel;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.zip.CRC32C;
+
+/// Collects the sections of an index file and writes them in the format of [IndexFileLayout].
+///
+/// Not thread-safe.
+public final class IndexFileWriter {
+  private static final int ALIGNMENT = 64;
+
+  private final VectorIndex index;
+  private final int kind;
+  private final int version;
+  private final int[] params;
+  private final List<Section> sections = new ArrayList<>();
+
+  private record Section(int id, MemorySegment bytes) {}
+
+  /// Starts a file without sections.
+  ///
+  /// @param version the format version that introduced `kind`
+  /// @param params up to six header parameters; the rest are written as 0
+  public IndexFileWriter(VectorIndex index, int kind, int version, int... params) {
+    Invariant.check(params.length <= IndexFileLayout.PARAM_COUNT, "too many header parameters");
+    this.index = index;
+    this.kind = kind;
+    this.version = version;
+    this.params = Arrays.copyOf(params, IndexFileLayout.PARAM_COUNT);
+  }
+
+  /// Appends a section without copying it. `bytes` must stay valid until the file is written.
+  public void addSection(int id, MemorySegment bytes) {
+    sections.add(new Section(id, bytes));
+  }
+
+  /// Returns the size of the file.
+  public long sizeBytes() {
+    long offset = IndexFileLayout.headerBytes(sections.size());
+    for (Section section : sections) {
+      offset = align(offset) + section.bytes().byteSize();
+    }
+    return offset;
+  }
+
+  /// Writes the file at the channel's position and leaves the channel open.
+  ///
+  /// @param isEmbeddingList whether the vectors are the elements of an ARRAY_OF_VECTOR column
+  public void writeTo(WritableByteChannel out, boolean isEmbeddingList) throws IOException {
+    ByteBuffer header = header(isEmbeddingList);
+    long offset = header.remaining();
+    writeFully(out, header);
+    for (Section section : sections) {
+      int padding = (int) (align(offset) - offset);
+      writeFully(out, ByteBuffer.allocate(padding));
+      MemorySegment bytes = section.bytes();
+      for (long from = 0; from < bytes.byteSize(); from += IndexFileLayout.CHUNK_BYTES) {
+        long length = Math.min(IndexFileLayout.CHUNK_BYTES, bytes.byteSize() - from);
+        writeFully(out, bytes.asSlice(from, length).asByteBuffer());
+      }
+      offset += padding + bytes.byteSize();
+    }
+  }
+
+  private ByteBuffer header(boolean isEmbeddingList) {
+    int metricId = IndexFileLayout.METRICS.indexOf(index.metric()) + 1;
+    Invariant.check(metricId > 0, "metric %s has no persistent id", index.metric());
+    int elementType = isEmbeddingList ? index.vectors().type().number() : 0;
+    int size = IndexFileLayout.headerBytes(sections.size());
+    ByteBuffer header = ByteBuffer.allocate(size).order(ByteOrder.LITTLE_ENDIAN);
+    header.putLong(IndexFileLayout.MAGIC);
+    header.putInt(
+        isEmbeddingList ? Math.max(version, IndexFileLayout.EMBEDDING_LIST_VERSION) : version);
+    header.putInt(kind).putShort((short) metricId).putShort((short) elementType);
+    header.putInt(index.dim()).putInt(index.rows());
+    for (int param : params) {
+      header.putInt(param);
+    }
+    header.putInt(sections.size());
+    long offset = size;
+    for (Section section : sections) {
+      offset = align(offset);
+      header.putInt(section.id()).putInt(IndexFileLayout.checksum(section.bytes()));
+      header.putLong(offset).putLong(section.bytes().byteSize());
+      offset += section.bytes().byteSize();
+    }
+    CRC32C crc = new CRC32C();
+    crc.update(header.array(), 0, header.position());
+    return header.putInt((int) crc.getValue()).flip();
+  }
+
+  private static long align(long offset) {
+    return (offset + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
+  }
+
+  private static void writeFully(WritableByteChannel out, ByteBuffer bytes) throws IOException {
+    while (bytes.hasRemaining()) {
+      out.write(bytes);
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.index.vector.spi;
+
+import org.jspecify.annotations.NullMarked;

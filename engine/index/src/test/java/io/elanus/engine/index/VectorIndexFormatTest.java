@@ -1,0 +1,233 @@
+package io.elanus.engine.index;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TestVectors;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class VectorIndexFormatTest {
+  private static final List<BuildParams> INDEX_PARAMS =
+      List.of(
+          BuildParams.flat(),
+          BuildParams.hnsw(6, 40),
+          BuildParams.ivfFlat(8),
+          new BuildParams(IndexType.AUTOINDEX, 6, 40, 0),
+          quantized(IndexType.HNSW_SQ),
+          quantized(IndexType.HNSW_PRQ),
+          quantized(IndexType.DISKANN),
+          quantized(IndexType.IVF_PQ),
+          quantized(IndexType.IVF_RABITQ));
+
+  private static BuildParams quantized(IndexType type) {
+    return IndexParams.parseBuild(
+        type, Map.of("M", "6", "efConstruction", "40", "nlist", "8", "m", "11", "nbits", "5"));
+  }
+
+  private static final String KEY = "indexes/7/3/1-9";
+
+  private final TestVectors all = TestVectors.clustered(21, 1530, 33, 20);
+  private final TestVectors base = all.slice(0, 1500);
+  private final TestVectors queries = all.slice(1500, 1530);
+
+  private byte[] bytesOf(BuildParams buildParams, MetricType metric) throws IOException {
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            buildParams, metric, base.column(), BuildContext.singleThreaded(5));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    VectorIndexFormat.write(index, out);
+    assertThat(VectorIndexFormat.sizeBytes(index)).isEqualTo(out.size());
+    return out.toByteArray();
+  }
+
+  private static VectorIndex open(byte[] file, Column vectors) {
+    return VectorIndexFormat.open(KEY, MemorySegment.ofArray(file), vectors);
+  }
+
+  @Test
+  void mappedIndexMatchesBuiltIndex(@TempDir Path directory) throws IOException {
+    for (MetricType metric : List.of(MetricType.L2, MetricType.IP, MetricType.COSINE)) {
+      for (BuildParams buildParams : INDEX_PARAMS) {
+        VectorIndex built =
+            VectorIndexBuilder.build(
+                buildParams, metric, base.column(), BuildContext.singleThreaded(5));
+        Path indexFile = directory.resolve(buildParams.type() + "-" + metric);
+        Path columnFile = directory.resolve(buildParams.type() + "-" + metric + "-vectors");
+        Files.write(
+            columnFile, base.column().data().toArray(java.lang.foreign.ValueLayout.JAVA_BYTE));
+        try (FileChannel channel =
+            FileChannel.open(indexFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+          VectorIndexFormat.write(built, channel);
+        }
+
+        try (Arena arena = Arena.ofShared();
+            FileChannel index = FileChannel.open(indexFile);
+            FileChannel column = FileChannel.open(columnFile)) {
+          MemorySegment data = column.map(FileChannel.MapMode.READ_ONLY, 0, column.size(), arena);
+          Column vectors =
+              Column.fixed(DataType.FLOAT_VECTOR, base.dim, base.rows.length, data, null);
+          VectorIndex opened =
+              VectorIndexFormat.open(
+                  KEY, index.map(FileChannel.MapMode.READ_ONLY, 0, index.size(), arena), vectors);
+
+          assertThat(opened.type()).isEqualTo(buildParams.type());
+          assertThat(opened.metric()).isEqualTo(metric);
+          assertThat(opened.sizeBytes()).isEqualTo(built.sizeBytes());
+          TopK before = new TopK();
+          TopK after = new TopK();
+          for (float[] query : queries.rows) {
+            built.search(TestVectors.column(query), 0, 10, SearchParams.DEFAULT, null, before);
+            opened.search(TestVectors.column(query), 0, 10, SearchParams.DEFAULT, null, after);
+            assertThat(TestVectors.rowsOf(after)).isEqualTo(TestVectors.rowsOf(before));
+            assertThat(after.scoreAt(9)).isEqualTo(before.scoreAt(9));
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void detectsBitFlipsInHeaderAndSections() throws IOException {
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      byte[] good = bytesOf(buildParams, MetricType.COSINE);
+      MemorySegment header = MemorySegment.ofArray(good);
+      int step = Math.max(1, good.length / 400);
+      for (int position = 0; position < good.length; position += position < 200 ? 1 : step) {
+        byte[] bad = good.clone();
+        bad[position] ^= (byte) (1 << (position & 7));
+        if (isPadding(header, position)) {
+          continue;
+        }
+        int flipped = position;
+        assertThatExceptionOfType(DbException.class)
+            .as("%s byte %s", buildParams.type(), flipped)
+            .isThrownBy(() -> open(bad, base.column()))
+            .withMessageContaining("object " + KEY)
+            .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
+      }
+    }
+  }
+
+  /// Bytes between sections belong to no checksum.
+  private static boolean isPadding(MemorySegment file, int position) {
+    int sections = file.get(java.lang.foreign.ValueLayout.JAVA_INT_UNALIGNED, 52);
+    if (position < 56 + 24 * sections + 4) {
+      return false;
+    }
+    for (int i = 0; i < sections; i++) {
+      long offset = file.get(java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED, 64 + 24L * i);
+      long length = file.get(java.lang.foreign.ValueLayout.JAVA_LONG_UNALIGNED, 72 + 24L * i);
+      if (position >= offset && position < offset + length) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  @Test
+  void detectsTruncation() throws IOException {
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      byte[] good = bytesOf(buildParams, MetricType.COSINE);
+      for (int length : new int[] {0, 7, 55, 70, good.length / 2, good.length - 1}) {
+        byte[] truncated = java.util.Arrays.copyOf(good, length);
+        assertThatExceptionOfType(DbException.class)
+            .isThrownBy(() -> open(truncated, base.column()))
+            .withMessageContaining("object " + KEY)
+            .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
+      }
+    }
+  }
+
+  @Test
+  void distinguishesEmbeddingListIndexFromVectorIndex() throws IOException {
+    ColumnBuilder builder = new ColumnBuilder(DataType.ARRAY_OF_VECTOR, base.column().dim(), 1);
+    builder.addBytes(base.column().data().toArray(ValueLayout.JAVA_BYTE));
+    Column lists = builder.build();
+    Column vectors = lists.elements(DataType.FLOAT_VECTOR);
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            BuildParams.hnsw(8, 50), MetricType.L2, vectors, BuildContext.singleThreaded(5));
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    VectorIndexFormat.write(index, true, Channels.newChannel(out));
+
+    assertThat(open(out.toByteArray(), lists).rows()).isEqualTo(vectors.rows());
+    assertThatExceptionOfType(DbException.class)
+        .isThrownBy(() -> open(out.toByteArray(), vectors))
+        .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
+    assertThatExceptionOfType(DbException.class)
+        .isThrownBy(() -> open(bytesOf(BuildParams.hnsw(8, 50), MetricType.L2), lists))
+        .matches(e -> e.code() == ErrorCode.DATA_INTEGRITY);
+  }
+
+  @Test
+  void rejectsNewerVersionAsNonRetriable() throws IOException {
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      byte[] newer = bytesOf(buildParams, MetricType.L2);
+      ByteBuffer header = ByteBuffer.wrap(newer).order(ByteOrder.LITTLE_ENDIAN);
+      int checked = 56 + 24 * header.getInt(52);
+      header.putInt(8, 7);
+      CRC32C crc = new CRC32C();
+      crc.update(newer, 0, checked);
+      header.putInt(checked, (int) crc.getValue());
+
+      assertThatExceptionOfType(DbException.class)
+          .isThrownBy(() -> open(newer, base.column()))
+          .matches(e -> e.code() == ErrorCode.OPERATION_UNSUPPORTED && !e.isRetriable())
+          .withMessageContainingAll(
+              "object " + KEY,
+              "format version 7",
+              "reads up to 6",
+              "start it with the newer version");
+    }
+  }
+
+  @Test
+  void writesOldestSufficientVersion() throws IOException {
+    for (BuildParams buildParams : INDEX_PARAMS) {
+      ByteBuffer header = ByteBuffer.wrap(bytesOf(buildParams, MetricType.L2));
+      int version = header.order(ByteOrder.LITTLE_ENDIAN).getInt(8);
+      boolean isFastScan =
+          List.of(IndexType.IVF_RABITQ, IndexType.SCANN).contains(buildParams.type());
+      assertThat(version)
+          .as("%s", buildParams)
+          .isEqualTo(isFastScan ? 3 : buildParams.quantization() != null ? 2 : 1);
+    }
+  }
+
+  @Test
+  void rejectsIndexOfDifferentColumn() throws IOException {
+    byte[] good = bytesOf(BuildParams.hnsw(6, 40), MetricType.L2);
+    Column shorter = base.slice(0, 1499).column();
+    assertThatExceptionOfType(DbException.class)
+        .isThrownBy(() -> open(good, shorter))
+        .withMessageContaining("the column has 1499 rows of 33");
+  }
+}

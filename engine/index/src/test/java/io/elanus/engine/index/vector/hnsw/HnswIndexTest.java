@@ -1,0 +1,46 @@
+package io.elanus.engine.index.vector.hnsw;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TestVectors;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import org.junit.jupiter.api.Test;
+
+/// Tests that inspect the graph of an [HnswIndex].
+class HnswIndexTest {
+  private static VectorIndex build(BuildParams params, MetricType metric, TestVectors vectors) {
+    return VectorIndexBuilder.build(
+        params, metric, vectors.column(), BuildContext.singleThreaded(7));
+  }
+
+  @Test
+  void singleThreadedBuildIsDeterministic() {
+    TestVectors base = TestVectors.clustered(8, 3000, 10, 30);
+    HnswIndex first = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
+    HnswIndex second = (HnswIndex) build(BuildParams.hnsw(6, 50), MetricType.L2, base);
+
+    assertThat(first.graph().links0.mismatch(second.graph().links0)).isEqualTo(-1);
+    assertThat(first.graph().upperLinks.mismatch(second.graph().upperLinks)).isEqualTo(-1);
+  }
+
+  @Test
+  void autoIndexReturnsExactScoresAndFindsEntryPoint() {
+    TestVectors base = TestVectors.clustered(17, 3000, 40, 12);
+    HnswIndex index =
+        (HnswIndex) build(new BuildParams(IndexType.AUTOINDEX, 6, 40, 0), MetricType.L2, base);
+    int entry = index.graph().rowOfSlot(index.graph().entrySlot);
+    TopK out = new TopK();
+    for (int row : new int[] {entry, 0, 1, 1500, 2999}) {
+      index.search(TestVectors.column(base.rows[row]), 0, 1, SearchParams.ofEf(64), null, out);
+      assertThat(out.rowAt(0)).isEqualTo(row);
+      assertThat(out.scoreAt(0)).isZero();
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package io.elanus.engine.index.vector.sparse;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.VectorIndexFormat;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.SparseParams;
+import io.elanus.engine.index.vector.TestVectors;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/// Sparse search against sums in float64, and the pruned search against the scan.
+class SparseIndexProperties {
+  private static final SparseParams BM25 = new SparseParams(0, true, 1.5f, 0.75f, 30);
+
+  private static SearchParams params(SparseParams sparse) {
+    return SearchParams.ofSparse(sparse);
+  }
+
+  private static VectorIndex build(Column rows, MetricType metric) {
+    return VectorIndexBuilder.build(
+        BuildParams.sparse(), metric, rows, BuildContext.singleThreaded(1));
+  }
+
+  private static double score(Map<Long, Float> query, Map<Long, Float> row, SparseParams params) {
+    double length = row.values().stream().mapToDouble(Float::doubleValue).sum();
+    double score = 0;
+    for (Map.Entry<Long, Float> term : query.entrySet()) {
+      double value = row.getOrDefault(term.getKey(), 0f);
+      if (value > 0 && params.isBm25()) {
+        double lengthNorm = 1 - params.b() + params.b() * length / params.averageLength();
+        value = value * (params.k1() + 1) / (value + params.k1() * lengthNorm);
+      }
+      score += term.getValue() * value;
+    }
+    return score;
+  }
+
+  private static List<Map<Long, Float>> vectors(Column column) {
+    return IntStream.range(0, column.rows())
+        .mapToObj(row -> SparseTestVectors.vector(column, row))
+        .toList();
+  }
+
+  private static void assertBest(
+      VectorIndex index,
+      List<Map<Long, Float>> rows,
+      Column queries,
+      int query,
+      SearchParams params,
+      RowSet filter,
+      int k) {
+    Map<Long, Float> terms = SparseTestVectors.vector(queries, query);
+    double[] best =
+        IntStream.range(0, index.rows())
+            .filter(filter::contains)
+            .mapToDouble(row -> -score(terms, rows.get(row), params.sparse()))
+            .filter(score -> score < 0)
+            .sorted()
+            .map(score -> -score)
+            .limit(k)
+            .toArray();
+    TopK out = new TopK();
+    index.search(queries, query, k, params, filter, out);
+    assertThat(out.size()).isEqualTo(best.length);
+    assertThat(TestVectors.rowsOf(out)).doesNotHaveDuplicates().allMatch(filter::contains);
+    for (int i = 0; i < best.length; i++) {
+      Map<Long, Float> row = rows.get(out.rowAt(i));
+      assertThat((double) out.scoreAt(i)).isCloseTo(best[i], within(1e-5 * best[i]));
+      assertThat((double) out.scoreAt(i))
+          .isCloseTo(score(terms, row, params.sparse()), within(1e-5 * best[i]));
+    }
+  }
+
+  @Test
+  void findsTheBestRowsForEveryFilterAndK() {
+    Column rows = SparseTestVectors.random(1, 2500, 900, 60, false);
+    Column queries = SparseTestVectors.random(2, 12, 900, 25, false);
+    VectorIndex index = build(rows, MetricType.IP);
+    List<Map<Long, Float>> vectors = vectors(rows);
+    for (int query = 0; query < queries.rows(); query++) {
+      for (double selectivity : new double[] {0, 0.01, 0.5, 1}) {
+        RowSet filter = TestVectors.randomSet(query, rows.rows(), selectivity);
+        assertBest(index, vectors, queries, query, SearchParams.DEFAULT, filter, 10);
+      }
+      RowSet all = RowSet.all(rows.rows());
+      assertBest(index, vectors, queries, query, SearchParams.DEFAULT, all, 1);
+      assertBest(index, vectors, queries, query, SearchParams.DEFAULT, all, 4000);
+    }
+  }
+
+  @Test
+  void scoresByBm25WithTheGivenStatistics() {
+    Column rows = SparseTestVectors.random(3, 2500, 500, 60, true);
+    Column queries = SparseTestVectors.random(4, 10, 500, 8, false);
+    VectorIndex index = build(rows, MetricType.BM25);
+    List<Map<Long, Float>> vectors = vectors(rows);
+    for (int query = 0; query < queries.rows(); query++) {
+      assertBest(index, vectors, queries, query, params(BM25), RowSet.all(rows.rows()), 10);
+    }
+  }
+
+  /// Many windows, in which bounds rise and fall.
+  @Test
+  void maxScoreMatchesExhaustiveScan() {
+    for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
+      SparseParams scoring = metric == MetricType.BM25 ? BM25 : SparseParams.DEFAULT;
+      Column rows = SparseTestVectors.random(5, 40_000, 3000, 40, metric == MetricType.BM25);
+      Column queries = SparseTestVectors.random(6, 40, 3000, 30, false);
+      VectorIndex pruned = build(rows, metric);
+      VectorIndex scanned = VectorIndexBuilder.exact(rows, metric);
+      RowSet half = TestVectors.randomSet(8, rows.rows(), 0.5);
+      TopK expected = new TopK();
+      TopK found = new TopK();
+      for (int query = 0; query < queries.rows(); query++) {
+        for (int k : new int[] {1, 10, 300}) {
+          RowSet filter = query % 2 == 0 ? null : half;
+          SearchParams params = query % 3 == 0 ? params(scoring).withRange(3, 20) : params(scoring);
+          scanned.search(queries, query, k, params, filter, expected);
+          pruned.search(queries, query, k, params, filter, found);
+          assertThat(TestVectors.rowsOf(found)).isEqualTo(TestVectors.rowsOf(expected));
+          for (int i = 0; i < found.size(); i++) {
+            assertThat(found.scoreAt(i)).isEqualTo(expected.scoreAt(i));
+          }
+        }
+      }
+    }
+  }
+
+  @Test
+  void dropRatioRemovesSmallestWeightsAndKeepsTies() {
+    ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 4);
+    for (long term = 1; term <= 4; term++) {
+      rows.addBytes(SparseTestVectors.bytes(new TreeMap<>(Map.of(term, 1f))));
+    }
+    ColumnBuilder query = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 1);
+    query.addBytes(
+        SparseTestVectors.bytes(new TreeMap<>(Map.of(1L, 0.1f, 2L, 0.5f, 3L, 0.5f, 4L, 0.9f))));
+    Column queries = query.build();
+    VectorIndex index = build(rows.build(), MetricType.IP);
+    TopK out = new TopK();
+
+    index.search(queries, 0, 9, SearchParams.DEFAULT, null, out);
+    assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2, 0);
+
+    SparseParams half = new SparseParams(0.5f, false, 0, 0, 1);
+    index.search(queries, 0, 9, params(half), null, out);
+    assertThat(TestVectors.rowsOf(out)).containsExactly(3, 1, 2);
+  }
+
+  /// A row is taken up once, however many terms it has with the value 0.
+  @Test
+  void ignoresZeroValues() {
+    ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 20_000);
+    for (int row = 0; row < 20_000; row++) {
+      float value = row % 2000 == 0 ? row : 0;
+      rows.addBytes(SparseTestVectors.bytes(new TreeMap<>(Map.of(1L, 0f, 2L, 0f, 3L, value))));
+    }
+    ColumnBuilder query = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 1);
+    query.addBytes(SparseTestVectors.bytes(new TreeMap<>(Map.of(1L, 1f, 2L, 1f, 3L, 1f))));
+    TopK out = new TopK();
+    build(rows.build(), MetricType.IP)
+        .search(query.build(), 0, 100, SearchParams.DEFAULT, null, out);
+    assertThat(TestVectors.rowsOf(out))
+        .containsExactly(18_000, 16_000, 14_000, 12_000, 10_000, 8000, 6000, 4000, 2000);
+  }
+
+  /// The rows that are scored first are all different ones, however their number divides.
+  @Test
+  void thresholdSamplingLosesNoHits() {
+    for (int k = 1; k <= 120; k++) {
+      for (int count = 2 * k; count <= 2 * k + 3; count++) {
+        ColumnBuilder rows = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, count);
+        for (int row = 0; row < count; row++) {
+          float value = row % 2 == 0 ? 1000 + row : 1 + row; // Neighbours are no stand-ins.
+          rows.addBytes(SparseTestVectors.bytes(Map.of(1L, value)));
+        }
+        ColumnBuilder query = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 1);
+        query.addBytes(SparseTestVectors.bytes(Map.of(1L, 1f)));
+        TopK out = new TopK();
+        build(rows.build(), MetricType.IP)
+            .search(query.build(), 0, k, SearchParams.DEFAULT, null, out);
+        assertThat(out.size()).as("%s of %s", k, count).isEqualTo(k);
+      }
+    }
+  }
+
+  /// Files of before postings had guides.
+  @Test
+  void rebuildsLegacyPostingsWithoutSkipData() throws IOException {
+    Column rows = SparseTestVectors.random(11, 700, 300, 30, true);
+    Column queries = SparseTestVectors.random(12, 20, 300, 20, false);
+    VectorIndex built = build(rows, MetricType.BM25);
+    ByteArrayOutputStream written = new ByteArrayOutputStream();
+    VectorIndexFormat.write(built, written);
+    byte[] old = written.toByteArray();
+    ByteBuffer header = ByteBuffer.wrap(old).order(ByteOrder.LITTLE_ENDIAN);
+    header.putInt(8, 1);
+    header.putInt(12, 5);
+    int checked = 56 + 24 * header.getInt(52);
+    CRC32C crc = new CRC32C();
+    crc.update(old, 0, checked);
+    header.putInt(checked, (int) crc.getValue());
+
+    VectorIndex opened = VectorIndexFormat.open("index", MemorySegment.ofArray(old), rows);
+    TopK before = new TopK();
+    TopK after = new TopK();
+    for (int query = 0; query < queries.rows(); query++) {
+      built.search(queries, query, 10, params(BM25), null, before);
+      opened.search(queries, query, 10, params(BM25), null, after);
+      assertThat(TestVectors.rowsOf(after)).isEqualTo(TestVectors.rowsOf(before));
+    }
+  }
+
+  @Test
+  void reopenedIndexReturnsSameHits() throws IOException {
+    for (MetricType metric : new MetricType[] {MetricType.IP, MetricType.BM25}) {
+      SearchParams params = params(metric == MetricType.IP ? SparseParams.DEFAULT : BM25);
+      for (int count : new int[] {0, 700}) {
+        Column rows = SparseTestVectors.random(9, count, 300, 30, true);
+        Column queries = SparseTestVectors.random(10, 20, 300, 20, false);
+        VectorIndex built = build(rows, metric);
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        VectorIndexFormat.write(built, bytes);
+        assertThat(bytes.size()).isEqualTo((int) VectorIndexFormat.sizeBytes(built));
+        VectorIndex opened =
+            VectorIndexFormat.open("index", MemorySegment.ofArray(bytes.toByteArray()), rows);
+        TopK before = new TopK();
+        TopK after = new TopK();
+        for (int query = 0; query < queries.rows(); query++) {
+          built.search(queries, query, 10, params, null, before);
+          opened.search(queries, query, 10, params, null, after);
+          assertThat(TestVectors.rowsOf(after)).isEqualTo(TestVectors.rowsOf(before));
+        }
+      }
+    }
+  }
+}

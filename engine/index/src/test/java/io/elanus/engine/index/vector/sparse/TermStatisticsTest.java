@@ -1,0 +1,60 @@
+package io.elanus.engine.index.vector.sparse;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import org.junit.jupiter.api.Test;
+
+class TermStatisticsTest {
+  /// The second one is negative as a signed number.
+  private static final int[] TERMS = {7, 0xF0000000, 0xF0000001};
+
+  private static Column rows() {
+    ColumnBuilder out = new ColumnBuilder(DataType.SPARSE_FLOAT_VECTOR, 0, 100);
+    for (int i = 0; i < 100; i++) {
+      ByteBuffer row = ByteBuffer.allocate(16).order(ByteOrder.LITTLE_ENDIAN);
+      row.putInt(i % 2 == 0 ? 7 : 8).putFloat(1);
+      row.putInt(i % 5 == 0 ? 0xF0000000 : 0xF0000002).putFloat(3);
+      out.addBytes(row.array());
+    }
+    return out.build();
+  }
+
+  private static void check(TermStatistics found, int rows, long... rowsWithTerm) {
+    assertThat(found.rows()).isEqualTo(rows);
+    assertThat(found.length()).isEqualTo(4L * rows);
+    assertThat(found.rowsWithTerm()).isEqualTo(rowsWithTerm);
+  }
+
+  @Test
+  void postingsAndScanYieldSameStatistics() {
+    VectorIndex index =
+        VectorIndexBuilder.build(
+            BuildParams.sparse(), MetricType.BM25, rows(), BuildContext.singleThreaded(1));
+    RowSet firstTen = RowSet.of(new long[] {1023, 0}, 100);
+
+    TermStatistics byIndex = new TermStatistics(TERMS);
+    byIndex.add(index, null);
+    TermStatistics byRows = new TermStatistics(TERMS);
+    byRows.add(VectorIndexBuilder.exact(rows(), MetricType.BM25), null);
+    TermStatistics someByIndex = new TermStatistics(TERMS);
+    someByIndex.add(index, firstTen);
+    TermStatistics someByRows = new TermStatistics(TERMS);
+    someByRows.add(rows(), 0, firstTen);
+
+    check(byIndex, 100, 50, 20, 0);
+    check(byRows, 100, 50, 20, 0);
+    check(someByIndex, 10, 5, 2, 0);
+    check(someByRows, 10, 5, 2, 0);
+  }
+}

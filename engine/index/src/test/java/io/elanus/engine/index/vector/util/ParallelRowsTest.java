@@ -1,0 +1,175 @@
+package io.elanus.engine.index.vector.util;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
+import io.elanus.engine.index.vector.BuildContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicIntegerArray;
+import org.junit.jupiter.api.Test;
+
+class ParallelRowsTest {
+  @Test
+  void processesEveryRowOnce() {
+    AtomicIntegerArray seen = new AtomicIntegerArray(1000);
+    try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
+      ParallelRows.run(7, 1000, new BuildContext(0, pool, 4), () -> mark(seen));
+    }
+    for (int row = 0; row < 1000; row++) {
+      assertThat(seen.get(row)).isEqualTo(row < 7 ? 0 : 1);
+    }
+  }
+
+  private static ParallelRows.Worker mark(AtomicIntegerArray seen) {
+    return row -> {
+      seen.incrementAndGet(row);
+    };
+  }
+
+  @Test
+  void toleratesLateOrRejectedHelpers() {
+    AtomicIntegerArray seen = new AtomicIntegerArray(1000);
+    List<Runnable> late = new ArrayList<>();
+    ParallelRows.run(0, 1000, new BuildContext(0, late::add, 4), () -> mark(seen));
+    late.forEach(Runnable::run);
+    ParallelRows.run(
+        0,
+        1000,
+        new BuildContext(
+            0,
+            task -> {
+              throw new RejectedExecutionException("full");
+            },
+            4),
+        () -> mark(seen));
+
+    for (int row = 0; row < 1000; row++) {
+      assertThat(seen.get(row)).isEqualTo(2);
+    }
+  }
+
+  @Test
+  void propagatesWorkerFailureToCaller() {
+    try (ExecutorService pool = Executors.newFixedThreadPool(3)) {
+      assertThatExceptionOfType(ArithmeticException.class)
+          .isThrownBy(() ->
+              ParallelRows.run(
+                  0,
+                  100_000,
+                  new BuildContext(0, pool, 4),
+                  () ->
+                      row -> {
+                        if (row >= 50_000) {
+                          throw new ArithmeticException("row " + row);
+                        }
+                      }));
+    }
+  }
+
+  @Test
+  void wrapsErrorThrownByHelper() throws Exception {
+    // The helper runs inside execute, so it takes every row before the caller gets one.
+
+    assertThatExceptionOfType(IllegalStateException.class)
+        .isThrownBy(() ->
+            ParallelRows.run(
+                0,
+                1000,
+                new BuildContext(0, Runnable::run, 2),
+                () ->
+                    row -> {
+                      throw new StackOverflowError("helper");
+                    }));
+  }
+
+  /// The caller frees the rows' memory once the call is over, interrupted or not.
+  @Test
+  void interruptedCallerWaitsForHelpers() throws Exception {
+    CountDownLatch helperStarted = new CountDownLatch(1);
+    CountDownLatch callerIsInterrupted = new CountDownLatch(1);
+    CountDownLatch releaseHelper = new CountDownLatch(1);
+    AtomicBoolean helperFinished = new AtomicBoolean();
+    CompletableFuture<Boolean> helperFinishedFirst = new CompletableFuture<>();
+    CompletableFuture<Throwable> thrown = new CompletableFuture<>();
+    Thread caller =
+        Thread.ofPlatform()
+            .unstarted(() -> {
+              ParallelRows.WorkerFactory factory =
+                  () -> {
+                    boolean isHelper = !Thread.currentThread().getName().equals("caller");
+                    return row -> {
+                      if (isHelper) {
+                        helperStarted.countDown();
+                        awaitUninterruptibly(releaseHelper);
+                        helperFinished.set(true);
+                      } else {
+                        awaitUninterruptibly(helperStarted);
+                        Thread.currentThread().interrupt();
+                        callerIsInterrupted.countDown();
+                      }
+                    };
+                  };
+              try {
+                ParallelRows.run(
+                    0, 1000, new BuildContext(0, Thread.ofPlatform()::start, 2), factory);
+              } catch (RuntimeException e) {
+                thrown.complete(e);
+              }
+              helperFinishedFirst.complete(helperFinished.get());
+            });
+    caller.setName("caller");
+    caller.start();
+    // From here on the caller takes no range and waits for nothing but the helper.
+    callerIsInterrupted.await();
+    while (caller.getState() != Thread.State.WAITING && caller.isAlive()) {
+      Thread.onSpinWait();
+    }
+    releaseHelper.countDown();
+
+    assertThat(helperFinishedFirst.get(1, TimeUnit.MINUTES)).isTrue();
+    assertThat(thrown.get(1, TimeUnit.MINUTES))
+        .isInstanceOf(DbException.class)
+        .hasMessageContaining("interrupted");
+  }
+
+  private static void awaitUninterruptibly(CountDownLatch latch) {
+    try {
+      latch.await();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Test
+  void cancellationStopsAfterTheCurrentRow() {
+    Cancellation cancellation = new Cancellation();
+    List<Integer> seen = new ArrayList<>();
+    try (Workspace workspace = Workspace.open(MemoryBudget.unlimited(), "the test", cancellation)) {
+      assertThatExceptionOfType(DbException.class)
+          .isThrownBy(() ->
+              ParallelRows.run(
+                  0,
+                  1000,
+                  new BuildContext(0, Runnable::run, 1, workspace),
+                  () ->
+                      row -> {
+                        seen.add(row);
+                        cancellation.cancel(DbException.of(ErrorCode.CANCELED));
+                      }));
+    }
+    assertThat(seen).containsExactly(0);
+  }
+}

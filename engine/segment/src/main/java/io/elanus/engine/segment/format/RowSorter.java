@@ -1,0 +1,104 @@
+package io.elanus.engine.segment.format;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.memory.IntArray;
+import io.elanus.base.memory.LongArray;
+import io.elanus.base.memory.Workspace;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.util.ArrayList;
+import java.util.List;
+
+/// Sorts rows of several scalar columns of one type by their values, off the heap. Strings are
+/// compared in place by their UTF-8 bytes. Nulls come first, and equal values keep their order.
+///
+/// Not thread-safe.
+public final class RowSorter {
+  private final Workspace workspace;
+  private final List<Column> columns = new ArrayList<>();
+
+  /// The [#numericKey] of each row; for strings, its column's index above its row number.
+  private final LongArray entries;
+
+  private int size;
+
+  public RowSorter(Workspace workspace, int capacity) {
+    this.workspace = workspace;
+    this.entries = LongArray.allocate(workspace, capacity);
+  }
+
+  /// Adds a row at the next position.
+  public void add(Column column, int row) {
+    if (column.offsets() == null) {
+      entries.set(size++, numericKey(column, row));
+      return;
+    }
+    if (columns.isEmpty() || !columns.getLast().equals(column)) {
+      columns.add(column);
+    }
+    entries.set(size++, (columns.size() - 1L) << 32 | row);
+  }
+
+  /// Returns a number that sorts like the row's value; integers map to themselves.
+  public static long numericKey(Column column, int row) {
+    if (column.isNull(row)) {
+      return Long.MIN_VALUE;
+    }
+    return switch (column.type()) {
+      case FLOAT -> ordered(column.floatAt(row));
+      case DOUBLE -> ordered(column.doubleAt(row));
+      default -> column.integerAt(row);
+    };
+  }
+
+  private static long ordered(double value) {
+    long bits = Double.doubleToLongBits(value + 0.0); // Both zeros are one value.
+    return bits ^ (bits >> 63 & Long.MAX_VALUE);
+  }
+
+  /// Returns the positions of the added rows in ascending order of their values.
+  public IntArray sort() {
+    return IntArray.sortedIndexes(
+        workspace,
+        size,
+        columns.isEmpty()
+            ? (a, b) -> Long.compare(entries.get(a), entries.get(b))
+            : this::compareStrings);
+  }
+
+  private int compareStrings(int a, int b) {
+    MemorySegment first = stringAt(a);
+    MemorySegment second = stringAt(b);
+    long position = first.mismatch(second);
+    return position < 0 || position == first.byteSize() || position == second.byteSize()
+        ? Long.compare(first.byteSize(), second.byteSize())
+        : Byte.compareUnsigned(
+            first.get(ValueLayout.JAVA_BYTE, position),
+            second.get(ValueLayout.JAVA_BYTE, position));
+  }
+
+  private MemorySegment stringAt(int position) {
+    long entry = entries.get(position);
+    Column column = columns.get((int) (entry >>> 32));
+    int row = (int) entry;
+    return column
+        .data()
+        .asSlice(column.offsetAt(row), column.isNull(row) ? 0 : column.lengthBytesAt(row));
+  }
+
+  /// Writes the sections of a key file: the sorted keys unless they are strings, then their rows.
+  void writeKeyFile(SectionSink out) throws IOException {
+    IntArray order = sort();
+    if (columns.isEmpty()) {
+      out.begin(SegmentManifest.DATA);
+      for (int i = 0; i < size; i++) {
+        out.sink().i64(entries.get(order.get(i)));
+      }
+      out.end(SegmentManifest.DATA);
+    }
+    out.begin(SegmentManifest.OFFSETS);
+    out.sink().bytes(order.memory(), 0, order.memory().byteSize());
+    out.end(SegmentManifest.OFFSETS);
+  }
+}

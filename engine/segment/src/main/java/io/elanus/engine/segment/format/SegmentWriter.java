@@ -1,0 +1,260 @@
+package io.elanus.engine.segment.format;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.format.SegmentManifest.FileEntry;
+import io.elanus.engine.segment.memory.DefaultColumns;
+import io.elanus.engine.segment.memory.FunctionBackfill;
+import io.elanus.engine.storage.object.ObjectStore;
+import io.elanus.engine.text.terms.PackedTerms;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+
+/// Writes the files of one sealed segment. Batches are kept (not copied) until [#finish]; their
+/// memory must stay valid and unchanged until then. A field that a batch lacks is written as what a
+/// function of the schema makes of the batch, its default, or null.
+///
+/// `finish` blocks on the object store. Writing the same folder again replaces it.
+///
+/// Confined to the caller.
+public final class SegmentWriter {
+  private final ObjectStore store;
+  private final String path;
+  private final CollectionSchema schema;
+  private final List<ColumnBatch> batches = new ArrayList<>();
+  private final List<long[]> timestamps = new ArrayList<>();
+  private final List<FileEntry> files = new ArrayList<>();
+  private Workspace workspace = Workspace.UNTRACKED;
+  private int rows;
+  private long pendingBytes;
+
+  /// A segment in folder `path` with the fields of `schema`.
+  public SegmentWriter(ObjectStore store, String path, CollectionSchema schema) {
+    this.store = store;
+    this.path = path;
+    this.schema = schema;
+  }
+
+  /// Adds rows that all became visible at `ts`.
+  public void add(ColumnBatch batch, HybridTs ts) {
+    long[] all = new long[batch.rows()];
+    java.util.Arrays.fill(all, ts.value());
+    add(batch, all);
+  }
+
+  /// Adds rows with a timestamp each.
+  public void add(ColumnBatch batch, long[] rowTs) {
+    Invariant.check(
+        rowTs.length == batch.rows(), "%d timestamps, %d rows", rowTs.length, batch.rows());
+    if (batch.rows() == 0) {
+      return;
+    }
+    batches.add(FunctionBackfill.complete(batch, schema));
+    timestamps.add(rowTs);
+    rows = Math.addExact(rows, batch.rows());
+    pendingBytes += batch.sizeBytes();
+  }
+
+  /// Rows added so far.
+  public int rows() {
+    return rows;
+  }
+
+  /// Bytes of the batches added so far.
+  public long pendingBytes() {
+    return pendingBytes;
+  }
+
+  /// Writes all files, the manifest last.
+  public SegmentStats finish() {
+    return finish(Workspace.UNTRACKED);
+  }
+
+  /// Like [#finish()], cancellable and with temporary buffers in `task`.
+  public SegmentStats finish(Workspace task) {
+    try (Workspace scratch = task.phase()) {
+      workspace = scratch;
+      return writeFiles();
+    }
+  }
+
+  private SegmentStats writeFiles() {
+    for (FieldSchema field : schema.fields()) {
+      files.add(writeField(field));
+      if (TermFile.isWrittenFor(field)) {
+        files.add(writeTerms(field));
+      }
+    }
+    files.add(writeTimestamps());
+    FieldSchema key = schema.primaryKey();
+    files.add(writeKeys(key));
+    HybridTs min = HybridTs.MAX;
+    HybridTs max = HybridTs.ZERO;
+    for (long[] batchTimestamps : timestamps) {
+      for (long ts : batchTimestamps) {
+        HybridTs t = new HybridTs(ts);
+        min = HybridTs.min(min, t);
+        max = HybridTs.max(max, t);
+      }
+    }
+    if (rows == 0) {
+      min = HybridTs.ZERO;
+    }
+    SegmentManifest manifest =
+        new SegmentManifest(rows, schema.version(), min, max, key.id(), files);
+    int manifestBytes = write(manifest);
+    return new SegmentStats(
+        rows,
+        manifest.sizeBytes() + manifestBytes,
+        min,
+        max,
+        schema.version(),
+        timestampQuantiles());
+  }
+
+  private static LongStream values(Column column) {
+    return IntStream.range(0, column.rows())
+        .filter(row -> !column.isNull(row))
+        .mapToLong(column::longAt);
+  }
+
+  private int write(SegmentManifest manifest) {
+    byte[] bytes = manifest.encode();
+    store.put(SegmentFormat.key(path, SegmentFormat.MANIFEST), bytes);
+    return bytes.length;
+  }
+
+  private List<SegmentStats.Quintiles> timestampQuantiles() {
+    return schema.fields().stream()
+        .filter(field -> field.type() == DataType.TIMESTAMPTZ)
+        .map(field ->
+            SegmentStats.Quintiles.of(
+                field.id(),
+                columnsOf(field).stream().flatMapToLong(SegmentWriter::values).toArray(),
+                rows))
+        .toList();
+  }
+
+  /// Makes all rows of the segment that is in the folder already visible at `ts` instead; its other
+  /// files stay, and so does its size. Nobody may have it open. Done again after a failure it gives
+  /// the same.
+  public void rewriteTimestamps(HybridTs ts) {
+    String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
+    SegmentManifest old = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
+    rows = old.rows();
+    long[] all = new long[rows];
+    java.util.Arrays.fill(all, ts.value());
+    timestamps.add(all);
+    for (FileEntry file : old.files()) {
+      files.add(file.field().equals(CollectionSchema.TIMESTAMP) ? writeTimestamps() : file);
+    }
+    write(new SegmentManifest(rows, old.schemaVersion(), ts, ts, old.keyField(), files));
+  }
+
+  private List<Column> columnsOf(FieldSchema field) {
+    List<Column> columns = new ArrayList<>();
+    int missing = 0;
+    for (ColumnBatch batch : batches) {
+      Column column = batch.column(field.id());
+      if (column == null) {
+        missing += batch.rows();
+        continue;
+      }
+      if (column.type() != field.type() || column.dim() != field.dim()) {
+        throw DbException.described(
+            ErrorCode.SERVICE_INTERNAL,
+            "field " + field.name() + " holds " + column.type() + " of dimension " + column.dim());
+      }
+      columns.addAll(DefaultColumns.chunks(field, missing));
+      missing = 0;
+      columns.add(column);
+    }
+    columns.addAll(DefaultColumns.chunks(field, missing));
+    return columns;
+  }
+
+  private FileEntry writeField(FieldSchema field) {
+    List<Column> columns = columnsOf(field);
+    return write(
+        SegmentFormat.columnName(field.id()),
+        field.id(),
+        field.type().number(),
+        field.dim(),
+        sections -> new ColumnFileWriter(field.type(), columns, rows).write(sections));
+  }
+
+  private FileEntry writeTerms(FieldSchema field) {
+    return write(
+        SegmentFormat.termsName(field.id()),
+        field.id(),
+        0,
+        PackedTerms.VERSION,
+        sections -> TermFile.write(field, columnsOf(field), sections, workspace));
+  }
+
+  private FileEntry writeTimestamps() {
+    FieldId id = CollectionSchema.TIMESTAMP;
+    return write(
+        SegmentFormat.columnName(id),
+        id,
+        DataType.INT64.number(),
+        0,
+        sections -> {
+          sections.begin(SegmentManifest.DATA);
+          for (long[] batchTimestamps : timestamps) {
+            for (long ts : batchTimestamps) {
+              sections.sink().i64(ts);
+            }
+          }
+          sections.end(SegmentManifest.DATA);
+        });
+  }
+
+  private FileEntry writeKeys(FieldSchema key) {
+    RowSorter order = new RowSorter(workspace, rows);
+    for (Column column : columnsOf(key)) {
+      for (int row = 0; row < column.rows(); row++) {
+        order.add(column, row);
+      }
+    }
+    return write(SegmentFormat.KEYS, key.id(), 0, 0, order::writeKeyFile);
+  }
+
+  /// Writes sections to a file.
+  interface SectionWriter {
+    void write(SectionSink sections) throws java.io.IOException;
+  }
+
+  private FileEntry write(String name, FieldId field, int type, int dim, SectionWriter writer) {
+    FileEntry[] entry = new FileEntry[1];
+    store.put(
+        SegmentFormat.key(path, name),
+        channel -> {
+          BlockSink sink = new BlockSink(workspace.cancellable(channel));
+          sink.i32(SegmentFormat.MAGIC);
+          sink.i32(SegmentFormat.VERSION);
+          sink.i64(field.value());
+          sink.i32(type);
+          sink.i32(dim);
+          sink.i32(rows);
+          sink.align();
+          SectionSink sections = new SectionSink(sink);
+          writer.write(sections);
+          long size = sink.position();
+          entry[0] = new FileEntry(name, field, type, dim, size, sections.table(), sink.finish());
+        });
+    return entry[0];
+  }
+}

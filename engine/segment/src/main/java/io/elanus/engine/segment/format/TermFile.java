@@ -1,0 +1,93 @@
+package io.elanus.engine.segment.format;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.text.analyzer.FieldAnalyzer;
+import io.elanus.engine.text.terms.PackedTerms;
+import io.elanus.engine.text.terms.TermIndexWriter;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.List;
+
+/// The stored terms of a VARCHAR field that filters look for terms in: blocks of 4096 rows, in the
+/// sections of a file `f<field id>.terms` whose dimension is [PackedTerms#VERSION].
+///
+/// | section | content |
+/// | --- | --- |
+/// | 0 | the places of all blocks |
+/// | 1 | per block where each term's places start within the block's, and their end, int32 |
+/// | 2 | per block its terms, int64, rising |
+/// | 3 | per block how many terms it has, and how many bytes of places, int32 each |
+///
+/// Thread-safe: stateless.
+public final class TermFile {
+  private static final int STARTS = 1;
+  private static final int TERMS = 2;
+  private static final int BLOCKS = 3;
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private TermFile() {}
+
+  /// Whether a field has such a file.
+  static boolean isWrittenFor(FieldSchema field) {
+    return field.type() == DataType.VARCHAR
+        && FieldAnalyzer.isEnabled(field)
+        && FieldAnalyzer.isMatchEnabled(field);
+  }
+
+  static void write(FieldSchema field, List<Column> columns, SectionSink out, Workspace scratch)
+      throws IOException {
+    TermIndexWriter writer =
+        new TermIndexWriter(FieldAnalyzer.of(field).defaultAnalyzer(), scratch.arena());
+    for (Column column : columns) {
+      for (int row = 0; row < column.rows(); row++) {
+        scratch.check();
+        writer.add(column.isNull(row) ? null : column.stringAt(row));
+      }
+    }
+    List<PackedTerms> blocks = writer.finish();
+    out.begin(SegmentManifest.DATA);
+    for (PackedTerms block : blocks) {
+      out.sink().bytes(block.postings(), 0, block.postings().byteSize());
+    }
+    out.end(SegmentManifest.DATA);
+    out.begin(STARTS);
+    for (PackedTerms block : blocks) {
+      out.sink().bytes(block.starts(), 0, block.starts().byteSize());
+    }
+    out.end(STARTS);
+    out.begin(TERMS);
+    for (PackedTerms block : blocks) {
+      out.sink().bytes(block.terms(), 0, block.terms().byteSize());
+    }
+    out.end(TERMS);
+    out.begin(BLOCKS);
+    for (PackedTerms block : blocks) {
+      out.sink().i32(block.count());
+      out.sink().i32((int) block.postings().byteSize());
+    }
+    out.end(BLOCKS);
+  }
+
+  /// One block, read in place.
+  public static PackedTerms read(MappedFile file, int block) {
+    MemorySegment sizes = file.sectionOrFail(BLOCKS);
+    long term = 0;
+    long postingsOffset = 0;
+    for (int i = 0; i < block; i++) {
+      term += sizes.get(INT, 8L * i);
+      postingsOffset += sizes.get(INT, 8L * i + 4);
+    }
+    int terms = sizes.get(INT, 8L * block);
+    int postingsBytes = sizes.get(INT, 8L * block + 4);
+    return new PackedTerms(
+        file.sectionOrFail(TERMS).asSlice(8 * term, 8L * terms),
+        file.sectionOrFail(STARTS).asSlice(4 * (term + block), 4L * (terms + 1)),
+        file.sectionOrFail(SegmentManifest.DATA).asSlice(postingsOffset, postingsBytes));
+  }
+}

@@ -1,0 +1,185 @@
+package io.elanus.engine.segment.format;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.schema.DataType;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/// Smallest and largest value of every 4096 rows of a scalar column; bytes as in [SegmentFormat].
+/// BOOL is 0 or 1, a text the number that [#prefixKey] gives it. Of texts the smallest and largest
+/// of all rows are there too, up to [#MAX_BOUND_BYTES] of them: many texts begin alike.
+///
+/// Immutable.
+public final class ZoneMap {
+  private static final ValueLayout.OfLong LONG =
+      ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+
+  private static final int MAX_BOUND_BYTES = 64;
+
+  private final MemorySegment bytes;
+  private final byte @Nullable [] smallest;
+  private final byte @Nullable [] largest;
+
+  /// `count` zones and what follows them.
+  public ZoneMap(MemorySegment bytes, int count) {
+    this.bytes = bytes;
+    long position = (long) count * SegmentFormat.ZONE_BYTES;
+    this.smallest = readString(bytes, position);
+    this.largest =
+        smallest == null ? null : readString(bytes, position + Integer.BYTES + smallest.length);
+  }
+
+  private static byte @Nullable [] readString(MemorySegment bytes, long position) {
+    return position >= bytes.byteSize()
+        ? null
+        : bytes
+            .asSlice(position + Integer.BYTES, bytes.get(INT, position))
+            .toArray(ValueLayout.JAVA_BYTE);
+  }
+
+  /// What is kept of a text: never larger for a smaller one.
+  private static byte[] truncate(byte[] utf8) {
+    return utf8.length <= MAX_BOUND_BYTES ? utf8 : Arrays.copyOf(utf8, MAX_BOUND_BYTES);
+  }
+
+  /// Whether a text of the segment may lie between two; null = no bound.
+  boolean mayOverlap(byte @Nullable [] low, byte @Nullable [] high) {
+    return smallest == null
+        || largest == null
+        || ((low == null || Arrays.compareUnsigned(truncate(low), largest) <= 0)
+            && (high == null || Arrays.compareUnsigned(truncate(high), smallest) >= 0));
+  }
+
+  /// Whether columns of this type have zones.
+  static boolean supports(DataType type) {
+    return type.isOrderable();
+  }
+
+  /// The first eight bytes of a text as a number: never larger for a smaller text.
+  static long prefixKey(byte[] utf8) {
+    long prefixKey = 0;
+    for (int i = 0; i < Long.BYTES; i++) {
+      prefixKey = prefixKey << 8 | (i < utf8.length ? utf8[i] & 0xff : 0);
+    }
+    return prefixKey ^ Long.MIN_VALUE;
+  }
+
+  long minLong(int zone) {
+    return bytes.get(LONG, (long) zone * SegmentFormat.ZONE_BYTES);
+  }
+
+  long maxLong(int zone) {
+    return bytes.get(LONG, (long) zone * SegmentFormat.ZONE_BYTES + 8);
+  }
+
+  double minDouble(int zone) {
+    return Double.longBitsToDouble(minLong(zone));
+  }
+
+  double maxDouble(int zone) {
+    return Double.longBitsToDouble(maxLong(zone));
+  }
+
+  int nulls(int zone) {
+    return bytes.get(INT, (long) zone * SegmentFormat.ZONE_BYTES + 16);
+  }
+
+  /// Collects zones over several columns in a row.
+  static final class Builder {
+    private final DataType type;
+    private long minLong;
+    private long maxLong;
+    private double minDouble;
+    private double maxDouble;
+    private int nulls;
+    private int rowsInZone;
+    private byte @Nullable [] smallest;
+    private byte @Nullable [] largest;
+
+    Builder(DataType type) {
+      this.type = type;
+      reset();
+    }
+
+    private void reset() {
+      minLong = Long.MAX_VALUE;
+      maxLong = Long.MIN_VALUE;
+      minDouble = Double.POSITIVE_INFINITY;
+      maxDouble = Double.NEGATIVE_INFINITY;
+      nulls = 0;
+      rowsInZone = 0;
+    }
+
+    void write(List<Column> columns, BlockSink sink) throws IOException {
+      for (Column column : columns) {
+        for (int row = 0; row < column.rows(); row++) {
+          add(column, row);
+          if (++rowsInZone == SegmentFormat.ZONE_ROWS) {
+            writeZone(sink);
+          }
+        }
+      }
+      if (rowsInZone > 0) {
+        writeZone(sink);
+      }
+      if (smallest != null && largest != null) {
+        writeString(truncate(smallest), sink);
+        writeString(truncate(largest), sink);
+      }
+    }
+
+    private static void writeString(byte[] utf8, BlockSink sink) throws IOException {
+      sink.i32(utf8.length);
+      sink.bytes(MemorySegment.ofArray(utf8), 0, utf8.length);
+    }
+
+    private long addString(byte[] utf8) {
+      if (smallest == null || Arrays.compareUnsigned(utf8, smallest) < 0) {
+        smallest = utf8;
+      }
+      if (largest == null || Arrays.compareUnsigned(utf8, largest) > 0) {
+        largest = utf8;
+      }
+      return prefixKey(utf8);
+    }
+
+    private void add(Column column, int row) {
+      if (column.isNull(row)) {
+        nulls++;
+      } else if (type.isFloating()) {
+        double value = type == DataType.FLOAT ? column.floatAt(row) : column.doubleAt(row);
+        if (Double.isNaN(value)) {
+          minDouble = Double.NEGATIVE_INFINITY;
+          maxDouble = Double.POSITIVE_INFINITY;
+        } else {
+          minDouble = Math.min(minDouble, value);
+          maxDouble = Math.max(maxDouble, value);
+        }
+      } else {
+        long value =
+            switch (type) {
+              case BOOL -> column.boolAt(row) ? 1 : 0;
+              case VARCHAR -> addString(column.bytesAt(row));
+              default -> column.integerAt(row);
+            };
+        minLong = Math.min(minLong, value);
+        maxLong = Math.max(maxLong, value);
+      }
+    }
+
+    private void writeZone(BlockSink sink) throws IOException {
+      sink.i64(type.isFloating() ? Double.doubleToRawLongBits(minDouble) : minLong);
+      sink.i64(type.isFloating() ? Double.doubleToRawLongBits(maxDouble) : maxLong);
+      sink.i32(nulls);
+      sink.i32(0);
+      reset();
+    }
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.segment.format;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,367 @@
+package io.elanus.engine.segment.growing;
+
+import io.elanus.base.cancel.Cancellation;
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.expr.eval.GroupKey;
+import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
+import io.elanus.engine.segment.GroupOrdinals;
+import io.elanus.engine.segment.HitIdMapping;
+import io.elanus.engine.segment.HitTieBreaker;
+import io.elanus.engine.segment.PrimaryKeyRows;
+import io.elanus.engine.segment.ReadPoint;
+import io.elanus.engine.segment.SearchSpec;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.memory.DeletedRows;
+import io.elanus.engine.segment.memory.FunctionBackfill;
+import io.elanus.engine.segment.memory.GrowingColumn;
+import io.elanus.engine.segment.memory.SegmentArena;
+import io.elanus.engine.segment.memory.SegmentRefCount;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
+
+/// Rows as they arrive, in off-heap chunks that double in size. Searches scan them, but for full
+/// chunks that have got an index ([InterimIndexSlot]).
+///
+/// Rows and deletes come in the order of their ticks: a delete hits rows that are here already and
+/// are older than it; a row that comes later is never older. So the rows visible at a timestamp are
+/// a prefix less the deleted ones, and readers only need the published number of rows.
+///
+/// Thread-safe: one writer at a time; readers see the rows that were published before they asked.
+public final class GrowingSegment implements Segment {
+
+  private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
+  private final CollectionSchema schema;
+
+  private final FieldSchema keyField;
+  private final boolean stringKeys;
+  private final SegmentArena arena;
+  private final Cancellation retired = new Cancellation();
+  private final Queue<Workspace> indexMemory = new ConcurrentLinkedQueue<>();
+  private final MemoryBudget budget;
+  private final SegmentRefCount refCount = new SegmentRefCount(this::free);
+  private final GrowingChunks chunks;
+  private final GrowingKeyIndex keys;
+  private final GrowingSearcher searcher;
+  private final DeletedRows deletes;
+  private final FunctionBackfill backfill;
+
+  private long lastTs;
+  private long lastDeleteTs;
+
+  /// An empty segment with the fields of `schema`.
+  public GrowingSegment(CollectionSchema schema) {
+    this(schema, MemoryBudget.unlimited());
+  }
+
+  /// Creates an empty segment that reserves from `budget`, and spills to disk beyond it.
+  public GrowingSegment(CollectionSchema schema, MemoryBudget budget) {
+    this.budget = budget;
+    this.arena = new SegmentArena(budget);
+    this.chunks = new GrowingChunks(schema.fields(), arena);
+    this.keys = new GrowingKeyIndex(schema.primaryKey().id(), chunks, arena);
+    this.deletes = new DeletedRows(arena);
+    this.backfill = new FunctionBackfill(_ -> chunks.batches(), arena, Cancellation.NONE);
+    this.schema = schema;
+    this.searcher = new GrowingSearcher(schema, chunks, backfill);
+    this.keyField = schema.primaryKey();
+    this.stringKeys = keyField.type() != DataType.INT64;
+  }
+
+  private void free() {
+
+    indexMemory.forEach(Workspace::close);
+    arena.close();
+  }
+
+  /// Opens the workspace of an interim index, which is closed with the segment at the latest. The
+  /// caller must hold the segment.
+  public Workspace openIndexWorkspace() {
+    Workspace workspace = Workspace.open(budget, "an interim index", retired);
+    indexMemory.add(workspace);
+    return workspace;
+  }
+
+  /// Releases the owner's hold, and cancels the builds of interim indexes so that they release
+  /// theirs.
+  public void retire() {
+    retired.cancel(DbException.described(ErrorCode.CANCELED, "the growing segment was released"));
+    release();
+  }
+
+  /// A change of the schema seals the segment: no rows come after it.
+  @Override
+  public void updateSchema(CollectionSchema newer) {
+    backfill.register(newer, id -> schema.field(id) != null);
+  }
+
+  @Override
+  public int rows() {
+    return chunks.rows();
+  }
+
+  @Override
+  public boolean retain() {
+    return refCount.retain();
+  }
+
+  @Override
+  public void release() {
+    refCount.release();
+  }
+
+  @Override
+  public long memoryBytes() {
+    return chunks.sizeBytes() + keys.sizeBytes() + deletes.sizeBytes() + backfill.sizeBytes();
+  }
+
+  /// Copies rows that become visible at `ts`, which is not below that of earlier rows and deletes.
+  /// Writer only.
+  public void append(ColumnBatch input, HybridTs ts) {
+    ColumnBatch batch = FunctionBackfill.complete(input, schema);
+    boolean inOrder =
+        Long.compareUnsigned(ts.value(), lastTs) >= 0
+            && Long.compareUnsigned(ts.value(), lastDeleteTs) >= 0;
+    Invariant.check(inOrder, "rows at %s behind rows at %s", ts, new HybridTs(lastTs));
+    lastTs = ts.value();
+    int first = chunks.rows();
+    chunks.write(batch, ts.value());
+    Column keyColumn = batch.column(keyField.id());
+    if (keyColumn == null) {
+      throw DbException.described(ErrorCode.SERVICE_INTERNAL, "rows without primary keys");
+    }
+    keys.add(keyColumn, first);
+    chunks.publish(first + batch.rows());
+  }
+
+  /// Writer only, like [#append].
+  @Override
+  public void applyDeletes(PrimaryKeys deleted, long[] ticks) {
+    for (int i = 0; i < ticks.length; i++) {
+      long tick = ticks[i];
+      if (Long.compareUnsigned(tick, lastDeleteTs) > 0) {
+        lastDeleteTs = tick;
+      }
+      GrowingKeyIndex.Lookup lookup = keys.lookup(deleted, i);
+      for (int row = lookup.next(); row >= 0; row = lookup.next()) {
+        long deletedAt = deletes.deleteTs(row);
+        if (deletedAt != 0 && Long.compareUnsigned(deletedAt, tick) <= 0) {
+          break; // Older rows of the key were hit by that delete too.
+        }
+        if (Long.compareUnsigned(rowTsAt(row), tick) < 0) {
+          deletes.add(row, tick);
+        }
+      }
+    }
+  }
+
+  @Override
+  public int deletedRows() {
+    return deletes.count();
+  }
+
+  @Override
+  public long deleteTickAt(int row) {
+    return deletes.deleteTs(row);
+  }
+
+  @Override
+  public long rowTsAt(int row) {
+    return chunks.rowTsAt(row);
+  }
+
+  @Override
+  public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    int bound = chunks.countUpTo(rows(), point.readTs().value());
+    if (bound == 0) {
+      return Selection.all(0);
+    }
+    int first = point.expired().value() == 0 ? 0 : chunks.countUpTo(bound, point.expired().value());
+    if (filter != null && filter.lookup() != null) {
+      return selectKeys(point.readTs().value(), first, bound, filter);
+    }
+    if (filter == null && first == 0 && deletes.isEmpty()) {
+      return Selection.all(bound);
+    }
+    long[] words = filter == null ? RowSet.all(bound).words() : evaluate(filter, bound);
+    clearBefore(words, first);
+    deletes.clearDeleted(words, bound, point.readTs().value());
+    return Selection.of(RowSet.of(words, bound));
+  }
+
+  private static void clearBefore(long[] words, int first) {
+    int firstWord = first >> 6;
+    Arrays.fill(words, 0, firstWord, 0);
+    if ((first & 63) != 0) {
+      words[firstWord] &= -1L << first;
+    }
+  }
+
+  private long[] evaluate(SegmentFilter filter, int bound) {
+    long[] words = new long[(bound + 63) >> 6];
+    for (GrowingChunk chunk : chunks.all()) {
+      int count = Math.min(chunk.capacity, bound - chunk.firstRow);
+      if (count <= 0) {
+        break;
+      }
+      long[] bits = filter.predicate().evaluate(chunk.source(count));
+      System.arraycopy(bits, 0, words, chunk.firstRow >> 6, bits.length);
+    }
+    filter.predicate().sample(words);
+    return words;
+  }
+
+  private Selection selectKeys(long readTs, int first, int bound, SegmentFilter filter) {
+    PrimaryKeyLookup lookup = java.util.Objects.requireNonNull(filter.lookup());
+    PrimaryKeys requested = lookup.keys();
+    int[] found = new int[requested.size()];
+    int n = 0;
+    for (int i = 0; i < requested.size(); i++) {
+      GrowingKeyIndex.Lookup rowsOfKey = keys.lookup(requested, i);
+      for (int row = rowsOfKey.next(); row >= 0; row = rowsOfKey.next()) {
+        if (row < first || row >= bound || deletes.isDeleted(row, readTs)) {
+          continue;
+        }
+        if (n == found.length) {
+          found = Arrays.copyOf(found, 2 * n);
+        }
+        found[n++] = row;
+      }
+    }
+    return PrimaryKeyRows.applyResidualFilter(this, filter, bound, found, n);
+  }
+
+  @Override
+  public void search(
+      SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs) {
+    for (int q = fromQuery; q < toQuery; q++) {
+      outs[q].reset(spec.k(), spec.metric());
+    }
+    if (!selection.isEmpty()) {
+      searcher.search(spec, selection, fromQuery, toQuery, outs);
+    }
+    HitIdMapping mapping = hitMapping(spec);
+    for (int q = fromQuery; q < toQuery; q++) {
+      outs[q].finish();
+      HitTieBreaker.breakTies(this, mapping, outs[q]);
+    }
+  }
+
+  @Override
+  public HitIdMapping hitMapping(SearchSpec spec) {
+    FieldSchema field = schema.field(spec.field());
+    return field == null || !spec.isElementLevel(field.type())
+        ? HitIdMapping.ROWS
+        : searcher.elements(spec, rows());
+  }
+
+  @Override
+  public void collectTermStatistics(FieldId field, Selection selection, TermStatistics out) {
+    RowSet set = selection.asSet();
+    GrowingColumn computed = backfill.column(field);
+    if (computed != null) {
+      out.add(computed.view(selection.bound()), 0, set);
+      return;
+    }
+    for (GrowingChunk chunk : chunks.all()) {
+      int count = Math.min(chunk.capacity, selection.bound() - chunk.firstRow);
+      if (count <= 0) {
+        break;
+      }
+      out.add(chunk.column(chunk.columnIndexOf(field)).view(count), chunk.firstRow, set);
+    }
+  }
+
+  /// Rows whose vectors of the field have an index by now.
+  public int indexedRows(FieldId field) {
+    if (schema.field(field) == null) {
+      return 0;
+    }
+    int indexed = 0;
+    int published = rows();
+    for (GrowingChunk chunk : chunks.all()) {
+      boolean isFull = chunk.firstRow + chunk.capacity <= published;
+      indexed += isFull && chunk.indexSlot(field).index() != null ? chunk.capacity : 0;
+    }
+    return indexed;
+  }
+
+  /// Parts of a vector field that have been scanned often enough for an index to be worth its
+  /// build. Each is answered once, to whoever builds it, holding the segment meanwhile.
+  public List<InterimIndexSlot> claimIndexBuilds(FieldId field) {
+    if (schema.field(field) == null) {
+      return List.of();
+    }
+    List<InterimIndexSlot> slots = new ArrayList<>(0);
+    int published = rows();
+    for (GrowingChunk chunk : chunks.all()) {
+      if (chunk.firstRow + chunk.capacity <= published && chunk.indexSlot(field).tryClaimBuild()) {
+        slots.add(chunk.indexSlot(field));
+      }
+    }
+    return slots;
+  }
+
+  @Override
+  public int[] firstByKey(Selection selection, long limit) {
+    if (limit == 0 || selection.isEmpty()) {
+      return new int[0];
+    }
+    return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
+  }
+
+  @Override
+  public PrimaryKeys keysAt(int[] rowIds) {
+    GrowingChunks.ChunkCursor cursor = chunks.cursor(keyField.id());
+    if (stringKeys) {
+      PrimaryKeyRows.reserveStrings(cursor, rowIds);
+      String[] values = new String[rowIds.length];
+      for (int i = 0; i < rowIds.length; i++) {
+        values[i] = cursor.columnAt(rowIds[i]).stringAt(cursor.index());
+      }
+      return PrimaryKeys.of(values);
+    }
+    long[] values = new long[rowIds.length];
+    for (int i = 0; i < rowIds.length; i++) {
+      values[i] = cursor.columnAt(rowIds[i]).longAt(cursor.index());
+    }
+    return PrimaryKeys.of(values);
+  }
+
+  @Override
+  public FieldReader reader(FieldSchema field) {
+    GrowingColumn computed = backfill.column(field.id());
+    if (computed != null) {
+      return FieldReader.of(computed.view(rows()));
+    }
+    if (schema.field(field.id()) == null) {
+      return FieldReader.ofDefault(field);
+    }
+    return chunks.cursor(field.id());
+  }
+
+  @Override
+  public GroupOrdinals groupOrdinals(GroupKey key) {
+    return groups.of(this, key);
+  }
+}

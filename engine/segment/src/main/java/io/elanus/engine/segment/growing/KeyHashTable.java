@@ -1,0 +1,94 @@
+package io.elanus.engine.segment.growing;
+
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.VarHandle;
+
+/// Hash of a key → the newest row that has it, with the older rows chained behind: INT64 keys are
+/// their own hash, texts use 64 bits of theirs, so a chain may hold rows of other keys and the
+/// caller compares.
+///
+/// Thread-safe: one writer; readers may run beside it and see every row that was published before
+/// they read.
+final class KeyHashTable {
+  private static final ValueLayout.OfInt INT = ValueLayout.JAVA_INT;
+  private static final ValueLayout.OfLong LONG = ValueLayout.JAVA_LONG;
+  private static final VarHandle INTS = INT.varHandle();
+  private static final int INITIAL_SLOTS = 64;
+
+  /// `heads[slot]` = row + 1, 0 = free.
+  private record Slots(MemorySegment hashes, MemorySegment heads, int size) {
+    int head(int slot) {
+      return (int) INTS.getAcquire(heads, 4L * slot);
+    }
+
+    int slotOf(long hash) {
+      int slot = (int) ((hash * 0x9E3779B97F4A7C15L) >>> 32) & (size - 1);
+      while (head(slot) != 0 && hashes.getAtIndex(LONG, slot) != hash) {
+        slot = (slot + 1) & (size - 1);
+      }
+      return slot;
+    }
+
+    void set(int slot, long hash, int head) {
+      hashes.setAtIndex(LONG, slot, hash);
+      INTS.setRelease(heads, 4L * slot, head);
+    }
+  }
+
+  private final SegmentAllocator arena;
+  private volatile Slots slots = new Slots(MemorySegment.NULL, MemorySegment.NULL, 0);
+  private volatile MemorySegment older = MemorySegment.NULL;
+  private int used;
+
+  KeyHashTable(SegmentAllocator arena) {
+    this.arena = arena;
+  }
+
+  /// The newest row with this hash, -1 when there is none.
+  int newest(long hash) {
+    Slots table = slots;
+    return table.size == 0 ? -1 : table.head(table.slotOf(hash)) - 1;
+  }
+
+  /// The row before `row` with the same hash, -1 at the end.
+  int olderThan(int row) {
+    return older.getAtIndex(INT, row) - 1;
+  }
+
+  /// Adds the next row; rows come in order from 0.
+  void add(long hash, int row) {
+    MemorySegment chain = older;
+    if (4L * row >= chain.byteSize()) {
+      chain = arena.allocate(INT, Math.max(INITIAL_SLOTS, 2L * row)).copyFrom(chain);
+      older = chain;
+    }
+    Slots table = slots;
+    if (2 * (used + 1) > table.size) {
+      table = rehash(table);
+      slots = table;
+    }
+    int slot = table.slotOf(hash);
+    int head = table.head(slot);
+    chain.setAtIndex(INT, row, head);
+    used += head == 0 ? 1 : 0;
+    table.set(slot, hash, row + 1);
+  }
+
+  private Slots rehash(Slots table) {
+    int size = Math.max(INITIAL_SLOTS, 2 * table.size);
+    Slots larger = new Slots(arena.allocate(LONG, size), arena.allocate(INT, size), size);
+    for (int i = 0; i < table.size; i++) {
+      if (table.head(i) != 0) {
+        long hash = table.hashes.getAtIndex(LONG, i);
+        larger.set(larger.slotOf(hash), hash, table.head(i));
+      }
+    }
+    return larger;
+  }
+
+  long sizeBytes() {
+    return 12L * slots.size + older.byteSize();
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.segment.growing;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,73 @@
+package io.elanus.engine.segment.memory;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FieldSchema.DefaultValue;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+
+/// What rows hold in a field that was added after they were written: the field's default, or null.
+///
+/// Thread-safe: stateless.
+public final class DefaultColumns {
+  private static final byte[] EMPTY_JSON = "{}".getBytes(StandardCharsets.UTF_8);
+
+  private static final int CHUNK_BYTES = 1 << 16;
+
+  private DefaultColumns() {}
+
+  /// Returns columns with `rows` such values in all. They share one small buffer, however long the
+  /// default is.
+  public static List<Column> chunks(FieldSchema field, int rows) {
+    if (rows == 0) {
+      return List.of();
+    }
+    long rowBytes = column(field, 1).sizeBytes() + 4L * field.dim();
+    int chunkRows = Math.clamp(CHUNK_BYTES / rowBytes, 1, rows);
+    List<Column> chunks =
+        new ArrayList<>(Collections.nCopies(rows / chunkRows, column(field, chunkRows)));
+    if (rows % chunkRows > 0) {
+      chunks.add(column(field, rows % chunkRows));
+    }
+    return chunks;
+  }
+
+  /// A column of `rows` such values, on the heap.
+  public static Column column(FieldSchema field, int rows) {
+    ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), rows);
+    for (int i = 0; i < rows; i++) {
+      append(field, builder);
+    }
+    return builder.build();
+  }
+
+  /// Appends one such value.
+  public static void append(FieldSchema field, ColumnBuilder to) {
+    DefaultValue value = field.defaultValue();
+    if (value == null) {
+      if (field.isDynamic()) {
+        to.addBytes(EMPTY_JSON);
+      } else {
+        to.addNull();
+      }
+      return;
+    }
+    switch (value) {
+      case DefaultValue.Bool(boolean v) -> to.addBool(v);
+      case DefaultValue.Integral(long v) -> to.addInteger(v);
+      case DefaultValue.Real(double v) -> addReal(field, v, to);
+      case DefaultValue.Text(String v) -> to.addString(v);
+    }
+  }
+
+  private static void addReal(FieldSchema field, double value, ColumnBuilder to) {
+    if (field.type() == io.elanus.base.schema.DataType.FLOAT) {
+      to.addFloat((float) value);
+    } else {
+      to.addDouble(value);
+    }
+  }
+}

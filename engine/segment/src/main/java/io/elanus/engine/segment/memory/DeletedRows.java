@@ -1,0 +1,145 @@
+package io.elanus.engine.segment.memory;
+
+import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.engine.index.vector.RowSet;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
+import org.jspecify.annotations.Nullable;
+
+/// For each deleted row the earliest tick of a delete behind its insert, which is all that
+/// visibility asks for. Entries are only ever appended: an earlier tick of a row that has one is a
+/// second entry, and a row is deleted at `readTs` when any of its entries is at or before it.
+///
+/// Thread-safe: one writer at a time under `lock`; readers see a prefix of the entries.
+public final class DeletedRows {
+  /// Entries up to a count: the arrays are shared with later states and only grow.
+  private record State(MemorySegment rows, MemorySegment timestamps, long maxTs, int count) {
+    static final State EMPTY = new State(MemorySegment.NULL, MemorySegment.NULL, 0, 0);
+
+    boolean allUpTo(long readTs) {
+      return Long.compareUnsigned(maxTs, readTs) <= 0;
+    }
+  }
+
+  private record Visible(RowSet rows, int entries, long maxTs) {}
+
+  private final Object lock = new Object();
+
+  @GuardedBy("lock")
+  private final RowTimestampMap earliest;
+
+  private final SegmentAllocator arena;
+
+  private volatile State state = State.EMPTY;
+  private volatile @Nullable Visible cached;
+
+  public DeletedRows(SegmentAllocator arena) {
+    this.arena = arena;
+    this.earliest = new RowTimestampMap(arena);
+  }
+
+  /// Rows with a delete.
+  public int count() {
+    synchronized (lock) {
+      return earliest.size();
+    }
+  }
+
+  public boolean isEmpty() {
+    return state.count == 0;
+  }
+
+  /// The earliest tick of `row`, 0 when it has none.
+  public long deleteTs(int row) {
+    synchronized (lock) {
+      return earliest.get(row);
+    }
+  }
+
+  /// Returns whether `row` was deleted at or before `readTs`.
+  public boolean isDeleted(int row, long readTs) {
+    long deleteTs = isEmpty() ? 0 : deleteTs(row);
+    return deleteTs != 0 && Long.compareUnsigned(deleteTs, readTs) <= 0;
+  }
+
+  public long sizeBytes() {
+    synchronized (lock) {
+      return state.rows.byteSize() + state.timestamps.byteSize() + earliest.sizeBytes();
+    }
+  }
+
+  /// Notes that `row` was deleted at `deleteTs`, which lies behind its timestamp.
+  public void add(int row, long deleteTs) {
+    synchronized (lock) {
+      long existing = earliest.get(row);
+      if (existing != 0 && Long.compareUnsigned(existing, deleteTs) <= 0) {
+        return;
+      }
+      State current = state;
+      int n = current.count;
+      MemorySegment rows = current.rows;
+      MemorySegment timestamps = current.timestamps;
+      if (4L * n == rows.byteSize()) {
+        int capacity = Math.max(16, 2 * n);
+        rows = arena.allocate(ValueLayout.JAVA_INT, capacity).copyFrom(rows);
+        timestamps = arena.allocate(ValueLayout.JAVA_LONG, capacity).copyFrom(timestamps);
+      }
+      // Last of the steps that can fail, so that a repeated delete is not taken for applied.
+      earliest.put(row, deleteTs);
+      rows.setAtIndex(ValueLayout.JAVA_INT, n, row);
+      timestamps.setAtIndex(ValueLayout.JAVA_LONG, n, deleteTs);
+      state =
+          new State(
+              rows,
+              timestamps,
+              Long.compareUnsigned(deleteTs, current.maxTs) > 0 ? deleteTs : current.maxTs,
+              n + 1);
+    }
+  }
+
+  /// The rows of `[0, rows)` that are not deleted at `readTs`; null when none is deleted. `rows`
+  /// must be the same in every call.
+  public @Nullable RowSet visible(int rows, long readTs) {
+    State current = state;
+    if (current.count == 0) {
+      return null;
+    }
+    boolean all = current.allUpTo(readTs);
+    Visible base = cached;
+    if (all && base != null && base.entries == current.count) {
+      return base.rows;
+    }
+    long[] words;
+    if (base != null
+        && base.entries <= current.count
+        && Long.compareUnsigned(base.maxTs, readTs) <= 0) {
+      words = base.rows.words().clone();
+      clear(current, base.entries, words, rows, readTs);
+    } else {
+      words = RowSet.all(rows).words();
+      clear(current, 0, words, rows, readTs);
+    }
+    RowSet visible = RowSet.of(words, rows);
+    if (all) {
+      cached = new Visible(visible, current.count, current.maxTs);
+    }
+    return visible.isFull() ? null : visible;
+  }
+
+  /// Clears the bits of rows below `bound` that are deleted at `readTs`.
+  public void clearDeleted(long[] words, int bound, long readTs) {
+    clear(state, 0, words, bound, readTs);
+  }
+
+  private static void clear(State current, int from, long[] words, int bound, long readTs) {
+    for (int i = from; i < current.count; i++) {
+      int row = current.rows.getAtIndex(ValueLayout.JAVA_INT, i);
+      if (row < bound
+          && Long.compareUnsigned(current.timestamps.getAtIndex(ValueLayout.JAVA_LONG, i), readTs)
+              <= 0) {
+        words[row >> 6] &= ~(1L << row);
+      }
+    }
+  }
+}

@@ -1,0 +1,194 @@
+package io.elanus.engine.segment.memory;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.VectorOrdinals;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.index.ChunkScanner;
+import io.elanus.engine.index.vector.dense.NormWriter;
+import io.elanus.engine.index.vector.kernel.RowMatrix;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
+
+/// One field of one chunk, off-heap, in the layout of [Column] with room behind the last row.
+///
+/// Thread-safe: one writer appends; readers use rows that were published after their append. Where
+/// a buffer is replaced by a larger one, the old one stays readable until the arena is closed.
+public final class GrowingColumn {
+  private static final ValueLayout.OfInt INT =
+      ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
+  private static final int ALIGNMENT = 64;
+  private static final int VARIABLE_HINT_BYTES = 32;
+
+  private final SegmentAllocator arena;
+  private final DataType type;
+  private final int dim;
+  private final int width;
+  private final int capacity;
+  private final @Nullable MemorySegment offsets;
+  private final @Nullable NormWriter normWriter;
+  private final @Nullable MemorySegment vectorsBefore;
+  private volatile @Nullable MemorySegment norms;
+  private volatile MemorySegment data;
+  private @Nullable MemorySegment validity;
+  private int vectorCount;
+  private int allocatedRows;
+  private long sizeBytes;
+
+  /// Creates an empty column.
+  ///
+  /// @param expectFull whether to allocate all vectors at once, instead of as they arrive
+  public GrowingColumn(
+      FieldSchema field, int capacity, boolean expectFull, SegmentAllocator arena) {
+    this.arena = arena;
+    this.type = field.type();
+    this.dim = field.dim();
+    this.capacity = capacity;
+    this.width = type.isVariableWidth() ? 0 : type.widthBytes(dim);
+    boolean omitsNulls = type.isVector() && width > 0 && field.isNullable();
+    this.vectorsBefore = omitsNulls ? allocate(4L * (capacity / 64 + 1)) : null;
+    this.allocatedRows = omitsNulls || (type.isVector() && !expectFull) ? 1 : capacity;
+    long bytes = width == 0 ? (long) VARIABLE_HINT_BYTES * capacity : (long) width * allocatedRows;
+    this.data = allocate(bytes);
+    this.offsets = width == 0 ? allocate(4L * (capacity + 1)) : null;
+    if (NormWriter.isNeeded(type)) {
+      this.norms = allocate(4L * allocatedRows);
+      this.normWriter = new NormWriter(type, allocate(4L * dim).address());
+    } else {
+      this.norms = null;
+      this.normWriter = null;
+    }
+    if (field.isNullable()) {
+      this.validity = allocate((capacity + 7) / 8);
+    }
+  }
+
+  private MemorySegment allocate(long bytes) {
+    long size = Math.max(8, bytes);
+    sizeBytes += size;
+    return arena.allocate(size, ALIGNMENT);
+  }
+
+  public long sizeBytes() {
+    return sizeBytes;
+  }
+
+  /// Copies rows `from .. from + count` of `source` behind the `targetRow` rows that are here.
+  public void append(Column source, int from, int count, int targetRow) {
+    if (vectorsBefore != null) {
+      int first = source.ordinalAt(from);
+      int vectors = source.ordinalAt(from + count) - first;
+      ensureCapacity(vectorCount + vectors);
+      appendFixed(source, first, vectors, vectorCount);
+      vectorCount += vectors;
+    } else if (offsets == null) {
+      ensureCapacity(targetRow + count);
+      appendFixed(source, from, count, targetRow);
+    } else {
+      appendVariable(offsets, source, from, count, targetRow);
+    }
+    if (validity != null || source.hasNulls()) {
+      appendValidity(source, from, count, targetRow);
+    }
+    if (vectorsBefore != null) {
+      updateRankTable(vectorsBefore, source, from, count, targetRow);
+    }
+  }
+
+  private void appendFixed(Column source, int from, int count, int targetRow) {
+    long w = width;
+    MemorySegment.copy(source.data(), w * from, data, w * targetRow, w * count);
+    if (norms != null && normWriter != null) {
+      RowMatrix rows = new RowMatrix(data.address(), width, dim, targetRow + count);
+      normWriter.write(rows, targetRow, count, norms.address() + 4L * targetRow);
+    }
+  }
+
+  private void ensureCapacity(int vectors) {
+    if (vectors <= allocatedRows) {
+      return;
+    }
+    allocatedRows = Math.min(capacity, Math.max(vectors, 2 * allocatedRows));
+    MemorySegment old = data;
+    data = allocate((long) width * allocatedRows).copyFrom(old);
+    MemorySegment oldNorms = norms;
+    if (oldNorms != null) {
+      norms = allocate(4L * allocatedRows).copyFrom(oldNorms);
+    }
+  }
+
+  /// Keeps how many vectors lie before every 64th row, see [VectorOrdinals].
+  private void updateRankTable(
+      MemorySegment before, Column source, int from, int count, int targetRow) {
+    int start = vectorCount - (source.ordinalAt(from + count) - source.ordinalAt(from));
+    for (int row = (targetRow + 63) & -64; row <= targetRow + count; row += 64) {
+      int added = source.ordinalAt(from + row - targetRow) - source.ordinalAt(from);
+      before.set(INT, 4L * (row >> 6), start + added);
+    }
+  }
+
+  private void appendVariable(
+      MemorySegment ends, Column source, int from, int count, int targetRow) {
+    int start = source.offsetAt(from);
+    int bytes = source.offsetAt(from + count) - start;
+    int base = ends.get(INT, 4L * targetRow);
+    long requiredBytes = (long) base + bytes;
+    if (requiredBytes > Integer.MAX_VALUE) {
+      throw new IllegalStateException("a chunk's column of 2 GiB or more");
+    }
+    if (requiredBytes > data.byteSize()) {
+      MemorySegment larger =
+          allocate(Math.min(Integer.MAX_VALUE, Math.max(requiredBytes, 2 * data.byteSize())));
+      MemorySegment.copy(data, 0, larger, 0, base);
+      data = larger;
+    }
+    MemorySegment.copy(source.data(), start, data, base, bytes);
+    for (int i = 1; i <= count; i++) {
+      ends.set(INT, 4L * (targetRow + i), base + source.offsetAt(from + i) - start);
+    }
+  }
+
+  private void appendValidity(Column source, int from, int count, int targetRow) {
+    MemorySegment bits = validity;
+    if (bits == null) {
+      bits = allocate((capacity + 7) / 8);
+      for (int i = 0; i < targetRow; i++) {
+        set(bits, i);
+      }
+      validity = bits;
+    }
+    for (int i = 0; i < count; i++) {
+      if (!source.isNull(from + i)) {
+        set(bits, targetRow + i);
+      }
+    }
+  }
+
+  private static void set(MemorySegment bits, int row) {
+    long targetRow = row >> 3;
+    byte old = bits.get(ValueLayout.JAVA_BYTE, targetRow);
+    bits.set(ValueLayout.JAVA_BYTE, targetRow, (byte) (old | 1 << (row & 7)));
+  }
+
+  /// The first `rows` rows as a column, in place.
+  public Column view(int rows) {
+    MemorySegment bits = validity;
+    MemorySegment ends = offsets;
+    if (ends != null) {
+      return Column.variable(type, dim, rows, data, ends, bits);
+    }
+    return vectorsBefore == null || bits == null
+        ? Column.fixed(type, dim, rows, data, bits)
+        : Column.nullableVectors(
+            type, dim, rows, data, bits, VectorOrdinals.of(bits, vectorsBefore, rows));
+  }
+
+  /// The first `rows` rows of a vector column, for a scan; they are those from `firstRow` on of the
+  /// segment.
+  public ChunkScanner.Chunk forScan(int rows, int firstRow) {
+    return new ChunkScanner.Chunk(view(rows), norms, firstRow);
+  }
+}

@@ -1,0 +1,223 @@
+package io.elanus.engine.segment.sealed;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.error.Invariant;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.engine.segment.format.MappedFile;
+import io.elanus.engine.segment.format.SegmentFormat;
+import io.elanus.engine.segment.format.SegmentManifest;
+import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.SortedKeyIndex;
+import io.elanus.engine.segment.format.TermFile;
+import io.elanus.engine.segment.format.ZoneMap;
+import io.elanus.engine.segment.memory.FunctionBackfill;
+import io.elanus.engine.segment.memory.GrowingColumn;
+import io.elanus.engine.segment.memory.SegmentArena;
+import io.elanus.engine.text.function.TextFunction;
+import io.elanus.engine.text.terms.PackedTerms;
+import io.elanus.engine.text.terms.TermIndex;
+import java.lang.foreign.SegmentAllocator;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/// Owns the files and the memory of a sealed segment, and opens its columns, zone maps, key index
+/// and term indexes lazily.
+///
+/// Thread-safe.
+final class SealedColumns {
+  private final SegmentManifest manifest;
+  private final SegmentMemory memory;
+  private final SegmentArena arena;
+  private final Map<FieldId, MappedFile> files = new TreeMap<>();
+  private final Map<FieldId, MappedFile> termFiles = new TreeMap<>();
+  private final MappedFile keysFile;
+  private final FunctionBackfill backfill;
+  private final Map<FieldId, Column> columns = new ConcurrentHashMap<>();
+  private final Map<FieldId, ZoneMap> zones = new ConcurrentHashMap<>();
+  private final Map<FieldId, TermIndex> terms = new ConcurrentHashMap<>();
+  private volatile @Nullable SortedKeyIndex keyIndex;
+  private volatile @Nullable Column timestamps;
+
+  /// Opens every file of the manifest and checks its size and header.
+  SealedColumns(String path, SegmentManifest manifest, SegmentMemory memory) {
+    this.manifest = manifest;
+    this.memory = memory;
+    MappedFile keys = null;
+    for (SegmentManifest.FileEntry entry : manifest.files()) {
+      MappedFile file =
+          MappedFile.open(memory, manifest.describe(path, entry), entry, manifest.rows());
+      if (entry.name().equals(SegmentFormat.KEYS)) {
+        keys = file;
+      } else if (entry.isTerms()) {
+        termFiles.put(entry.field(), file);
+      } else {
+        files.put(entry.field(), file);
+      }
+    }
+    if (keys == null || !files.containsKey(CollectionSchema.TIMESTAMP)) {
+      throw SegmentManifest.corrupt(path, "the manifest lists no key file or no timestamp column");
+    }
+    this.keysFile = keys;
+    this.arena = new SegmentArena(memory.budget());
+    this.backfill = new FunctionBackfill(this::inputsOf, arena, memory.cancellation());
+    arena.addColumns(manifest.files().size());
+  }
+
+  /// Frees all memory. No reader may be active.
+  void close() {
+    arena.close();
+    memory.close();
+  }
+
+  /// Returns an allocator whose memory is freed by [#close].
+  SegmentAllocator allocator() {
+    return arena;
+  }
+
+  int rows() {
+    return manifest.rows();
+  }
+
+  long sizeBytes() {
+    long total = manifest.sizeBytes() + backfill.sizeBytes();
+    for (TermIndex index : terms.values()) {
+      total += index.sizeBytes();
+    }
+    return total;
+  }
+
+  void updateSchema(CollectionSchema schema) {
+    backfill.register(schema, files::containsKey);
+  }
+
+  /// Returns the term index of a field. If the segment has no term file of the current analyzer
+  /// version, the terms are computed in memory on demand.
+  TermIndex terms(FieldId id) {
+    return terms.computeIfAbsent(
+        id,
+        field -> {
+          MappedFile stored = termFiles.get(field);
+          return stored == null || stored.entry().dim() != PackedTerms.VERSION
+              ? TermIndex.allocatingFrom(arena, manifest.rows())
+              : new TermIndex(manifest.rows(), block -> TermFile.read(stored, block));
+        });
+  }
+
+  Stream<MappedFile> allFiles() {
+    return Stream.of(List.of(keysFile), files.values(), termFiles.values())
+        .flatMap(Collection::stream);
+  }
+
+  boolean isVector(FieldId field) {
+    MappedFile file = files.get(field);
+    return file != null && DataType.ofNumber(file.entry().type()).isVector();
+  }
+
+  /// Returns the stored or backfilled column of a field, or null if there is neither.
+  @Nullable Column column(FieldId field) {
+    Column cached = columns.get(field);
+    if (cached != null) {
+      return cached;
+    }
+    MappedFile file = files.get(field);
+    if (file != null) {
+      return columns.computeIfAbsent(field, id -> open(file));
+    }
+    GrowingColumn computed = backfill.column(field);
+    return computed == null ? null : computed.view(rows());
+  }
+
+  /// Returns all columns except the timestamps.
+  ColumnBatch toBatch() {
+    Map<FieldId, Column> all = new TreeMap<>();
+    for (FieldId id : files.keySet()) {
+      if (!id.equals(CollectionSchema.TIMESTAMP)) {
+        all.put(id, columnOrFail(id));
+      }
+    }
+    backfill.fields().forEach(id -> all.put(id, columnOrFail(id)));
+    return new ColumnBatch(rows(), all);
+  }
+
+  Column columnOrFail(FieldId field) {
+    Column column = column(field);
+    Invariant.check(column != null, "segment has no field %s", field);
+    return Objects.requireNonNull(column);
+  }
+
+  Column timestamps() {
+    Column cached = timestamps;
+    if (cached == null) {
+      cached = columnOrFail(CollectionSchema.TIMESTAMP);
+      timestamps = cached;
+    }
+    return cached;
+  }
+
+  @Nullable ZoneMap zonesOf(FieldId field) {
+    ZoneMap cached = zones.get(field);
+    if (cached != null) {
+      return cached;
+    }
+    MappedFile file = files.get(field);
+    if (file == null || !file.entry().has(SegmentManifest.ZONES)) {
+      return null;
+    }
+    return zones.computeIfAbsent(
+        field, id -> new ZoneMap(file.sectionOrFail(SegmentManifest.ZONES), zoneCount()));
+  }
+
+  int zoneCount() {
+    return (rows() + SegmentFormat.ZONE_ROWS - 1) / SegmentFormat.ZONE_ROWS;
+  }
+
+  SortedKeyIndex keyIndex() {
+    SortedKeyIndex cached = keyIndex;
+    if (cached == null) {
+      var rows = keysFile.sectionOrFail(SegmentManifest.OFFSETS);
+      var sorted = keysFile.section(SegmentManifest.DATA);
+      cached =
+          sorted == null
+              ? SortedKeyIndex.ofStrings(columnOrFail(manifest.keyField()), rows)
+              : SortedKeyIndex.ofLongs(sorted, rows, rows());
+      keyIndex = cached;
+    }
+    return cached;
+  }
+
+  private Column open(MappedFile file) {
+    SegmentManifest.FileEntry entry = file.entry();
+    var type = DataType.ofNumber(entry.type());
+    var data = file.sectionOrFail(SegmentManifest.DATA);
+    var validity = file.section(SegmentManifest.VALIDITY);
+    if (type.isVariableWidth()) {
+      var offsets = file.sectionOrFail(SegmentManifest.OFFSETS);
+      return Column.variable(type, entry.dim(), rows(), data, offsets, validity);
+    }
+    Column column = Column.fixed(type, entry.dim(), rows(), data, validity);
+    if (data.byteSize() != (long) column.ordinalAt(rows()) * type.widthBytes(entry.dim())) {
+      throw SegmentManifest.corrupt(file.key(), "data section has the wrong length");
+    }
+    return column;
+  }
+
+  private List<ColumnBatch> inputsOf(TextFunction function) {
+    Map<FieldId, Column> stored = new TreeMap<>();
+    for (FieldSchema input : function.inputs()) {
+      if (files.containsKey(input.id())) {
+        stored.put(input.id(), columnOrFail(input.id()));
+      }
+    }
+    return List.of(new ColumnBatch(rows(), stored));
+  }
+}

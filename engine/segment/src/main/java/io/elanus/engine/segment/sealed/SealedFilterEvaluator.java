@@ -1,0 +1,160 @@
+package io.elanus.engine.segment.sealed;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.id.FieldId;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.plan.IndexPlan;
+import io.elanus.engine.expr.source.ColumnSource;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.format.SegmentFormat;
+import io.elanus.engine.segment.format.ZoneMap;
+import io.elanus.engine.segment.format.ZonePredicate;
+import io.elanus.engine.text.terms.TermIndex;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/// Evaluates filters on a sealed segment with its scalar indexes and zone maps. Results ignore
+/// deletes and timestamps, so they never change and the most recent ones are cached.
+///
+/// Thread-safe.
+final class SealedFilterEvaluator {
+  private static final int CACHED_FILTERS = 16;
+
+  /// The candidates of an inexact index are fetched individually if at most one in this many rows
+  /// is a candidate. Otherwise they are tested in place.
+  private static final int SPARSE_CANDIDATE_RATIO = 64;
+
+  private final SealedColumns columns;
+  private final SegmentIndexes indexes;
+  private final ColumnSource source = new Source();
+  private final AtomicReferenceArray<@Nullable CacheEntry> cache =
+      new AtomicReferenceArray<>(CACHED_FILTERS);
+  private final AtomicInteger nextCacheSlot = new AtomicInteger();
+
+  private record CacheEntry(SegmentFilter filter, RowSet rows) {}
+
+  SealedFilterEvaluator(SealedColumns columns, SegmentIndexes indexes) {
+    this.columns = columns;
+    this.indexes = indexes;
+  }
+
+  /// Returns the columns and indexes in the form that compiled predicates read.
+  ColumnSource source() {
+    return source;
+  }
+
+  /// Returns the plan that evaluates `filter` with scalar indexes, or null if it needs a scan.
+  @Nullable IndexPlan plan(SegmentFilter filter) {
+    return indexes.hasScalarIndexes() ? filter.predicate().plan(source) : null;
+  }
+
+  /// Returns the rows that match `filter`. Results are cached by the identity of the filter.
+  ///
+  /// @param segment the segment of these columns, from which candidate rows are fetched
+  RowSet evaluate(SegmentFilter filter, Segment segment) {
+    for (int i = 0; i < CACHED_FILTERS; i++) {
+      CacheEntry cached = cache.get(i);
+      if (cached != null && cached.filter == filter) {
+        return cached.rows;
+      }
+    }
+    IndexPlan plan = plan(filter);
+    long[] words = plan == null ? scan(filter) : execute(plan, filter, segment);
+    filter.predicate().sample(words);
+    RowSet rows = RowSet.of(words, columns.rows());
+    int slot = Math.floorMod(nextCacheSlot.getAndIncrement(), CACHED_FILTERS);
+    cache.set(slot, new CacheEntry(filter, rows));
+    return rows;
+  }
+
+  private long[] execute(IndexPlan plan, SegmentFilter filter, Segment segment) {
+    long[] words = plan.rows();
+    if (plan.isExact()) {
+      return words;
+    }
+    RowSet found = RowSet.of(words, columns.rows());
+    if (found.cardinality() > columns.rows() / SPARSE_CANDIDATE_RATIO) {
+      filter.predicate().retainMatching(source, words);
+      return words;
+    }
+    int[] candidates = Selection.of(found).toRows();
+    long[] passed = filter.test(segment, candidates);
+    for (int i = 0; i < candidates.length; i++) {
+      if ((passed[i >> 6] >>> i & 1) == 0) {
+        words[candidates[i] >> 6] &= ~(1L << candidates[i]);
+      }
+    }
+    return words;
+  }
+
+  /// Evaluates the predicate on each run of zones that may contain a match.
+  private long[] scan(SegmentFilter filter) {
+    int rows = columns.rows();
+    long[] words = new long[(rows + 63) >> 6];
+    int zoneCount = columns.zoneCount();
+    int zone = 0;
+    while (zone < zoneCount) {
+      if (!mayMatch(filter, zone)) {
+        zone++;
+        continue;
+      }
+      int first = zone;
+      while (zone < zoneCount && mayMatch(filter, zone)) {
+        zone++;
+      }
+      int to = Math.min(rows, zone * SegmentFormat.ZONE_ROWS);
+      filter.predicate().evaluate(source, first * SegmentFormat.ZONE_ROWS, to, words);
+    }
+    return words;
+  }
+
+  /// Returns false if the zone maps prove that no row matches.
+  boolean mayMatch(@Nullable SegmentFilter filter) {
+    if (filter == null || filter.zonePredicates().isEmpty()) {
+      return true;
+    }
+    for (int zone = 0; zone < columns.zoneCount(); zone++) {
+      if (mayMatch(filter, zone)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean mayMatch(SegmentFilter filter, int zone) {
+    for (ZonePredicate test : filter.zonePredicates()) {
+      ZoneMap zones = columns.zonesOf(test.field());
+      if (zones != null && !test.mayMatch(zones, zone)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  private final class Source implements ColumnSource {
+    @Override
+    public int rows() {
+      return columns.rows();
+    }
+
+    @Override
+    public @Nullable Column column(FieldId id) {
+      return columns.column(id);
+    }
+
+    @Override
+    public List<ScalarIndex> indexes(FieldId id) {
+      return indexes.scalarIndexes(id);
+    }
+
+    @Override
+    public TermIndex terms(FieldId id) {
+      return columns.terms(id);
+    }
+  }
+}

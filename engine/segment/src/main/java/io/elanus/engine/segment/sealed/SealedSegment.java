@@ -1,0 +1,457 @@
+package io.elanus.engine.segment.sealed;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.column.VectorOrdinals;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.expr.eval.GroupKey;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.expr.plan.IndexPlan;
+import io.elanus.engine.expr.tree.PrimaryKeyLookup;
+import io.elanus.engine.index.vector.RowSet;
+import io.elanus.engine.index.vector.SearchParams;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.VectorIndex;
+import io.elanus.engine.index.vector.dense.ListOffsets;
+import io.elanus.engine.index.vector.dense.MaxSimSearcher;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
+import io.elanus.engine.segment.ElementSearcher;
+import io.elanus.engine.segment.GroupOrdinals;
+import io.elanus.engine.segment.HitIdMapping;
+import io.elanus.engine.segment.HitTieBreaker;
+import io.elanus.engine.segment.PrimaryKeyRows;
+import io.elanus.engine.segment.ReadPoint;
+import io.elanus.engine.segment.SearchSpec;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.format.MappedFile;
+import io.elanus.engine.segment.format.SegmentFormat;
+import io.elanus.engine.segment.format.SegmentManifest;
+import io.elanus.engine.segment.format.SegmentMemory;
+import io.elanus.engine.segment.format.SegmentObjects;
+import io.elanus.engine.segment.format.SortedKeyIndex;
+import io.elanus.engine.segment.format.StoredFile;
+import io.elanus.engine.segment.memory.DeletedRows;
+import io.elanus.engine.segment.memory.SegmentRefCount;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/// A segment read in place from its files, which are mapped or in memory ([SegmentMemory]).
+///
+/// Opening checks the manifest, the sizes and the headers; blocks are verified before their first
+/// use, or at once by [#verify] and [#verifyAll]. Errors: SEGMENT_LOAD_FAILED for a missing object,
+/// DATA_INTEGRITY for a damaged one, both naming it.
+///
+/// Thread-safe: files are immutable; deletes have one writer at a time; indexes are swapped whole.
+public final class SealedSegment implements Segment {
+  private final SegmentManifest manifest;
+  private final SealedColumns columns;
+  private final SegmentIndexes indexes = new SegmentIndexes();
+  private final SealedFilterEvaluator filters;
+  private final DeletedRows deletes;
+  private final SegmentRefCount refCount;
+  private final GroupOrdinals.Cache groups = new GroupOrdinals.Cache();
+
+  private SealedSegment(String path, SegmentManifest manifest, SegmentMemory memory) {
+    this.manifest = manifest;
+    this.columns = new SealedColumns(path, manifest, memory);
+    this.filters = new SealedFilterEvaluator(columns, indexes);
+    this.deletes = new DeletedRows(columns.allocator());
+    this.refCount = new SegmentRefCount(columns::close);
+  }
+
+  /// Maps a segment's files. Blocks. The opener holds it once: [#release] when done.
+  public static SealedSegment open(ObjectStore store, String path) {
+    return open(store, path, SegmentMemory.mapped(store, Workspace.UNTRACKED));
+  }
+
+  /// The same with the files where `memory` opens them. It is closed with the segment, also when
+  /// this fails.
+  public static SealedSegment open(ObjectStore store, String path, SegmentMemory memory) {
+    try {
+      String key = SegmentFormat.key(path, SegmentFormat.MANIFEST);
+      SegmentManifest manifest = SegmentManifest.decode(key, SegmentObjects.getOrFail(store, key));
+      return new SealedSegment(path, manifest, memory);
+    } catch (RuntimeException e) {
+      memory.close();
+      throw e;
+    }
+  }
+
+  public List<StoredFile> files() {
+    return columns.allFiles().map(MappedFile::stored).toList();
+  }
+
+  /// Verifies every block of a file now, so that no read has to; that reads all of it. Blocks.
+  public void verify(StoredFile file) {
+    columns.allFiles().filter(mapped -> mapped.stored().equals(file)).forEach(MappedFile::verify);
+  }
+
+  /// The same for every file.
+  public void verifyAll() {
+    columns.allFiles().forEach(MappedFile::verify);
+  }
+
+  @Override
+  public int rows() {
+    return manifest.rows();
+  }
+
+  public HybridTs minTs() {
+    return manifest.minTs();
+  }
+
+  @Override
+  public boolean retain() {
+    return refCount.retain();
+  }
+
+  @Override
+  public void release() {
+    refCount.release();
+  }
+
+  @Override
+  public long memoryBytes() {
+    return columns.sizeBytes() + indexes.sizeBytes() + deletes.sizeBytes();
+  }
+
+  @Override
+  public void updateSchema(CollectionSchema schema) {
+    columns.updateSchema(schema);
+  }
+
+  /// Returns whether the segment stores `field` and it holds vectors or embedding lists.
+  public boolean isVector(FieldId field) {
+    return columns.isVector(field);
+  }
+
+  /// Returns the column of a field without copying it; valid while the segment is retained.
+  ///
+  /// @return null if the field was added after the segment was written and is not a function output
+  public @Nullable Column column(FieldId field) {
+    return columns.column(field);
+  }
+
+  /// Returns all columns except the timestamps; valid while the segment is retained.
+  public ColumnBatch columns() {
+    return columns.toBatch();
+  }
+
+  /// Makes an index of a field, which [#attachIndex] may then swap in. `opener` gets
+  /// [Column#vectors], or the lists if it has these.
+  public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> opener) {
+    Column vectors = columns.columnOrFail(field).vectors();
+    VectorIndex index = opener.apply(vectors);
+    int count =
+        vectors.type() == DataType.ARRAY_OF_VECTOR
+            ? vectors.elements(index.vectors().type()).rows()
+            : vectors.rows();
+    if (index.rows() != count || index.dim() != vectors.dim()) {
+      throw SegmentManifest.corrupt(
+          "index of field " + field, index.rows() + " rows instead of " + count);
+    }
+    return index;
+  }
+
+  /// Swaps in an index that is open.
+  public void attachIndex(FieldId field, Function<Column, VectorIndex> opener) {
+    attachIndex(field, LazyIndex.of(openIndex(field, opener)));
+  }
+
+  /// Swaps in an index of a field. Running searches keep the one that they have.
+  public void attachIndex(FieldId field, LazyIndex<VectorIndex> index) {
+    indexes.attachVector(field, index);
+  }
+
+  /// Adds an index that filters may use from now on, under a name of its own.
+  public void attachScalarIndex(String name, FieldId field, LazyIndex<ScalarIndex> index) {
+    indexes.attachScalar(name, field, index);
+  }
+
+  /// Lets go of the filters' indexes whose name isn't in `names`.
+  public void retainScalarIndexes(Set<String> names) {
+    indexes.retainScalar(names);
+  }
+
+  /// Returns the plan that evaluates `filter` with scalar indexes, or null if it needs a scan.
+  public @Nullable IndexPlan plan(SegmentFilter filter) {
+    return filters.plan(filter);
+  }
+
+  /// [#plan] in words; `keys` when the filter names primary keys, `scan` when it tests the rows.
+  public String describePlan(SegmentFilter filter) {
+    IndexPlan plan = filter.lookup() == null ? plan(filter) : null;
+    return filter.lookup() != null ? "keys" : plan == null ? "scan" : plan.toString();
+  }
+
+  /// Whether searches of this field have an index, which may not be open yet.
+  public boolean isIndexed(FieldId field) {
+    return indexes.hasVectorIndex(field);
+  }
+
+  /// The index that searches of this field use; null when they scan.
+  public @Nullable VectorIndex index(FieldId field) {
+    return indexes.vectorIndex(field);
+  }
+
+  @Override
+  public void applyDeletes(PrimaryKeys keys, long[] ticks) {
+    SortedKeyIndex index = columns.keyIndex();
+    for (int i = 0; i < ticks.length; i++) {
+      int position = index.lowerBound(keys, i);
+      while (index.matchesAt(position, keys, i)) {
+        int row = index.rowAt(position);
+        if (Long.compareUnsigned(rowTsAt(row), ticks[i]) < 0) {
+          deletes.add(row, ticks[i]);
+        }
+        position++;
+      }
+    }
+  }
+
+  @Override
+  public int deletedRows() {
+    return deletes.count();
+  }
+
+  @Override
+  public long deleteTickAt(int row) {
+    return deletes.deleteTs(row);
+  }
+
+  @Override
+  public long rowTsAt(int row) {
+    return columns.timestamps().longAt(row);
+  }
+
+  /// Whether the point covers the timestamps of all rows.
+  private boolean coversAll(ReadPoint point) {
+    return point.readTs().isAtLeast(manifest.maxTs()) && manifest.minTs().isAfter(point.expired());
+  }
+
+  private boolean coversNone(ReadPoint point) {
+    return rows() == 0
+        || manifest.minTs().isAfter(point.readTs())
+        || point.expired().isAtLeast(manifest.maxTs());
+  }
+
+  @Override
+  public boolean mayMatch(@Nullable SegmentFilter filter) {
+    return filters.mayMatch(filter);
+  }
+
+  @Override
+  public Selection select(ReadPoint point, @Nullable SegmentFilter filter) {
+    if (coversNone(point)) {
+      return Selection.ofList(rows(), new int[0]);
+    }
+    if (filter != null && filter.lookup() != null) {
+      return selectKeys(point, filter, filter.lookup());
+    }
+    RowSet visible = deletes.visible(rows(), point.readTs().value());
+    boolean all = coversAll(point);
+    if (filter == null && all) {
+      return visible == null ? Selection.all(rows()) : Selection.of(visible);
+    }
+    RowSet passing = filter == null ? null : filters.evaluate(filter, this);
+    if (passing != null && visible == null && all) {
+      return Selection.of(passing);
+    }
+    long[] words = passing == null ? RowSet.all(rows()).words() : passing.words().clone();
+    if (visible != null) {
+      long[] alive = visible.words();
+      for (int w = 0; w < alive.length; w++) {
+        words[w] &= alive[w];
+      }
+    }
+    if (!all) {
+      clearUncovered(words, point);
+    }
+    return Selection.of(RowSet.of(words, rows()));
+  }
+
+  private void clearUncovered(long[] words, ReadPoint point) {
+    Column timestamps = columns.timestamps();
+    for (int row = 0; row < rows(); row++) {
+      if (!point.covers(timestamps.longAt(row))) {
+        words[row >> 6] &= ~(1L << row);
+      }
+    }
+  }
+
+  private Selection selectKeys(ReadPoint point, SegmentFilter filter, PrimaryKeyLookup lookup) {
+    SortedKeyIndex index = columns.keyIndex();
+    PrimaryKeys keys = lookup.keys();
+    int[] found = new int[keys.size()];
+    int n = 0;
+    for (int i = 0; i < keys.size(); i++) {
+      int position = index.lowerBound(keys, i);
+      while (index.matchesAt(position, keys, i)) {
+        int row = index.rowAt(position);
+        if (isVisible(row, point)) {
+          if (n == found.length) {
+            found = Arrays.copyOf(found, 2 * n);
+          }
+          found[n++] = row;
+        }
+        position++;
+      }
+    }
+    return PrimaryKeyRows.applyResidualFilter(this, filter, rows(), found, n);
+  }
+
+  private boolean isVisible(int row, ReadPoint point) {
+    return (coversAll(point) || point.covers(rowTsAt(row)))
+        && !deletes.isDeleted(row, point.readTs().value());
+  }
+
+  @Override
+  public void search(
+      SearchSpec spec, Selection selection, int fromQuery, int toQuery, TopK[] outs) {
+    Column column = column(spec.field());
+    if (selection.isEmpty() || column == null) { // Rows that are older than the field have none.
+      for (int q = fromQuery; q < toQuery; q++) {
+        outs[q].reset(spec.k(), spec.metric());
+        outs[q].finish();
+      }
+      return;
+    }
+    if (column.type() == DataType.ARRAY_OF_VECTOR) {
+      searchLists(spec, column, selection.asSet(), fromQuery, toQuery, outs);
+      return;
+    }
+    VectorIndex index = indexes.forSearch(spec.field(), spec.metric(), column.vectors());
+    spec.checkQueries(index.vectors().type(), index.dim());
+    SearchParams params = spec.paramsFor(index.type());
+    RowSet set = selection.asSet();
+    VectorOrdinals ordinals = column.ordinals();
+    if (ordinals != null && set != null) {
+      set = RowSet.of(ordinals.toOrdinalBits(set.words(), 0), ordinals.count());
+    }
+    spec.searcher(index).searchAll(spec.queries(), fromQuery, toQuery, spec.k(), params, set, outs);
+    for (int q = fromQuery; q < toQuery; q++) {
+      if (ordinals != null) {
+        outs[q].renumber(ordinals::rowAt);
+      }
+      HitTieBreaker.breakTies(this, HitIdMapping.ROWS, outs[q]);
+    }
+  }
+
+  /// By lists of vectors, or for single elements.
+  private void searchLists(
+      SearchSpec spec, Column column, @Nullable RowSet set, int from, int to, TopK[] outs) {
+    boolean isElementLevel = spec.isElementLevel(column.type());
+    spec.checkQueries(isElementLevel ? spec.elementType() : column.type(), column.dim());
+    for (int q = from; q < to; q++) {
+      outs[q].reset(spec.k(), spec.metric());
+    }
+    MetricType metric = spec.metric().elementMetric();
+    VectorIndex index =
+        indexes.forSearch(spec.field(), metric, column.elements(spec.elementType()));
+    if (isElementLevel) {
+      elements(spec, column).search(spec, set, from, to, _ -> index, outs);
+    } else {
+      SearchParams params = spec.paramsFor(index.type());
+      MaxSimSearcher.of(column, index).search(spec.queries(), from, to, params, 0, set, outs);
+    }
+    HitIdMapping mapping = hitMapping(spec);
+    for (int q = from; q < to; q++) {
+      outs[q].finish();
+      HitTieBreaker.breakTies(this, mapping, outs[q]);
+    }
+  }
+
+  private ElementSearcher elements(SearchSpec spec, Column lists) {
+    ListOffsets offsets = ListOffsets.of(lists, spec.elementType());
+    return new ElementSearcher(List.of(new ElementSearcher.Chunk(offsets, filters.source(), 0)));
+  }
+
+  @Override
+  public HitIdMapping hitMapping(SearchSpec spec) {
+    Column column = column(spec.field());
+    return column == null || !spec.isElementLevel(column.type())
+        ? HitIdMapping.ROWS
+        : elements(spec, column);
+  }
+
+  @Override
+  public void collectTermStatistics(FieldId field, Selection selection, TermStatistics out) {
+    if (!selection.isEmpty()) {
+      Column vectors = columns.columnOrFail(field).vectors();
+      out.add(indexes.forSearch(field, MetricType.BM25, vectors), selection.asSet());
+    }
+  }
+
+  @Override
+  public int[] firstByKey(Selection selection, long limit) {
+    if (limit == 0 || selection.isEmpty()) {
+      return new int[0];
+    }
+    int matching = selection.cardinality();
+    // For a selective filter, sorting the matches is cheaper than traversing the key index.
+    if (matching < rows() / 16) {
+      return PrimaryKeyRows.firstByKey(this, selection.toRows(), limit);
+    }
+    SortedKeyIndex index = columns.keyIndex();
+    int[] first = new int[(int) (limit < 0 ? matching : Math.min(limit, matching))];
+    int n = 0;
+    int previous = -1;
+    for (int position = 0; position < index.size; position++) {
+      int row = index.rowAt(position);
+      if (!selection.contains(row)) {
+        continue;
+      }
+      if (n > 0 && index.isSameKey(previous, position)) {
+        first[n - 1] = PrimaryKeyRows.newer(this, first[n - 1], row);
+      } else if (n == first.length) {
+        break;
+      } else {
+        first[n++] = row;
+      }
+      previous = position;
+    }
+    return Arrays.copyOf(first, n);
+  }
+
+  @Override
+  public PrimaryKeys keysAt(int[] rows) {
+    Column keys = columns.columnOrFail(manifest.keyField());
+    if (keys.offsets() == null) {
+      long[] values = new long[rows.length];
+      for (int i = 0; i < rows.length; i++) {
+        values[i] = keys.longAt(rows[i]);
+      }
+      return PrimaryKeys.of(values);
+    }
+    PrimaryKeyRows.reserveStrings(FieldReader.of(keys), rows);
+    String[] values = new String[rows.length];
+    for (int i = 0; i < rows.length; i++) {
+      values[i] = keys.stringAt(rows[i]);
+    }
+    return PrimaryKeys.of(values);
+  }
+
+  @Override
+  public FieldReader reader(FieldSchema field) {
+    Column column = column(field.id());
+    return column == null ? FieldReader.ofDefault(field) : FieldReader.of(column);
+  }
+
+  @Override
+  public GroupOrdinals groupOrdinals(GroupKey key) {
+    return groups.of(this, key);
+  }
+}

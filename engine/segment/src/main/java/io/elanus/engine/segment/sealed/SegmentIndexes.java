@@ -1,0 +1,101 @@
+package io.elanus.engine.segment.sealed;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.schema.MetricType;
+import io.elanus.engine.expr.index.ScalarIndex;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.VectorIndex;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/// Holds the vector and scalar indexes that are attached to a sealed segment.
+///
+/// Thread-safe: the maps are copy-on-write, so readers take no lock.
+final class SegmentIndexes {
+  private final Object lock = new Object();
+  private final Map<FieldMetric, VectorIndex> bruteForce = new ConcurrentHashMap<>();
+  private volatile Map<FieldId, LazyIndex<VectorIndex>> vectorIndexes = Map.of();
+  private volatile Map<String, ScalarEntry> scalarIndexes = Map.of();
+
+  private record FieldMetric(FieldId field, MetricType metric) {}
+
+  private record ScalarEntry(FieldId field, LazyIndex<ScalarIndex> index) {}
+
+  void attachVector(FieldId field, LazyIndex<VectorIndex> index) {
+    synchronized (lock) {
+      Map<FieldId, LazyIndex<VectorIndex>> next = new TreeMap<>(vectorIndexes);
+      next.put(field, index);
+      vectorIndexes = Map.copyOf(next);
+    }
+  }
+
+  boolean hasVectorIndex(FieldId field) {
+    return vectorIndexes.containsKey(field);
+  }
+
+  /// Opens and returns the field's index, or returns null if it has none or it is unreadable.
+  @Nullable VectorIndex vectorIndex(FieldId field) {
+    LazyIndex<VectorIndex> index = vectorIndexes.get(field);
+    return index == null ? null : index.get();
+  }
+
+  /// Returns the field's index if it uses `metric`, otherwise a cached brute-force index over
+  /// `vectors`.
+  VectorIndex forSearch(FieldId field, MetricType metric, Column vectors) {
+    VectorIndex index = vectorIndex(field);
+    if (index != null && index.metric() == metric) {
+      return index;
+    }
+    return bruteForce.computeIfAbsent(
+        new FieldMetric(field, metric), key -> VectorIndexBuilder.exact(vectors, key.metric));
+  }
+
+  void attachScalar(String name, FieldId field, LazyIndex<ScalarIndex> index) {
+    synchronized (lock) {
+      Map<String, ScalarEntry> next = new TreeMap<>(scalarIndexes);
+      next.put(name, new ScalarEntry(field, index));
+      scalarIndexes = Map.copyOf(next);
+    }
+  }
+
+  void retainScalar(Set<String> names) {
+    synchronized (lock) {
+      Map<String, ScalarEntry> next = new TreeMap<>(scalarIndexes);
+      next.keySet().retainAll(names);
+      scalarIndexes = Map.copyOf(next);
+    }
+  }
+
+  boolean hasScalarIndexes() {
+    return !scalarIndexes.isEmpty();
+  }
+
+  /// Opens and returns the field's scalar indexes, omitting unreadable ones.
+  List<ScalarIndex> scalarIndexes(FieldId field) {
+    return scalarIndexes.values().stream()
+        .filter(entry -> entry.field.equals(field))
+        .map(entry -> entry.index.get())
+        .filter(Objects::nonNull)
+        .toList();
+  }
+
+  /// Returns the size of the attached indexes that are open.
+  long sizeBytes() {
+    long total = 0;
+    for (LazyIndex<VectorIndex> lazy : vectorIndexes.values()) {
+      VectorIndex index = lazy.getIfOpen();
+      total += index == null ? 0 : index.sizeBytes();
+    }
+    for (ScalarEntry entry : scalarIndexes.values()) {
+      ScalarIndex index = entry.index.getIfOpen();
+      total += index == null ? 0 : index.sizeBytes();
+    }
+    return total;
+  }
+}

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.segment.sealed;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,4 @@
+@NullMarked
+package io.elanus.engine.segment.search;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,415 @@
+package io.elanus.engine.segment.format;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.column.SegmentStats;
+import io.elanus.base.error.DbException;
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.SegmentFixtures;
+import io.elanus.engine.segment.TestColumns;
+import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.object.LocalObjectStore;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.storage.object.ObjectStat;
+import io.elanus.engine.storage.object.ObjectStore;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class SegmentFilesTest {
+  private static final String PATH = "segments/1/2/3";
+  private final Rng rng = new Rng(7);
+
+  private List<SegmentFixtures.Row> rows(int count) {
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      rows.add(SegmentFixtures.row(rng, 10_000 - i));
+    }
+    return rows;
+  }
+
+  private List<SegmentFixtures.Row> write(ObjectStore store, boolean stringKeys, int count) {
+    List<SegmentFixtures.Row> rows = rows(count);
+    SegmentWriter writer = new SegmentWriter(store, PATH, SegmentFixtures.schema(stringKeys));
+    writer.add(SegmentFixtures.batch(rows, stringKeys), new HybridTs(77));
+    writer.finish();
+    return rows;
+  }
+
+  @Test
+  void roundTripsThroughMappedFiles(@TempDir Path directory) {
+    LocalObjectStore store = new LocalObjectStore(directory);
+    List<SegmentFixtures.Row> rows = write(store, true, 5000);
+
+    SealedSegment segment = SealedSegment.open(store, PATH);
+    segment.verifyAll();
+
+    assertThat(segment.rows()).isEqualTo(5000);
+    assertThat(segment.minTs()).isEqualTo(new HybridTs(77));
+    var expected = SegmentFixtures.batch(rows, true);
+    for (int row = 0; row < rows.size(); row += 37) {
+      for (var id : expected.columns().keySet()) {
+        assertThat(TestColumns.valueAt(segment.column(id), row))
+            .isEqualTo(TestColumns.valueAt(expected.column(id), row));
+      }
+    }
+    segment.release();
+  }
+
+  @Test
+  void reportsTimestampQuantiles() {
+    FieldSchema key = SegmentFixtures.schema(false).primaryKey();
+    FieldSchema end =
+        FieldSchema.of(200, "end", DataType.TIMESTAMPTZ)
+            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+    SegmentWriter writer =
+        new SegmentWriter(
+            new MemoryObjectStore(),
+            PATH,
+            new CollectionSchema("c", "", false, 1, List.of(key, end)));
+    for (int batch = 0; batch < 2; batch++) {
+      ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, 5);
+      ColumnBuilder ends = new ColumnBuilder(DataType.TIMESTAMPTZ, 0, 5);
+      for (int i = 0; i < 5; i++) {
+        keys.addInteger(batch * 5 + i);
+        if (i == 0) {
+          ends.addNull();
+        } else {
+          ends.addInteger(i * 10 + batch);
+        }
+      }
+      Map<FieldId, Column> columns = new TreeMap<>();
+      columns.put(key.id(), keys.build());
+      columns.put(end.id(), ends.build());
+      writer.add(new ColumnBatch(5, columns), new HybridTs(7));
+    }
+
+    assertThat(writer.finish().spreads())
+        .containsExactly(new SegmentStats.Quintiles(end.id(), List.of(11L, 21L, 31L, 41L)));
+  }
+
+  private static long sizeBytes(MemoryObjectStore store) {
+    return store.list(PATH + "/").stream().mapToLong(ObjectStat::sizeBytes).sum();
+  }
+
+  @Test
+  void rewritingTimestampsPreservesRows() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 3000);
+    long size = sizeBytes(store);
+
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(false))
+        .rewriteTimestamps(new HybridTs(99));
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(false))
+        .rewriteTimestamps(new HybridTs(99));
+
+    assertThat(sizeBytes(store)).isEqualTo(size);
+    SealedSegment segment = SealedSegment.open(store, PATH);
+    assertThat(segment.minTs()).isEqualTo(new HybridTs(99));
+    segment.verifyAll();
+    assertThat(segment.rows()).isEqualTo(3000);
+    assertThat(segment.rowTsAt(2999)).isEqualTo(99);
+    segment.release();
+  }
+
+  @Test
+  void zoneMapsPruneSegment() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
+    String longText = "x".repeat(70);
+    for (int i = 0; i < 10_000; i++) {
+      String text = longText.substring(i % 2 * 60) + "customer " + (5000 + i % 3000);
+      rows.add(
+          new SegmentFixtures.Row(i, new float[SegmentFixtures.DIM], 100L + i, text, i / 4f, null));
+    }
+    SegmentWriter writer = new SegmentWriter(store, PATH, SegmentFixtures.schema(false));
+    writer.add(SegmentFixtures.batch(rows, false), new HybridTs(77));
+    writer.finish();
+    SealedSegment segment = SealedSegment.open(store, PATH);
+
+    for (String pruned :
+        List.of(
+            "num < 99",
+            "num > 10100 and real > 1",
+            "real >= 2500.5",
+            "pk in [-5, 10000]",
+            "text < \"xxxxxxxxxx\"",
+            "text == \"xxxxxxxxxxcustomer 4999\"",
+            "text in [\"a\", \"b\"]",
+            "text > \"xy\"",
+            "num is null")) {
+      SegmentFilter filter = SegmentFilter.compile(pruned, SegmentFixtures.schema(false));
+      assertThat(segment.mayMatch(filter)).as(pruned).isFalse();
+      assertThat(segment.select(new HybridTs(100), filter).isEmpty()).as(pruned).isTrue();
+    }
+    for (String matching :
+        List.of("num <= 100", "pk >= 9999", "text > \"" + longText + "\"", "num != 5")) {
+      SegmentFilter filter = SegmentFilter.compile(matching, SegmentFixtures.schema(false));
+      assertThat(segment.mayMatch(filter)).as(matching).isTrue();
+    }
+  }
+
+  @Test
+  void detectsBitFlipInAnyObject() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 3000);
+    List<ObjectStat> objects = store.list(PATH);
+    assertThat(objects).hasSize(10);
+
+    for (ObjectStat object : objects) {
+      byte[] good = store.get(object.key());
+      for (int i = 0; i < 25; i++) {
+        int position = i == 0 ? good.length - 1 : rng.nextInt(good.length);
+        byte[] bad = good.clone();
+        bad[position] ^= (byte) (1 << rng.nextInt(8));
+        store.put(object.key(), bad);
+        assertThatThrownBy(() -> SealedSegment.open(store, PATH).verifyAll())
+            .as("%s byte %d", object.key(), position)
+            .isInstanceOfSatisfying(
+                DbException.class,
+                e -> {
+                  assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY);
+                  assertThat(e).hasMessageContaining(object.key());
+                });
+      }
+      store.put(object.key(), good);
+    }
+    SealedSegment.open(store, PATH).verifyAll();
+  }
+
+  @Test
+  void rejectsCorruptColumnOnFirstUse() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 3000);
+    String key = PATH + "/f102.col";
+    byte[] bytes = store.get(key);
+    bytes[500] ^= 1;
+    store.put(key, bytes);
+
+    SealedSegment segment = SealedSegment.open(store, PATH);
+
+    assertThat(segment.column(SegmentFixtures.TEXT)).isNotNull();
+    assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER)).hasMessageContaining(key);
+    assertThatThrownBy(() -> segment.column(SegmentFixtures.NUMBER)).hasMessageContaining(key);
+  }
+
+  @Test
+  void errorNamesTruncatedOrMissingObject() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 3000);
+    for (ObjectStat object : store.list(PATH)) {
+      byte[] good = store.get(object.key());
+      store.put(object.key(), Arrays.copyOf(good, good.length / 2));
+      assertThatThrownBy(() -> SealedSegment.open(store, PATH))
+          .hasMessageContaining(object.key())
+          .extracting(e -> ((DbException) e).code())
+          .isEqualTo(ErrorCode.DATA_INTEGRITY);
+      store.delete(object.key());
+      assertThatThrownBy(() -> SealedSegment.open(store, PATH))
+          .hasMessageContaining(object.key())
+          .extracting(e -> ((DbException) e).code())
+          .isEqualTo(ErrorCode.SEGMENT_LOAD_FAILED);
+      store.put(object.key(), good);
+    }
+  }
+
+  private static void assertNewer(ThrowingCallable call, String key, int version, int supported) {
+    assertThatThrownBy(call)
+        .as(key)
+        .isInstanceOfSatisfying(
+            DbException.class,
+            e -> {
+              assertThat(e.code()).isEqualTo(ErrorCode.OPERATION_UNSUPPORTED);
+              assertThat(e.isRetriable()).isFalse();
+            })
+        .hasMessageContainingAll(
+            "object " + key,
+            "format version " + version,
+            "reads up to " + supported,
+            "start it with the newer version");
+  }
+
+  /// Puts `version` into an object whose last four bytes are its checksum.
+  private static void setVersion(ObjectStore store, String key, int version) {
+    byte[] bytes = store.get(key);
+    bytes[4] = (byte) version;
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, 0, bytes.length - 4);
+    ByteBuffer.wrap(bytes)
+        .order(ByteOrder.LITTLE_ENDIAN)
+        .putInt(bytes.length - 4, (int) crc.getValue());
+    store.put(key, bytes);
+  }
+
+  @Test
+  void rejectsNewerManifestVersion() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 10);
+    setVersion(store, PATH + "/manifest", 5);
+
+    assertNewer(() -> SealedSegment.open(store, PATH), PATH + "/manifest", 5, 2);
+  }
+
+  @Test
+  void writesManifestVersion2OnlyWithTermFiles() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 10);
+    CollectionSchema plain =
+        new CollectionSchema(
+            "c",
+            "",
+            false,
+            1,
+            SegmentFixtures.schema(false).fields().stream()
+                .map(f -> f.withTypeParams(dim(f)))
+                .toList());
+    SegmentWriter writer = new SegmentWriter(store, "segments/old", plain);
+    writer.add(SegmentFixtures.batch(rows(10), false), new HybridTs(77));
+    writer.finish();
+
+    assertThat(store.get(PATH + "/manifest")[4]).isEqualTo((byte) 2);
+    assertThat(store.get("segments/old/manifest")[4]).isEqualTo((byte) 1);
+    SealedSegment.open(store, "segments/old").verifyAll();
+  }
+
+  private static Map<String, String> dim(FieldSchema field) {
+    return field.dim() == 0 ? Map.of() : Map.of("dim", Integer.toString(field.dim()));
+  }
+
+  @Test
+  void rejectsNewerFileVersion() {
+    for (String name : List.of("f102.col", "f1.col", "keys.idx")) {
+      MemoryObjectStore store = new MemoryObjectStore();
+      write(store, false, 10);
+      String key = PATH + "/" + name;
+      byte[] bytes = store.get(key);
+      bytes[4] = 2;
+      store.put(key, bytes);
+      // With the manifest's checksum it was flipped; with a checksum that fits it was written so.
+      assertThatThrownBy(() -> SealedSegment.open(store, PATH).verifyAll())
+          .isInstanceOfSatisfying(
+              DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY))
+          .hasMessageContaining(key);
+      SegmentManifest manifest =
+          SegmentManifest.decode(PATH + "/manifest", store.get(PATH + "/manifest"));
+      CRC32C crc = new CRC32C();
+      crc.update(bytes);
+      for (SegmentManifest.FileEntry entry : manifest.files()) {
+        if (entry.name().equals(name)) {
+          entry.blockChecksums()[0] = (int) crc.getValue();
+        }
+      }
+      store.put(PATH + "/manifest", manifest.encode());
+
+      assertNewer(() -> SealedSegment.open(store, PATH).verifyAll(), key, 2, 1);
+    }
+  }
+
+  @Test
+  void rejectsNewerDeltaLogVersion() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    new DeltaLog(PrimaryKeys.of(1, 2), new long[] {5, 6}, new long[] {-1, -1}).write(store, "d/1");
+    setVersion(store, "d/1", 3);
+    assertNewer(() -> DeltaLog.read(store, "d/1"), "d/1", 3, 1);
+
+    setVersion(store, "d/1", 0);
+    assertThatThrownBy(() -> DeltaLog.read(store, "d/1"))
+        .isInstanceOfSatisfying(
+            DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY));
+  }
+
+  @Test
+  void fieldsAddedLaterReadAsTheirDefaultOrNull() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    write(store, false, 10);
+    CollectionSchema before = SegmentFixtures.schema(false);
+    FieldSchema withDefault =
+        new FieldSchema(
+            new io.elanus.base.id.FieldId(200),
+            "later",
+            "",
+            DataType.INT32,
+            null,
+            new FieldSchema.Flags(false, false, false, false, false, true, false),
+            java.util.Map.of(),
+            new FieldSchema.DefaultValue.Integral(5));
+    FieldSchema nullable =
+        FieldSchema.of(201, "empty", DataType.VARCHAR)
+            .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
+    List<FieldSchema> fields = new ArrayList<>(before.fields());
+    fields.add(withDefault);
+    fields.add(nullable);
+    CollectionSchema after = new CollectionSchema("c", "", false, 2, fields);
+
+    SealedSegment segment = SealedSegment.open(store, PATH);
+    var fetched = segment.fetch(new int[] {3, 4}, List.of(withDefault, nullable));
+
+    assertThat(Objects.requireNonNull(fetched.column(withDefault.id())).integerAt(1)).isEqualTo(5);
+    assertThat(Objects.requireNonNull(fetched.column(nullable.id())).isNull(0)).isTrue();
+    assertThat(
+            segment
+                .select(HybridTs.MAX, SegmentFilter.compile("later == 5 and empty is null", after))
+                .cardinality())
+        .isEqualTo(10);
+  }
+
+  @Test
+  void deltaLogRoundTripsAndDetectsCorruption() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    DeltaLog log =
+        new DeltaLog(
+            PrimaryKeys.of("a", "b"), new long[] {9, 7}, new long[] {DeltaLog.ALL_PARTITIONS, 3});
+
+    DeltaLog.WriteResult written = log.write(store, "deltas/1");
+    DeltaLog read = DeltaLog.read(store, "deltas/1");
+
+    assertThat(written.minTs()).isEqualTo(new HybridTs(7));
+    assertThat(written.maxTs()).isEqualTo(new HybridTs(9));
+    assertThat(read.keys()).isEqualTo(log.keys());
+    assertThat(read.ticks()).containsExactly(9, 7);
+    assertThat(read.partitions()).containsExactly(-1, 3);
+    byte[] bytes = store.get("deltas/1");
+    for (int i = 0; i < bytes.length; i++) {
+      byte[] bad = bytes.clone();
+      bad[i] ^= 4;
+      store.put("deltas/2", bad);
+      assertThatThrownBy(() -> DeltaLog.read(store, "deltas/2")).hasMessageContaining("deltas/2");
+    }
+    assertThatThrownBy(() -> DeltaLog.read(store, "deltas/none"))
+        .hasMessageContaining("deltas/none");
+  }
+
+  @Test
+  void emptySegmentIsReadable() {
+    MemoryObjectStore store = new MemoryObjectStore();
+    new SegmentWriter(store, PATH, SegmentFixtures.schema(true)).finish();
+
+    SealedSegment segment = SealedSegment.open(store, PATH);
+    segment.verifyAll();
+
+    assertThat(segment.select(HybridTs.MAX, null).cardinality()).isZero();
+    assertThat(segment.firstByKey(segment.select(HybridTs.MAX, null), -1)).isEmpty();
+  }
+}

@@ -1,0 +1,273 @@
+package io.elanus.engine.segment.growing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.elanus.base.column.PrimaryKeys;
+import io.elanus.base.error.InvariantViolation;
+import io.elanus.base.id.FieldId;
+import io.elanus.base.memory.MemoryBudget;
+import io.elanus.base.memory.MemoryPool;
+import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.memory.Workspace;
+import io.elanus.base.random.Rng;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.index.IndexParams;
+import io.elanus.engine.index.VectorIndexBuilder;
+import io.elanus.engine.index.vector.BuildContext;
+import io.elanus.engine.index.vector.BuildParams;
+import io.elanus.engine.index.vector.IndexType;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.segment.SearchSpec;
+import io.elanus.engine.segment.SegmentFilter;
+import io.elanus.engine.segment.SegmentFixtures;
+import io.elanus.engine.segment.Selection;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+class GrowingSegmentTest {
+  private final CollectionSchema schema = SegmentFixtures.schema(true);
+  private final Rng rng = new Rng(3);
+
+  private static HybridTs ts(long value) {
+    return new HybridTs(value);
+  }
+
+  @Test
+  void rejectsRowsOlderThanLastDelete() {
+    GrowingSegment segment = new GrowingSegment(schema);
+    segment.applyDeletes(PrimaryKeys.of("k1"), new long[] {10});
+
+    assertThatThrownBy(() ->
+            segment.append(
+                SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(9)))
+        .isInstanceOf(InvariantViolation.class);
+  }
+
+  @Test
+  void upsertDoesNotDeleteItsOwnRow() {
+    GrowingSegment segment = new GrowingSegment(schema);
+    segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(5));
+
+    segment.applyDeletes(PrimaryKeys.of("k1"), new long[] {9});
+    segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, 1)), true), ts(9));
+
+    assertThat(segment.select(ts(8), null).toRows()).containsExactly(0);
+    assertThat(segment.select(ts(9), null).toRows()).containsExactly(1);
+  }
+
+  @Test
+  void randomSampleSpansAllChunks() {
+    GrowingSegment segment = new GrowingSegment(schema);
+    int count = 3_999;
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      rows.add(SegmentFixtures.row(rng, i));
+    }
+    segment.append(SegmentFixtures.batch(rows, true), ts(10));
+
+    for (double factor : new double[] {0.0001, 0.01, 0.3, 0.75}) {
+      SegmentFilter filter = SegmentFilter.compile("random_sample(" + factor + ")", schema);
+      assertThat(segment.select(ts(20), filter).toRows())
+          .hasSize(Math.max(1, (int) (count * factor)));
+    }
+  }
+
+  @Test
+  void searchOnLaterAddedFieldReturnsNoHits() {
+    GrowingSegment segment = new GrowingSegment(schema);
+    List<SegmentFixtures.Row> rows = new ArrayList<>();
+    for (int i = 0; i < 1000; i++) {
+      rows.add(SegmentFixtures.row(rng, i));
+    }
+    segment.append(SegmentFixtures.batch(rows, true), ts(10));
+    FieldId added = schema.nextFieldId();
+    SearchSpec spec =
+        new SearchSpec(
+            added, MetricType.L2, SegmentFixtures.queries(new float[] {1, 2, 3, 4}), 5, Map.of());
+
+    assertThat(hits(segment, spec, segment.select(ts(20), null))).isEmpty();
+    assertThat(segment.indexedRows(added)).isZero();
+    assertThat(segment.claimIndexBuilds(added)).isEmpty();
+  }
+
+  @Test
+  void releasedSegmentCannotBeRetained() {
+    GrowingSegment segment = new GrowingSegment(schema);
+
+    assertThat(segment.retain()).isTrue();
+    segment.release();
+    segment.release();
+
+    assertThat(segment.retain()).isFalse();
+  }
+
+  @Test
+  void frequentlyScannedChunkGetsInterimIndex() {
+    GrowingSegment segment = new GrowingSegment(schema);
+    int count = 40_000; // The last full chunk has 16,384 rows from row 16,384 on.
+    for (int first = 0; first < count; first += 1000) {
+      List<SegmentFixtures.Row> rows = new ArrayList<>();
+      for (int i = 0; i < 1000; i++) {
+        rows.add(SegmentFixtures.row(rng, first + i));
+      }
+      segment.append(SegmentFixtures.batch(rows, true), ts(10 + first));
+    }
+    segment.applyDeletes(PrimaryKeys.of(SegmentFixtures.stringKey(20_000)), new long[] {100_000});
+    SegmentFilter filter =
+        SegmentFilter.compile("pk != \"" + SegmentFixtures.stringKey(20_001) + "\"", schema);
+    Selection selection = segment.select(ts(100_000), filter);
+    float[] query = {1, 2, 3, 4};
+    SearchSpec spec =
+        new SearchSpec(
+            SegmentFixtures.VECTOR,
+            MetricType.L2,
+            SegmentFixtures.queries(query),
+            100,
+            Map.of("ef", "400"));
+    List<Integer> scanned = hits(segment, spec, selection);
+    assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
+    for (int i = 0; i < 2000; i++) {
+      hits(segment, spec, selection);
+    }
+
+    List<InterimIndexSlot> slots = segment.claimIndexBuilds(SegmentFixtures.VECTOR);
+    assertThat(slots).hasSize(1);
+    assertThat(segment.claimIndexBuilds(SegmentFixtures.VECTOR)).isEmpty();
+    BuildParams params = IndexParams.parseBuild(IndexType.HNSW, Map.of("M", "16"));
+    slots.forEach(slot ->
+        slot.publish(
+            VectorIndexBuilder.build(
+                params, MetricType.L2, slot.vectors(), BuildContext.singleThreaded(1))));
+
+    List<Integer> found = hits(segment, spec, selection);
+    assertThat(found).doesNotContain(20_000, 20_001);
+    found.retainAll(scanned);
+    assertThat(found).hasSizeGreaterThan(97);
+    // A read of an earlier moment sees only a part of the chunk.
+    assertThat(hits(segment, spec, segment.select(ts(10 + 20_000), null)))
+        .allMatch(row -> row < 21_000);
+  }
+
+  private static List<Integer> hits(GrowingSegment segment, SearchSpec spec, Selection selection) {
+    TopK[] outs = {new TopK()};
+    segment.search(spec, selection, 0, 1, outs);
+    List<Integer> rows = new ArrayList<>();
+    for (int i = 0; i < outs[0].size(); i++) {
+      rows.add(outs[0].rowAt(i));
+    }
+    return rows;
+  }
+
+  @Test
+  void concurrentReadersSeeConsistentPrefix() throws InterruptedException {
+    GrowingSegment segment = new GrowingSegment(schema);
+    AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
+    List<Thread> readers = new ArrayList<>();
+    int batches = 300;
+    int perBatch = 64;
+    for (int r = 0; r < 3; r++) {
+      long seed = r;
+      Thread reader =
+          new Thread(() -> {
+            try {
+              read(segment, new Rng(seed), batches * perBatch);
+            } catch (Throwable e) {
+              failure.compareAndSet(null, e);
+            }
+          });
+      readers.add(reader);
+      reader.start();
+    }
+    for (int b = 0; b < batches; b++) {
+      List<SegmentFixtures.Row> rows = new ArrayList<>();
+      for (int i = 0; i < perBatch; i++) {
+        rows.add(SegmentFixtures.row(rng, (long) b * perBatch + i));
+      }
+      segment.append(SegmentFixtures.batch(rows, true), ts(10 + 2L * b));
+      segment.applyDeletes(
+          PrimaryKeys.of(SegmentFixtures.stringKey((long) b * perBatch)), new long[] {11 + 2L * b});
+    }
+    for (Thread reader : readers) {
+      reader.join();
+    }
+    assertThat(failure.get()).isNull();
+  }
+
+  private void read(GrowingSegment segment, Rng random, int total) {
+    int seen = 0;
+    while (seen < total) {
+      seen = segment.rows();
+      if (seen == 0) {
+        continue;
+      }
+      assertThat(seen % 64).isZero();
+      long tick = segment.rowTsAt(seen - 1);
+      Selection selection = segment.select(ts(tick), null);
+      assertThat(selection.bound()).isEqualTo(seen);
+      assertThat(selection.cardinality()).isEqualTo(seen - (seen / 64 - 1));
+      int row = random.nextInt(seen);
+      PrimaryKeys key = segment.keysAt(new int[] {row});
+      assertThat(key.keyAt(0)).isEqualTo(SegmentFixtures.stringKey(row));
+      SegmentFilter filter = SegmentFilter.compile("pk == \"" + key.keyAt(0) + "\"", schema);
+      int expected = row % 64 == 0 && row < seen - 64 ? 0 : 1;
+      assertThat(segment.select(ts(tick), filter).cardinality()).isEqualTo(expected);
+      TopK[] outs = {new TopK()};
+      float[] query = {0, 0, 0, 1};
+      segment.search(
+          new SearchSpec(
+              SegmentFixtures.VECTOR,
+              MetricType.COSINE,
+              SegmentFixtures.queries(query),
+              5,
+              Map.of()),
+          selection,
+          0,
+          1,
+          outs);
+      assertThat(outs[0].size()).isEqualTo(5);
+      assertThat(outs[0].rowAt(0)).isLessThan(seen);
+    }
+  }
+
+  @Test
+  void spillsBeyondBudgetAndFreesMemoryOnRelease() {
+    MemoryBudget budget = new MemoryBudget(1 << 20, 64 << 10);
+    MemoryPool pool = budget.pool(MemoryUse.SEGMENTS);
+    GrowingSegment segment = new GrowingSegment(schema, budget);
+    for (int i = 0; i < 3000; i++) {
+      segment.append(SegmentFixtures.batch(List.of(SegmentFixtures.row(rng, i)), true), ts(5));
+    }
+    segment.applyDeletes(segment.keysAt(new int[] {1, 2999}), new long[] {9, 9});
+
+    assertThat(segment.memoryBytes()).isGreaterThan(2 * pool.limitBytes());
+    assertThat(pool.reservedBytes()).isBetween(1L, pool.limitBytes());
+    assertThat(segment.select(ts(9), null).toRows()).hasSize(2998).doesNotContain(1, 2999);
+
+    segment.release();
+    assertThat(budget.reservedBytes()).isZero();
+  }
+
+  @Test
+  void retireCancelsInterimIndexAndLastReleaseFreesIt() {
+    MemoryBudget budget = MemoryBudget.unlimited();
+    GrowingSegment segment = new GrowingSegment(schema, budget);
+    segment.retain();
+    Workspace workspace = segment.openIndexWorkspace();
+    MemorySegment index = workspace.allocate(1 << 10);
+
+    segment.retire();
+    assertThat(workspace.cancellation().isCancelled()).isTrue();
+    assertThat(index.scope().isAlive()).isTrue();
+
+    segment.release();
+    assertThat(budget.reservedBytes()).isZero();
+  }
+}

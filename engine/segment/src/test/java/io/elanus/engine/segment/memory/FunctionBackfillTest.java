@@ -1,0 +1,180 @@
+package io.elanus.engine.segment.memory;
+
+import static java.util.Objects.requireNonNull;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.base.column.Column;
+import io.elanus.base.column.ColumnBatch;
+import io.elanus.base.column.ColumnBuilder;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.schema.DataType;
+import io.elanus.base.schema.FieldSchema;
+import io.elanus.base.schema.FieldSchema.DefaultValue;
+import io.elanus.base.schema.FunctionSchema;
+import io.elanus.base.schema.FunctionType;
+import io.elanus.base.schema.MetricType;
+import io.elanus.base.time.HybridTs;
+import io.elanus.engine.index.vector.TopK;
+import io.elanus.engine.index.vector.sparse.TermStatistics;
+import io.elanus.engine.segment.SearchSpec;
+import io.elanus.engine.segment.Segment;
+import io.elanus.engine.segment.Selection;
+import io.elanus.engine.segment.format.SegmentWriter;
+import io.elanus.engine.segment.growing.GrowingSegment;
+import io.elanus.engine.segment.sealed.SealedSegment;
+import io.elanus.engine.storage.object.MemoryObjectStore;
+import io.elanus.engine.text.analyzer.TermId;
+import io.elanus.engine.text.function.TextFunctions;
+import java.lang.foreign.ValueLayout;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/// Segments of rows that are older than a function.
+class FunctionBackfillTest {
+  private static final int ROWS = 5000; // Several chunks, and more than are computed at once.
+  private static final int WITH_TERM = ROWS / 10;
+  private static final HybridTs TICK = new HybridTs(10);
+
+  private static final FieldSchema KEY =
+      FieldSchema.of(100, "pk", DataType.INT64)
+          .withFlags(new FieldSchema.Flags(true, false, false, false, false, false, false));
+  private static final FieldSchema TEXT = FieldSchema.of(101, "text", DataType.VARCHAR);
+  private static final FieldSchema TERMS = output(102, "terms", DataType.SPARSE_FLOAT_VECTOR);
+  private static final FieldSchema SIGNATURE =
+      output(103, "signature", DataType.BINARY_VECTOR).withTypeParams(Map.of("dim", "64"));
+
+  private static final CollectionSchema OLD =
+      new CollectionSchema("c", "", false, 0, List.of(KEY, TEXT));
+  private static final CollectionSchema NEW =
+      OLD.nextVersion(
+          List.of(KEY, TEXT, TERMS, SIGNATURE),
+          List.of(),
+          List.of(
+              function(FunctionType.BM25, "terms", Map.of()),
+              function(FunctionType.MIN_HASH, "signature", Map.of("num_hashes", "2"))));
+
+  private final MemoryObjectStore store = new MemoryObjectStore();
+
+  private static FieldSchema output(long id, String name, DataType type) {
+    return FieldSchema.of(id, name, type)
+        .withFlags(FieldSchema.Flags.NONE.withFunctionOutput(true));
+  }
+
+  private static FunctionSchema function(
+      FunctionType type, String output, Map<String, String> params) {
+    return new FunctionSchema(100, output, "", type, List.of("text"), List.of(output), params);
+  }
+
+  private static ColumnBatch rows() {
+    ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
+    ColumnBuilder strings = new ColumnBuilder(DataType.VARCHAR, 0, ROWS);
+    for (int i = 0; i < ROWS; i++) {
+      keys.addInteger(i);
+      strings.addString(i % 10 == 3 ? "a rare word " + i : "common words");
+    }
+    return new ColumnBatch(ROWS, Map.of(KEY.id(), keys.build(), TEXT.id(), strings.build()));
+  }
+
+  private Segment stored(CollectionSchema schema, ColumnBatch rows) {
+    SegmentWriter writer = new SegmentWriter(store, "segments/1", schema);
+    writer.add(rows, TICK);
+    writer.finish();
+    return SealedSegment.open(store, "segments/1");
+  }
+
+  private static Segment growing(CollectionSchema schema) {
+    GrowingSegment segment = new GrowingSegment(schema);
+    segment.append(rows(), TICK);
+    return segment;
+  }
+
+  private static void assertHasOutputs(Segment segment) {
+    Selection all = segment.select(TICK, null);
+    Column query =
+        requireNonNull(new TextFunctions(NEW).of(TERMS)).encodeQueries(List.of("rare 4993"), "");
+    TopK best = new TopK();
+    segment.search(
+        new SearchSpec(TERMS.id(), MetricType.IP, query, 3, Map.of()),
+        all,
+        0,
+        1,
+        new TopK[] {best});
+    assertThat(best.size()).isEqualTo(3);
+    assertThat(best.rowAt(0)).isEqualTo(4993);
+
+    TermStatistics statistics = new TermStatistics(new int[] {(int) TermId.of("rare")});
+    segment.collectTermStatistics(TERMS.id(), all, statistics);
+    assertThat(statistics.rows()).isEqualTo(ROWS);
+    assertThat(statistics.rowsWithTerm()).containsExactly(WITH_TERM);
+
+    int[] subset = {4, 4993};
+    ColumnBatch complete = new TextFunctions(NEW).complete(rows()).take(subset);
+    ColumnBatch read = segment.fetch(subset, List.of(SIGNATURE));
+    assertThat(signatures(read)).isEqualTo(signatures(complete));
+    segment.release();
+  }
+
+  private static byte[] signatures(ColumnBatch rows) {
+    return requireNonNull(rows.column(SIGNATURE.id())).data().toArray(ValueLayout.JAVA_BYTE);
+  }
+
+  @Test
+  void backfillsGrowingSegment() {
+    Segment segment = growing(OLD);
+    segment.updateSchema(NEW);
+    segment.updateSchema(NEW);
+
+    assertHasOutputs(segment);
+  }
+
+  @Test
+  void backfillsSealedSegment() {
+    Segment segment = stored(OLD, rows());
+    segment.updateSchema(NEW);
+
+    assertHasOutputs(segment);
+  }
+
+  @Test
+  void computesMissingOutputsOnWrite() {
+    assertHasOutputs(growing(NEW));
+    assertHasOutputs(stored(NEW, rows()));
+  }
+
+  @Test
+  void rewritePersistsBackfilledOutputs() {
+    SealedSegment old = (SealedSegment) stored(OLD, rows());
+    old.updateSchema(NEW);
+
+    Segment written = stored(NEW, old.columns());
+
+    assertHasOutputs(written);
+  }
+
+  @Test
+  void usesDefaultOfLaterAddedInput() {
+    FieldSchema title =
+        new FieldSchema(
+            TEXT.id(),
+            "text",
+            "",
+            DataType.VARCHAR,
+            null,
+            TEXT.flags(),
+            Map.of(),
+            new DefaultValue.Text("untitled"));
+    CollectionSchema schema =
+        NEW.nextVersion(List.of(KEY, title, TERMS), List.of(), List.of(NEW.functions().getFirst()));
+    GrowingSegment segment =
+        new GrowingSegment(new CollectionSchema("c", "", false, 0, List.of(KEY)));
+    segment.append(rows(), TICK);
+    segment.updateSchema(schema);
+
+    TermStatistics statistics = new TermStatistics(new int[] {(int) TermId.of("untitled")});
+    segment.collectTermStatistics(TERMS.id(), segment.select(TICK, null), statistics);
+
+    assertThat(statistics.rowsWithTerm()).containsExactly(ROWS);
+    segment.release();
+  }
+}
