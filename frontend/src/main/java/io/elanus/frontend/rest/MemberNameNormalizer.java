@@ -1,18 +1,21 @@
 package io.elanus.frontend.rest;
 
+import io.elanus.frontend.rest.route.RestRoute;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.TreeSet;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Makes the member names of a request body case-insensitive by rewriting them once, before
-/// authorization or a route reads them. Rows, parameters and properties keep their keys.
+/// Makes the member names of a request body case-insensitive, as they are in Milvus, by rewriting
+/// them before authorization or a handler reads them. Rows, parameters and properties keep their
+/// keys.
 ///
-/// Thread-safe.
+/// Immutable.
 final class MemberNameNormalizer {
   /// Members whose values are objects, or arrays of objects, with names defined by the API.
   private static final Set<String> STRUCTURED =
@@ -29,37 +32,36 @@ final class MemberNameNormalizer {
           "rerank",
           "fieldOps");
 
-  /// Names that the route descriptions don't list.
+  /// Names that no v2 route declares as a top-level member.
   private static final String NESTED =
       "dbName fields structFields functions enableDynamicField dataType elementDataType isPrimary"
           + " isPartitionKey isClusteringKey elementTypeParams nullable defaultValue type"
           + " inputFieldNames outputFieldNames indexType strategy op primaryField vectorField vector";
 
-  private static final Set<String> KNOWN =
-      Stream.concat(
-              new OpenApi().operations().values().stream().flatMap(route -> route.names().stream()),
-              Stream.of(NESTED.split(" ")))
-          .collect(Collectors.toUnmodifiableSet());
+  private final Set<String> known = new HashSet<>(List.of(NESTED.split(" ")));
+  private final Map<String, String> byLowerCase = new HashMap<>();
 
-  private static final Map<String, String> BY_LOWER_CASE =
-      KNOWN.stream()
-          .sorted()
-          .collect(
-              Collectors.toMap(MemberNameNormalizer::lowerCase, name -> name, (_, last) -> last));
-
-  private MemberNameNormalizer() {}
+  MemberNameNormalizer(List<RestRoute> routes) {
+    for (RestRoute route : routes) {
+      known.addAll(route.members());
+    }
+    // Sorted, so that the choice between names such as jobID and jobId is deterministic.
+    for (String name : new TreeSet<>(known)) {
+      byLowerCase.put(lowerCase(name), name);
+    }
+  }
 
   /// Renames members in place. A member with the exact spelling takes precedence.
-  static void normalize(JsonNode node) {
+  void normalize(JsonNode node) {
     if (!(node instanceof ObjectNode object)) {
-      node.forEach(MemberNameNormalizer::normalize);
+      node.forEach(this::normalize);
       return;
     }
     for (String original : List.copyOf(object.propertyNames())) {
       String name =
-          KNOWN.contains(original)
+          known.contains(original)
               ? original
-              : BY_LOWER_CASE.getOrDefault(lowerCase(original), original);
+              : byLowerCase.getOrDefault(lowerCase(original), original);
       if (STRUCTURED.contains(name)) {
         normalize(object.get(original));
       }

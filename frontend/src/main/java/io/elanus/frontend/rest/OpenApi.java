@@ -2,87 +2,42 @@ package io.elanus.frontend.rest;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import io.elanus.frontend.rest.route.RestRoute;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.TreeMap;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Describes the routes to tools and people, as an OpenAPI document: what `routes.txt` says of
-/// them.
+/// Generates the OpenAPI 3.1 document from the route declarations.
 ///
-/// Immutable.
+/// Thread-safe.
 final class OpenApi {
-  private static final String SOURCE = "routes.txt";
+  private OpenApi() {}
 
-  /// What a route does, and the members of its body: a `*` at the end marks required ones.
-  record Operation(String summary, List<String> members) {
-    List<String> required() {
-      return members.stream()
-          .filter(member -> member.endsWith("*"))
-          .map(Operation::nameOf)
-          .toList();
-    }
-
-    List<String> names() {
-      return members.stream().map(Operation::nameOf).toList();
-    }
-
-    private static String nameOf(String member) {
-      return member.endsWith("*") ? member.substring(0, member.length() - 1) : member;
-    }
+  /// Returns the JSON type of a body member, or `any` if it accepts several.
+  static String typeOf(String member) {
+    return switch (member) {
+      case "data", "id", "text", "indexParams" -> "any";
+      case "autoID", "isClustering", "partialUpdate", "strictGroupSize", "withDetail", "withHash" ->
+          "boolean";
+      case "dimension", "limit", "offset", "groupSize", "guaranteeTimestamp" -> "integer";
+      case "jobID", "jobId", "collectionID", "fieldId" -> "integer";
+      case "schema", "params", "properties", "function", "outputField", "fieldParams" -> "object";
+      case "searchAggregation",
+          "searchParams",
+          "exprParams",
+          "functionScore",
+          "rerank",
+          "options" ->
+          "object";
+      case "orderByFields", "ids", "fieldOps", "partitionNames", "outputFields", "search" ->
+          "array";
+      case "propertyKeys", "files", "privileges", "segmentIDs", "analyzerNames" -> "array";
+      default -> "string";
+    };
   }
 
-  private final Map<String, Operation> operations = new TreeMap<>();
-  private final Map<String, String> types = new TreeMap<>();
-
-  OpenApi() {
-    source().lines().filter(line -> !line.isBlank() && !line.startsWith("#")).forEach(this::read);
-  }
-
-  private static String source() {
-    try (InputStream in = OpenApi.class.getResourceAsStream(SOURCE)) {
-      return new String(Objects.requireNonNull(in, SOURCE).readAllBytes(), StandardCharsets.UTF_8);
-    } catch (IOException e) {
-      throw new UncheckedIOException(SOURCE, e);
-    }
-  }
-
-  private void read(String line) {
-    if (line.startsWith("@")) {
-      List<String> words = words(line);
-      words
-          .subList(1, words.size())
-          .forEach(name -> types.put(name, words.getFirst().substring(1)));
-      return;
-    }
-    String[] parts = line.split("\\|", -1);
-    operations.put(parts[0].strip(), new Operation(parts[1].strip(), words(parts[2])));
-  }
-
-  private static List<String> words(String text) {
-    return Arrays.stream(text.strip().split(" +")).filter(word -> !word.isEmpty()).toList();
-  }
-
-  /// Of every route of the contract, also of those that a server does not have.
-  Map<String, Operation> operations() {
-    return operations;
-  }
-
-  /// The JSON type of a member; `any` when there are several.
-  String typeOf(String member) {
-    return types.getOrDefault(member, "string");
-  }
-
-  /// @param paths the routes that there are, below `prefix`
-  ObjectNode document(String prefix, Set<String> paths) {
+  /// Returns the document for `routes`, whose paths are relative to `prefix`.
+  static ObjectNode document(String prefix, List<RestRoute> routes) {
     ObjectNode document = NODES.objectNode();
     document.put("openapi", "3.1.0");
     document.putObject("info").put("title", "Elanus REST API").put("version", "2");
@@ -94,57 +49,55 @@ final class OpenApi {
         .put("scheme", "bearer")
         .put("description", "user:password");
     schemes.putObject("basic").put("type", "http").put("scheme", "basic");
-    components.putObject("schemas").set("Answer", answer());
+    components.putObject("schemas").set("Response", responseSchema());
     ArrayNode security = document.putArray("security");
     security.addObject();
     security.addObject().putArray("token");
     security.addObject().putArray("basic");
-    ObjectNode described = document.putObject("paths");
-    for (String path : paths) {
-      Operation operation = operations.get(path);
-      if (operation != null) {
-        described.putObject(prefix + path).set("post", describe(path, operation));
-      }
+    ObjectNode paths = document.putObject("paths");
+    for (RestRoute route : routes) {
+      paths.putObject(prefix + route.path()).set("post", describe(route));
     }
     return document;
   }
 
-  private static ObjectNode answer() {
-    ObjectNode answer = NODES.objectNode().put("type", "object");
-    ObjectNode members = answer.putObject("properties");
+  private static ObjectNode responseSchema() {
+    ObjectNode schema = NODES.objectNode().put("type", "object");
+    ObjectNode members = schema.putObject("properties");
     members.putObject("code").put("type", "integer").put("description", "0 for success");
-    members.putObject("message").put("type", "string").put("description", "Why it failed");
-    members.putObject("data").put("description", "What was asked for");
-    answer.putArray("required").add("code");
-    return answer;
+    members.putObject("message").put("type", "string").put("description", "The error message");
+    members.putObject("data").put("description", "The result");
+    schema.putArray("required").add("code");
+    return schema;
   }
 
-  private ObjectNode describe(String path, Operation operation) {
+  private static ObjectNode describe(RestRoute route) {
+    String path = route.path();
     ObjectNode out = NODES.objectNode();
     out.put("operationId", path.substring(1).replace('/', '_'));
-    out.put("summary", operation.summary());
+    out.put("summary", route.summary());
     out.putArray("tags").add(path.substring(1, path.indexOf('/', 1)));
     ObjectNode body = NODES.objectNode().put("type", "object");
     ObjectNode members = body.putObject("properties");
     members.putObject("dbName").put("type", "string");
-    operation.names().forEach(name -> typed(members.putObject(name), name));
+    route.members().forEach(name -> putType(members.putObject(name), name));
     ArrayNode required = NODES.arrayNode();
-    operation.required().forEach(required::add);
+    route.required().forEach(required::add);
     if (!required.isEmpty()) {
       body.set("required", required);
     }
-    json(out.putObject("requestBody").put("required", true)).set("schema", body);
+    putJsonContent(out.putObject("requestBody").put("required", true)).set("schema", body);
     ObjectNode success = out.putObject("responses").putObject("200");
-    success.put("description", "Success, or a failure by its code");
-    json(success).putObject("schema").put("$ref", "#/components/schemas/Answer");
+    success.put("description", "Success, or an error identified by its code");
+    putJsonContent(success).putObject("schema").put("$ref", "#/components/schemas/Response");
     return out;
   }
 
-  private static ObjectNode json(ObjectNode of) {
-    return of.putObject("content").putObject("application/json");
+  private static ObjectNode putJsonContent(ObjectNode parent) {
+    return parent.putObject("content").putObject("application/json");
   }
 
-  private void typed(ObjectNode schema, String name) {
+  private static void putType(ObjectNode schema, String name) {
     String type = typeOf(name);
     if (!type.equals("any")) {
       schema.put("type", type);

@@ -4,6 +4,7 @@ import io.elanus.base.error.ErrorType;
 import io.elanus.base.time.Clock;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.accesslog.AccessLogEntry;
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
@@ -63,7 +64,7 @@ final class RestAccessLogEntry {
                     ? "Successful"
                     : reply.status() == 200 ? "Failed" : "HttpError" + reply.status(),
                 success ? 0 : body.get("code").intValue(),
-                RestCall.getString(body, "message", ""),
+                JsonMembers.getString(body, "message", ""),
                 failure != null && WireStatus.classify(failure).type() == ErrorType.INPUT,
                 reply.body().length),
             startedMs,

@@ -12,21 +12,12 @@ import io.elanus.base.trace.Tracer;
 import io.elanus.common.ingest.JsonHeapEstimator;
 import io.elanus.frontend.accesslog.AccessLog;
 import io.elanus.frontend.rest.convert.JsonChunks;
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestCall;
-import io.elanus.frontend.rest.route.AnalyzerRoutes;
-import io.elanus.frontend.rest.route.CollectionRoutes;
-import io.elanus.frontend.rest.route.EntityRoutes;
-import io.elanus.frontend.rest.route.ExplainHandler;
-import io.elanus.frontend.rest.route.FileResourceRoutes;
-import io.elanus.frontend.rest.route.ImportRoutes;
-import io.elanus.frontend.rest.route.IndexRoutes;
-import io.elanus.frontend.rest.route.QuotaRoutes;
+import io.elanus.frontend.rest.route.RestRoute;
 import io.elanus.frontend.rest.route.RestV1Routes;
-import io.elanus.frontend.rest.route.RoleRoutes;
+import io.elanus.frontend.rest.route.RestV2Routes;
 import io.elanus.frontend.rest.route.RouteHandler;
-import io.elanus.frontend.rest.route.SegmentRoutes;
-import io.elanus.frontend.rest.route.SnapshotRoutes;
-import io.elanus.frontend.rest.route.UserRoutes;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.wire.access.Operation;
@@ -35,6 +26,7 @@ import io.elanus.wire.http.HttpHandler;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.status.WireStatus;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -63,7 +55,9 @@ public final class RestHandler implements HttpHandler {
   private static final Map<String, String> FIXED_HEADERS =
       Map.of("X-Content-Type-Options", "nosniff");
 
-  final Map<String, RouteHandler> routes = new TreeMap<>();
+  private final List<RestRoute> routes;
+  private final Map<String, RouteHandler> v2Handlers = new TreeMap<>();
+  private final MemberNameNormalizer memberNames;
   private final RestV1Routes v1Routes;
   private final byte[] openApiDocument;
   private final ProxyApi proxy;
@@ -97,22 +91,19 @@ public final class RestHandler implements HttpHandler {
     this.offloadExecutor = offloadExecutor;
     this.proxy = proxy;
     this.authenticator = new RestAuthenticator(proxy.authenticator());
-    new CollectionRoutes(proxy).register(routes);
-    new IndexRoutes(proxy).register(routes);
-    EntityRoutes entities = new EntityRoutes(proxy, new ExplainHandler(clock));
-    entities.register(routes);
-    new ImportRoutes(proxy).register(routes);
-    new SnapshotRoutes(proxy).register(routes);
-    new FileResourceRoutes(proxy).register(routes);
-    new UserRoutes(proxy).register(routes);
-    new RoleRoutes(proxy).register(routes);
-    new AnalyzerRoutes(proxy).register(routes);
-    new SegmentRoutes(proxy).register(routes);
-    new QuotaRoutes(proxy).register(routes);
-    routes.replaceAll(this::withCaller);
+    this.routes = RestV2Routes.create(proxy, clock);
+    for (RestRoute route : routes) {
+      v2Handlers.put(route.path(), withCaller(route.operation(), route.handler()));
+    }
     this.v1Routes =
-        new RestV1Routes(routes, withCaller("/entities/delete", entities::deleteByKeys));
-    this.openApiDocument = JSON.writeValueAsBytes(new OpenApi().document(PREFIX, routes.keySet()));
+        new RestV1Routes(
+            v2Handlers, withCaller(Operation.DELETE, RestV1Routes.deleteByKeys(proxy)));
+    this.memberNames = new MemberNameNormalizer(routes);
+    this.openApiDocument = JSON.writeValueAsBytes(OpenApi.document(PREFIX, routes));
+  }
+
+  List<RestRoute> routes() {
+    return routes;
   }
 
   @Override
@@ -124,8 +115,8 @@ public final class RestHandler implements HttpHandler {
     if (call.path().equals(OPEN_API_PATH) && call.method().equals("GET")) {
       return CompletableFuture.completedFuture(json(200, openApiDocument));
     }
-    RouteHandler route = findHandler(call.method(), call.path());
-    if (route == null) {
+    RouteHandler handler = findHandler(call.method(), call.path());
+    if (handler == null) {
       return CompletableFuture.completedFuture(HttpReply.text(404, "404 page not found"));
     }
     Span span = tracer.begin(call.path(), call.header("traceparent"));
@@ -134,7 +125,7 @@ public final class RestHandler implements HttpHandler {
     return span.endAfter(
         authenticator
             .authenticate(traced)
-            .thenCompose(user -> run(route, traced, user, logEntry))
+            .thenCompose(user -> run(handler, traced, user, logEntry))
             .handle((members, failure) -> {
               ObjectNode body = failure == null ? successBody(members) : errorBody(traced, failure);
               HttpReply reply =
@@ -146,35 +137,35 @@ public final class RestHandler implements HttpHandler {
             }));
   }
 
-  /// Returns the route's handler, wrapped so that the context carries the user and the operation
-  /// for the proxy to authorize.
-  private RouteHandler withCaller(String path, RouteHandler route) {
+  /// Wraps `handler` so that the context carries the user and `operation` for the proxy to
+  /// authorize.
+  private RouteHandler withCaller(Operation operation, RouteHandler handler) {
     if (!proxy.authenticator().isAuthenticationRequired()) {
-      return route;
+      return handler;
     }
-    Operation operation = RouteOperations.of(path);
+
     return call -> {
       RestCall identified = call.withOperation(operation);
       return proxy
           .precheck(identified.context(), call.database())
-          .thenCompose(_ -> route.handle(identified));
+          .thenCompose(_ -> handler.handle(identified));
     };
   }
 
   private @Nullable RouteHandler findHandler(String method, String path) {
     return path.startsWith(PREFIX) && method.equals("POST")
-        ? routes.get(path.substring(PREFIX.length()))
+        ? v2Handlers.get(path.substring(PREFIX.length()))
         : v1Routes.findHandler(method, path);
   }
 
   private CompletableFuture<ObjectNode> run(
-      RouteHandler route, HttpCall call, String user, RestAccessLogEntry logEntry) {
+      RouteHandler handler, HttpCall call, String user, RestAccessLogEntry logEntry) {
     Executor executor = call.body().length <= INLINE_BYTES ? Runnable::run : offloadExecutor;
     return CompletableFuture.supplyAsync(
             () -> call.context().reserve(parsedBytes(call.body())), executor)
         .thenCompose(granted ->
             granted.thenComposeAsync(
-                _ -> route.handle(logEntry.captureFields(parse(call, user))),
+                _ -> handler.handle(logEntry.captureFields(parse(call, user))),
                 granted.isDone() ? executor : offloadExecutor));
   }
 
@@ -233,8 +224,8 @@ public final class RestHandler implements HttpHandler {
   private RestCall parse(HttpCall call, String user) {
     JsonNode body =
         call.method().equals("GET") ? queryToJson(call.query()) : parseObject(call.body());
-    MemberNameNormalizer.normalize(body);
-    String database = RestCall.getString(body, "dbName", "");
+    memberNames.normalize(body);
+    String database = JsonMembers.getString(body, "dbName", "");
     if (database.isEmpty()) {
       @Nullable String header = call.header("db-name");
       database = header == null || header.isEmpty() ? DatabaseMeta.DEFAULT_NAME : header;

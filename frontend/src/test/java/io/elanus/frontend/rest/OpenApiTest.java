@@ -6,6 +6,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.trace.Tracer;
 import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.route.RestRoute;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.testkit.TestThreads;
@@ -16,7 +17,6 @@ import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
@@ -28,7 +28,6 @@ class OpenApiTest {
 
   private final RestHandler handler =
       new RestHandler(emptyProxy(), Tracer.NONE, new TestThreads().clock(), Runnable::run);
-  private final OpenApi api = new OpenApi();
 
   /// Returns a proxy without authentication whose operations all fail with COLLECTION_NOT_FOUND.
   private static ProxyApi emptyProxy() {
@@ -78,20 +77,21 @@ class OpenApiTest {
     HttpReply reply = call("GET", "/openapi.json", RestJson.NODES.objectNode());
 
     assertThat(RestJson.JSON.readTree(reply.body()).get("paths").propertyNames())
-        .containsExactlyElementsOf(handler.routes.keySet().stream().map(PREFIX::concat).toList());
+        .containsExactlyElementsOf(
+            handler.routes().stream().map(route -> PREFIX + route.path()).toList());
   }
 
   @Test
   void enforcesDocumentedRequiredMembers() {
-    for (String path : handler.routes.keySet()) {
-      OpenApi.Operation operation = Objects.requireNonNull(api.operations().get(path), path);
-      JsonNode completeResponse = post(path, body(operation.names()));
+    for (RestRoute route : handler.routes()) {
+      String path = route.path();
+      JsonNode completeResponse = post(path, body(route.members()));
       assertThat(completeResponse.get("code").intValue())
           .as("%s: %s", path, completeResponse)
           .isNotEqualTo(1802);
 
-      for (String name : operation.required()) {
-        ObjectNode incomplete = body(operation.required());
+      for (String name : route.required()) {
+        ObjectNode incomplete = body(route.required());
         incomplete.remove(name);
         JsonNode response = post(path, incomplete);
         assertThat(response.get("code").intValue())
@@ -103,9 +103,9 @@ class OpenApiTest {
     }
   }
 
-  private ObjectNode body(List<String> members) {
+  private static ObjectNode body(List<String> members) {
     ObjectNode body = RestJson.NODES.objectNode();
-    members.forEach(name -> body.set(name, example(api.typeOf(name))));
+    members.forEach(name -> body.set(name, example(OpenApi.typeOf(name))));
     return body;
   }
 

@@ -3,6 +3,7 @@ package io.elanus.frontend.rest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.trace.Tracer;
+import io.elanus.frontend.rest.route.RestRoute;
 import io.elanus.role.proxy.api.Authenticator;
 import io.elanus.role.proxy.api.PermissionDenied;
 import io.elanus.role.proxy.api.ProxyApi;
@@ -80,8 +81,9 @@ class RestAuthenticatorTest {
 
   @Test
   void everyRouteRequiresAuthentication() {
-    assertThat(handler.routes).isNotEmpty();
-    for (String path : handler.routes.keySet()) {
+    assertThat(handler.routes()).isNotEmpty();
+    for (RestRoute route : handler.routes()) {
+      String path = route.path();
       assertUnauthorized(path, Map.of());
       assertUnauthorized(path, Map.of("authorization", "Bearer root:guess"));
       assertUnauthorized(path, Map.of("authorization", "Basic no base64"));
@@ -92,8 +94,9 @@ class RestAuthenticatorTest {
   @Test
   void everyRouteHasAnOperationAndReportsDenials() {
     passwordMatches = true;
-    for (String path : handler.routes.keySet()) {
-      assertThat(RouteOperations.of(path)).as(path).isNotEqualTo(Operation.UNKNOWN);
+    for (RestRoute route : handler.routes()) {
+      String path = route.path();
+      assertThat(route.operation()).as(path).isNotEqualTo(Operation.UNKNOWN);
       HttpReply reply = post(path, Map.of("authorization", "Bearer ann:secret"));
       assertThat(reply.status()).as(path).isEqualTo(403);
       assertThat(new String(reply.body(), StandardCharsets.UTF_8))

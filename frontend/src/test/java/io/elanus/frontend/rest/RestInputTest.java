@@ -10,10 +10,10 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.common.ingest.JsonRows;
-import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.convert.RestReadOptions;
 import io.elanus.frontend.rest.convert.RestSearchParams;
-import io.elanus.frontend.rest.route.EntityRoutes;
 import io.elanus.role.proxy.api.SearchRequest;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -47,18 +47,18 @@ class RestInputTest {
     JsonNode listed = json("{'exprParams':{'x':[1,-99999999999999999999]}}");
 
     assertRejected(
-        () -> EntityRoutes.templates(single),
+        () -> RestReadOptions.templates(single),
         ErrorCode.INCORRECT_PARAMETER_FORMAT,
         "exprParams x should be an integer");
     assertRejected(
-        () -> EntityRoutes.templates(listed),
+        () -> RestReadOptions.templates(listed),
         ErrorCode.INCORRECT_PARAMETER_FORMAT,
         "exprParams x should be an integer");
     assertRejected(
-        () -> RestCall.getLong("dimension", json(HUGE_INTEGER)),
+        () -> JsonMembers.asLong("dimension", json(HUGE_INTEGER)),
         ErrorCode.INCORRECT_PARAMETER_FORMAT,
         "dimension should be an integer");
-    assertThat(RestCall.getLong("jobID", json("9223372036854775807"))).isEqualTo(Long.MAX_VALUE);
+    assertThat(JsonMembers.asLong("jobID", json("9223372036854775807"))).isEqualTo(Long.MAX_VALUE);
   }
 
   @Test
@@ -163,18 +163,21 @@ class RestInputTest {
     Map<String, String> params = new TreeMap<>();
 
     assertMalformed(
-        () -> RestCall.getProperties(call, "properties"), "properties should be an object");
+        () -> JsonMembers.getProperties(call, "properties"), "properties should be an object");
     assertMalformed(
         () -> RestSearchParams.flatten(params, call, "searchParams"), "searchParams should be");
     assertMalformed(
         () -> RestSearchParams.flatten(params, call, "inner"), "params should be an object");
-    assertMalformed(() -> RestCall.getBoolean(call, "flag", true), "flag should be a boolean");
-    assertMalformed(() -> RestCall.getBoolean(call, "one", true), "one should be a boolean");
-    assertMalformed(() -> RestCall.getObjects(call, "list"), "list should be an array of objects");
+    assertMalformed(() -> JsonMembers.getBoolean(call, "flag", true), "flag should be a boolean");
+    assertMalformed(() -> JsonMembers.getBoolean(call, "one", true), "one should be a boolean");
     assertMalformed(
-        () -> RestCall.getObjects(json("{'list':[{},7]}"), "list"), "list should be an array of");
+        () -> JsonMembers.getObjects(call, "list"), "list should be an array of objects");
     assertMalformed(
-        () -> EntityRoutes.templates(json("{'exprParams':5}")), "exprParams should be an object");
+        () -> JsonMembers.getObjects(json("{'list':[{},7]}"), "list"),
+        "list should be an array of");
+    assertMalformed(
+        () -> RestReadOptions.templates(json("{'exprParams':5}")),
+        "exprParams should be an object");
   }
 
   private static void assertMalformed(ThrowingCallable call, String text) {
@@ -186,18 +189,18 @@ class RestInputTest {
     JsonNode call =
         json("{'properties':null,'flag':'FALSE','groupingField':'','functionScore':{}}");
 
-    assertThat(RestCall.getProperties(call, "properties")).isEmpty();
-    assertThat(RestCall.getObjects(call, "absent")).isEmpty();
-    assertThat(RestCall.getBoolean(call, "flag", true)).isFalse();
-    assertThat(RestCall.getBoolean(json("{'flag':'0'}"), "flag", true)).isFalse();
-    EntityRoutes.rejectUnsupportedInSubSearch(call);
+    assertThat(JsonMembers.getProperties(call, "properties")).isEmpty();
+    assertThat(JsonMembers.getObjects(call, "absent")).isEmpty();
+    assertThat(JsonMembers.getBoolean(call, "flag", true)).isFalse();
+    assertThat(JsonMembers.getBoolean(json("{'flag':'0'}"), "flag", true)).isFalse();
+    RestSearchParams.rejectUnsupportedInSubSearch(call);
   }
 
   @Test
   void rejectsGroupingInSubSearch() {
     for (String body : List.of("{'groupingField':'x'}", "{'groupingField':5}")) {
       assertRejected(
-          () -> EntityRoutes.rejectUnsupportedInSubSearch(json(body)),
+          () -> RestSearchParams.rejectUnsupportedInSubSearch(json(body)),
           ErrorCode.PARAMETER_INVALID,
           "groupingField is not supported yet");
     }

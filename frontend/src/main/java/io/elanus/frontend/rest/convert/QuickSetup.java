@@ -28,9 +28,9 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
   ///
   /// @throws DbException PARAMETER_INVALID for an invalid type, dimension or metric
   public static QuickSetup of(RestCall call, String name) {
-    @Nullable ObjectNode params = RestCall.getObject(call.body(), "params");
+    @Nullable ObjectNode params = JsonMembers.getObject(call.body(), "params");
     FieldSchema vector = vectorField(call);
-    boolean dynamic = params == null || RestCall.getBoolean(params, "enableDynamicField", true);
+    boolean dynamic = params == null || JsonMembers.getBoolean(params, "enableDynamicField", true);
     return new QuickSetup(
         new CollectionSchema(
             name,
@@ -54,9 +54,9 @@ public record QuickSetup(CollectionSchema schema, Map<String, String> index) {
     Map<String, String> keyParams = new TreeMap<>();
     if (isString) {
       String length =
-          params == null ? "" : RestCall.getString(params, TypeParamKeys.MAX_LENGTH, "");
+          params == null ? "" : JsonMembers.getString(params, TypeParamKeys.MAX_LENGTH, "");
       if (length.isEmpty()) {
-        throw RestCall.missing(TypeParamKeys.MAX_LENGTH);
+        throw JsonMembers.missing(TypeParamKeys.MAX_LENGTH);
       }
       keyParams.put(TypeParamKeys.MAX_LENGTH, length);
     }

@@ -23,4 +23,11 @@ public final class RestJson {
   public static ObjectNode empty() {
     return data(NODES.objectNode());
   }
+
+  /// Returns the response of a read or write: `data`, and Milvus's `cost`, which is always 0.
+  public static ObjectNode withCost(JsonNode data) {
+    ObjectNode members = data(data);
+    members.put("cost", 0);
+    return members;
+  }
 }

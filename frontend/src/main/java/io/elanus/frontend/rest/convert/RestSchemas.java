@@ -36,11 +36,11 @@ public final class RestSchemas {
 
   /// Reads the `schema` object of a create request.
   public static CollectionSchema readSchema(String name, String description, JsonNode object) {
-    boolean autoId = RestCall.getBoolean(object, "autoID", false);
+    boolean autoId = JsonMembers.getBoolean(object, "autoID", false);
     List<FieldSchema> fields = new ArrayList<>();
-    RestCall.getObjects(object, "fields").forEach(node -> fields.add(readField(node, autoId)));
+    JsonMembers.getObjects(object, "fields").forEach(node -> fields.add(readField(node, autoId)));
     List<StructSchema> structs = new ArrayList<>();
-    for (ObjectNode node : RestCall.getObjects(object, "structFields")) {
+    for (ObjectNode node : JsonMembers.getObjects(object, "structFields")) {
       StructSchema struct = readStruct(node);
       structs.add(struct);
       fields.addAll(readStructFields(struct, node));
@@ -48,39 +48,41 @@ public final class RestSchemas {
     return new CollectionSchema(
         name,
         description,
-        RestCall.getBoolean(object, "enableDynamicField", false),
+        JsonMembers.getBoolean(object, "enableDynamicField", false),
         0,
         fields,
         structs,
-        RestCall.getObjects(object, "functions").stream().map(RestSchemas::readFunction).toList());
+        JsonMembers.getObjects(object, "functions").stream()
+            .map(RestSchemas::readFunction)
+            .toList());
   }
 
   /// Returns whether a field is a struct array, declared by either `dataType` or `elementDataType`.
   public static boolean isStruct(JsonNode field) {
-    return RestCall.getString(field, "dataType", "").equals(DataType.ARRAY_OF_STRUCT.wireName())
-        || RestCall.getString(field, "elementDataType", "").equals("Struct");
+    return JsonMembers.getString(field, "dataType", "").equals(DataType.ARRAY_OF_STRUCT.wireName())
+        || JsonMembers.getString(field, "elementDataType", "").equals("Struct");
   }
 
   /// Reads a struct array field without its sub-fields; see [#readStructFields].
   public static StructSchema readStruct(JsonNode node) {
-    String name = RestCall.getString(node, "fieldName", "");
+    String name = JsonMembers.getString(node, "fieldName", "");
     if (name.isEmpty()) {
-      throw RestCall.missing("fieldName");
+      throw JsonMembers.missing("fieldName");
     }
     String params = node.has("typeParams") ? "typeParams" : "elementTypeParams";
     return new StructSchema(
         new FieldId(0),
         name,
-        RestCall.getString(node, "description", ""),
-        RestCall.getProperties(node, params));
+        JsonMembers.getString(node, "description", ""),
+        JsonMembers.getProperties(node, params));
   }
 
   /// Reads the sub-fields of a struct array. Each inherits the struct's `max_capacity` unless it
   /// sets its own.
   public static List<FieldSchema> readStructFields(StructSchema struct, JsonNode node) {
-    boolean isNullable = RestCall.getBoolean(node, "nullable", false);
+    boolean isNullable = JsonMembers.getBoolean(node, "nullable", false);
     List<FieldSchema> fields = new ArrayList<>();
-    for (ObjectNode fieldJson : RestCall.getObjects(node, "fields")) {
+    for (ObjectNode fieldJson : JsonMembers.getObjects(node, "fields")) {
       FieldSchema member = readField(fieldJson, false);
       Map<String, String> params = new TreeMap<>(struct.typeParams());
       params.keySet().retainAll(Set.of(TypeParamKeys.MAX_CAPACITY));
@@ -117,12 +119,12 @@ public final class RestSchemas {
   public static FunctionSchema readFunction(ObjectNode node) {
     return new FunctionSchema(
         0,
-        RestCall.getString(node, "name", ""),
-        RestCall.getString(node, "description", ""),
-        FunctionType.ofName(RestCall.getString(node, "type", "")),
-        RestCall.getStrings(node, "inputFieldNames"),
-        RestCall.getStrings(node, "outputFieldNames"),
-        RestCall.getProperties(node, "params"));
+        JsonMembers.getString(node, "name", ""),
+        JsonMembers.getString(node, "description", ""),
+        FunctionType.ofName(JsonMembers.getString(node, "type", "")),
+        JsonMembers.getStrings(node, "inputFieldNames"),
+        JsonMembers.getStrings(node, "outputFieldNames"),
+        JsonMembers.getProperties(node, "params"));
   }
 
   /// Returns an entry of `functions` in a collection description.
@@ -143,36 +145,36 @@ public final class RestSchemas {
 
   /// Reads a field. Its ID is assigned later; `autoId` applies only to the primary key.
   public static FieldSchema readField(JsonNode node, boolean autoId) {
-    String name = RestCall.getString(node, "fieldName", "");
+    String name = JsonMembers.getString(node, "fieldName", "");
     if (name.isEmpty()) {
-      throw RestCall.missing("fieldName");
+      throw JsonMembers.missing("fieldName");
     }
-    if (RestCall.getString(node, "dataType", "").isEmpty()) {
-      throw RestCall.missing("dataType");
+    if (JsonMembers.getString(node, "dataType", "").isEmpty()) {
+      throw JsonMembers.missing("dataType");
     }
     DataType type = typeOf(node, "dataType");
     @Nullable DataType element =
-        RestCall.getString(node, "elementDataType", "").isEmpty()
+        JsonMembers.getString(node, "elementDataType", "").isEmpty()
             ? null
             : typeOf(node, "elementDataType");
-    boolean primary = RestCall.getBoolean(node, "isPrimary", false);
+    boolean primary = JsonMembers.getBoolean(node, "isPrimary", false);
     FieldSchema.Flags flags =
         new FieldSchema.Flags(
             primary,
             primary && autoId,
-            RestCall.getBoolean(node, "isPartitionKey", false),
-            RestCall.getBoolean(node, "isClusteringKey", false),
+            JsonMembers.getBoolean(node, "isPartitionKey", false),
+            JsonMembers.getBoolean(node, "isClusteringKey", false),
             false,
-            RestCall.getBoolean(node, "nullable", false),
+            JsonMembers.getBoolean(node, "nullable", false),
             false);
     return new FieldSchema(
         new FieldId(0),
         name,
-        RestCall.getString(node, "description", ""),
+        JsonMembers.getString(node, "description", ""),
         type,
         element,
         flags,
-        RestCall.getProperties(node, "elementTypeParams"),
+        JsonMembers.getProperties(node, "elementTypeParams"),
         readDefaultValue(type, node.get("defaultValue")));
   }
 
@@ -186,7 +188,7 @@ public final class RestSchemas {
     }
     if (type.isInteger() && RestValues.integral(node).isIntegralNumber()) {
       return new FieldSchema.DefaultValue.Integral(
-          RestCall.getLong("defaultValue", RestValues.integral(node)));
+          JsonMembers.asLong("defaultValue", RestValues.integral(node)));
     }
     if (type.isFloating() && node.isNumber()) {
       return new FieldSchema.DefaultValue.Real(JsonText.toDouble(node));
@@ -245,7 +247,7 @@ public final class RestSchemas {
   /// Returns the data type with the case-sensitive name in member `key`, or throws
   /// PARAMETER_INVALID.
   private static DataType typeOf(JsonNode object, String key) {
-    String name = RestCall.getString(object, key, "");
+    String name = JsonMembers.getString(object, key, "");
     for (DataType type : DataType.values()) {
       if (type.wireName().equals(name)) {
         return type;

@@ -29,7 +29,7 @@ public final class RestSearchAggregations {
   /// @throws DbException PARAMETER_INVALID if it is malformed or combined with an incompatible
   ///   option
   public static @Nullable BucketRequest read(RestCall call) {
-    ObjectNode spec = RestCall.getObject(call.body(), KEY);
+    ObjectNode spec = JsonMembers.getObject(call.body(), KEY);
     if (spec == null) {
       return null;
     }
@@ -56,12 +56,12 @@ public final class RestSearchAggregations {
   /// Throws PARAMETER_INVALID if a hybrid search or sub-search has an aggregation.
   public static void rejectInHybridSearch(JsonNode hybrid) {
     rejectIf(
-        RestCall.getObject(hybrid, KEY) != null,
+        JsonMembers.getObject(hybrid, KEY) != null,
         "searchAggregation is not supported for hybrid search");
   }
 
   private static boolean hasSearchParam(RestCall call, String key) {
-    ObjectNode params = RestCall.getObject(call.body(), "searchParams");
+    ObjectNode params = JsonMembers.getObject(call.body(), "searchParams");
     if (params == null) {
       return false;
     }
@@ -75,7 +75,8 @@ public final class RestSearchAggregations {
   }
 
   private static BucketRequest readSpec(ObjectNode spec) {
-    List<String> fields = RestCall.getStrings(spec, "fields").stream().map(String::strip).toList();
+    List<String> fields =
+        JsonMembers.getStrings(spec, "fields").stream().map(String::strip).toList();
     rejectIf(fields.isEmpty(), KEY + ".fields must be non-empty");
     rejectIf(fields.contains(""), KEY + ".fields must contain non-empty field names");
     long size = longOrZero(spec, "size");
@@ -85,7 +86,7 @@ public final class RestSearchAggregations {
     rejectIf(
         searchSize > 0 && searchSize < size,
         KEY + ".searchSize must be greater than or equal to size");
-    ObjectNode inner = RestCall.getObject(spec, "subAggregation");
+    ObjectNode inner = JsonMembers.getObject(spec, "subAggregation");
     return new BucketRequest(
         fields,
         size,
@@ -98,12 +99,12 @@ public final class RestSearchAggregations {
 
   private static long longOrZero(ObjectNode object, String key) {
     JsonNode node = object.get(key);
-    return node == null || node.isNull() ? 0 : RestCall.getLong(key, node);
+    return node == null || node.isNull() ? 0 : JsonMembers.asLong(key, node);
   }
 
   private static Map<String, BucketRequest.Metric> readMetrics(ObjectNode spec) {
     Map<String, BucketRequest.Metric> metrics = new TreeMap<>();
-    ObjectNode json = RestCall.getObject(spec, "metrics");
+    ObjectNode json = JsonMembers.getObject(spec, "metrics");
     if (json != null) {
       json.properties()
           .forEach(entry -> {
@@ -122,7 +123,7 @@ public final class RestSearchAggregations {
 
   private static List<BucketRequest.Order> readOrders(
       ObjectNode object, String member, String key, String path) {
-    return RestCall.getObjects(object, member).stream()
+    return JsonMembers.getObjects(object, member).stream()
         .map(order ->
             new BucketRequest.Order(
                 nonEmptyString(order, key, path + " " + key),
@@ -132,7 +133,7 @@ public final class RestSearchAggregations {
   }
 
   private static BucketRequest.@Nullable Hits readTopHits(ObjectNode spec) {
-    ObjectNode hits = RestCall.getObject(spec, "topHits");
+    ObjectNode hits = JsonMembers.getObject(spec, "topHits");
     if (hits == null) {
       return null;
     }
@@ -143,7 +144,7 @@ public final class RestSearchAggregations {
   }
 
   private static String nonEmptyString(JsonNode object, String key, String path) {
-    String text = RestCall.getString(object, key, "").strip();
+    String text = JsonMembers.getString(object, key, "").strip();
     rejectIf(text.isEmpty(), path + " must be non-empty");
     return text;
   }

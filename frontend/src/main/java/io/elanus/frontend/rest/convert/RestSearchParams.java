@@ -1,5 +1,7 @@
 package io.elanus.frontend.rest.convert;
 
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.DataType;
@@ -52,23 +54,23 @@ public final class RestSearchParams {
   /// .., "params": {..}, "ef": ..}`.
   public static void flatten(Map<String, String> out, JsonNode object, String name) {
     ObjectNode inner = RestJson.NODES.objectNode();
-    @Nullable ObjectNode json = RestCall.getObject(object, name);
+    @Nullable ObjectNode json = JsonMembers.getObject(object, name);
     if (json != null) {
       json.properties()
           .forEach(e -> {
             String key = e.getKey();
             JsonNode value = e.getValue();
             if (key.equals("params")) {
-              @Nullable ObjectNode members = RestCall.getObject(json, key);
+              @Nullable ObjectNode members = JsonMembers.getObject(json, key);
               if (members != null) {
                 inner.setAll(members);
               }
             } else if (key.equals("metricType")) {
-              out.put(IndexParamKeys.METRIC_TYPE, RestCall.asString(value));
+              out.put(IndexParamKeys.METRIC_TYPE, JsonMembers.asString(value));
             } else if (key.equals("ignoreGrowing")) {
-              out.put("ignore_growing", RestCall.asString(value));
+              out.put("ignore_growing", JsonMembers.asString(value));
             } else if (TOP_LEVEL_KEYS.contains(key)) {
-              out.put(key, RestCall.asString(value));
+              out.put(key, JsonMembers.asString(value));
             } else {
               inner.set(key, value);
             }
@@ -80,17 +82,17 @@ public final class RestSearchParams {
   /// Reads the member `functionScore`, or returns [io.elanus.role.proxy.api.FunctionScore#NONE] if
   /// it is absent.
   public static FunctionScore readFunctionScore(JsonNode object) {
-    @Nullable ObjectNode score = RestCall.getObject(object, "functionScore");
+    @Nullable ObjectNode score = JsonMembers.getObject(object, "functionScore");
     if (score == null) {
       return FunctionScore.NONE;
     }
     List<FunctionScore.Function> functions = new ArrayList<>();
-    for (ObjectNode function : RestCall.getObjects(score, "functions")) {
+    for (ObjectNode function : JsonMembers.getObjects(score, "functions")) {
       functions.add(
           new FunctionScore.Function(
-              RestCall.getString(function, "type", ""),
-              RestCall.getStrings(function, "inputFieldNames"),
-              RestCall.getStrings(function, "outputFieldNames"),
+              JsonMembers.getString(function, "type", ""),
+              JsonMembers.getStrings(function, "inputFieldNames"),
+              JsonMembers.getStrings(function, "outputFieldNames"),
               stringParams(function)));
     }
     return new FunctionScore(functions, stringParams(score));
@@ -98,9 +100,9 @@ public final class RestSearchParams {
 
   private static Map<String, String> stringParams(ObjectNode object) {
     Map<String, String> values = new TreeMap<>();
-    @Nullable ObjectNode params = RestCall.getObject(object, "params");
+    @Nullable ObjectNode params = JsonMembers.getObject(object, "params");
     if (params != null) {
-      params.properties().forEach(e -> values.put(e.getKey(), RestCall.asString(e.getValue())));
+      params.properties().forEach(e -> values.put(e.getKey(), JsonMembers.asString(e.getValue())));
     }
     return values;
   }
@@ -209,5 +211,27 @@ public final class RestSearchParams {
       bytes.putFloat((float) JsonText.toDouble(value));
     }
     return bytes.array();
+  }
+
+  /// Rejects aggregation, grouping and rerank functions in a sub-search with PARAMETER_INVALID,
+  /// because ignoring them would change the result.
+  public static void rejectUnsupportedInSubSearch(JsonNode sub) {
+    RestSearchAggregations.rejectInHybridSearch(sub);
+    rejectIfSet(sub, List.of("groupingField", "functionScore"));
+  }
+
+  private static void rejectIfSet(JsonNode object, List<String> keys) {
+    for (String key : keys) {
+      JsonNode node = object.get(key);
+      boolean blank =
+          node == null
+              || node.isNull()
+              || (node.isString()
+                  ? node.stringValue().isEmpty()
+                  : node.isObject() && node.isEmpty());
+      if (!blank) {
+        throw DbException.invalid(key + " is not supported yet");
+      }
+    }
   }
 }

@@ -9,8 +9,8 @@ import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.AnalyzerRequest;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -18,15 +18,26 @@ import tools.jackson.databind.node.ObjectNode;
 /// The route that runs a text analyzer.
 ///
 /// Thread-safe.
-public final class AnalyzerRoutes {
+final class AnalyzerRoutes {
   private final ProxyApi proxy;
 
-  public AnalyzerRoutes(ProxyApi proxy) {
+  AnalyzerRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/common/run_analyzer", this::run);
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/common/run_analyzer", Operation.RUN_ANALYZER)
+            .summary("Tokenizes text with an analyzer")
+            .required("text")
+            .optional(
+                "analyzerParams",
+                "withDetail",
+                "withHash",
+                "collectionName",
+                "fieldName",
+                "analyzerNames")
+            .handler(this::run));
   }
 
   private CompletableFuture<ObjectNode> run(RestCall call) {

@@ -4,11 +4,13 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.ConsistencyLevel;
-import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.QuickSetup;
 import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestIndexParams;
 import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.convert.RestReadOptions;
 import io.elanus.frontend.rest.convert.RestSchemas;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.UnsupportedOptionValidator;
@@ -28,7 +30,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// collection remains if an index fails.
 ///
 /// Thread-safe.
-final class CreateCollectionHandler {
+final class CreateCollectionHandler implements RouteHandler {
   /// Members of `params` that become collection properties of the same name.
   private static final List<String> PASS_THROUGH_PROPERTIES =
       List.of(
@@ -44,17 +46,22 @@ final class CreateCollectionHandler {
     this.proxy = proxy;
   }
 
-  CompletableFuture<ObjectNode> create(RestCall call) {
-    String name = call.requireString("collectionName");
-    @Nullable ObjectNode schemaJson = RestCall.getObject(call.body(), "schema");
+  @Override
+  public CompletableFuture<ObjectNode> handle(RestCall call) {
+    String name = call.collectionName();
+    @Nullable ObjectNode schemaJson = JsonMembers.getObject(call.body(), "schema");
     CollectionSchema schema;
     List<DdlRequest.CreateIndex> indexes;
     if (schemaJson == null
         || schemaJson.isEmpty()
-        || (call.body().has("dimension") && RestCall.getObjects(schemaJson, "fields").isEmpty())) {
+        || (call.body().has("dimension")
+            && JsonMembers.getObjects(schemaJson, "fields").isEmpty())) {
       QuickSetup quick = QuickSetup.of(call, name);
       schema = quick.schema();
-      indexes = List.of(index(call, name, schema.fields().getLast().name(), "", quick.index()));
+      indexes =
+          List.of(
+              RestIndexParams.toDdl(
+                  call, name, schema.fields().getLast().name(), "", quick.index()));
     } else {
       schema = RestSchemas.readSchema(name, call.getString("description", ""), schemaJson);
       indexes = indexesOf(call, name, schema);
@@ -72,12 +79,12 @@ final class CreateCollectionHandler {
   }
 
   private static DdlRequest createRequest(RestCall call, CollectionSchema schema) {
-    @Nullable ObjectNode params = RestCall.getObject(call.body(), "params");
+    @Nullable ObjectNode params = JsonMembers.getObject(call.body(), "params");
     int shards = 1;
     int partitions = 0;
     Map<String, String> properties =
-        new TreeMap<>(RestCall.getProperties(call.body(), "properties"));
-    UnsupportedOptionValidator.check(RestCall.getProperties(call.body(), "params"));
+        new TreeMap<>(JsonMembers.getProperties(call.body(), "properties"));
+    UnsupportedOptionValidator.check(JsonMembers.getProperties(call.body(), "params"));
     if (params != null) {
       shards = intParam(params, "shardsNum", 1);
       partitions = intParam(params, "partitionsNum", 0);
@@ -98,7 +105,7 @@ final class CreateCollectionHandler {
   /// Returns the consistency level, which may be given at the top level or in `params`.
   private static ConsistencyLevel consistency(RestCall call, @Nullable ObjectNode params) {
     String topLevel = call.getString("consistencyLevel", "");
-    String nested = params == null ? "" : RestCall.getString(params, "consistencyLevel", "");
+    String nested = params == null ? "" : JsonMembers.getString(params, "consistencyLevel", "");
     if (!topLevel.isEmpty() && !nested.isEmpty() && !topLevel.equals(nested)) {
       throw DbException.invalid(
           "top-level consistencyLevel conflicts with params.consistencyLevel",
@@ -106,11 +113,13 @@ final class CreateCollectionHandler {
           nested);
     }
     String level = topLevel.isEmpty() ? nested : topLevel;
-    return level.isEmpty() ? ConsistencyLevel.BOUNDED : EntityRoutes.parseConsistencyLevel(level);
+    return level.isEmpty()
+        ? ConsistencyLevel.BOUNDED
+        : RestReadOptions.parseConsistencyLevel(level);
   }
 
   private static int intParam(JsonNode params, String key, int defaultValue) {
-    String text = RestCall.getString(params, key, "");
+    String text = JsonMembers.getString(params, key, "");
     try {
       return text.isEmpty() ? defaultValue : Integer.parseInt(text);
     } catch (NumberFormatException e) {
@@ -120,7 +129,7 @@ final class CreateCollectionHandler {
 
   private static void copyIfSet(
       JsonNode params, String from, Map<String, String> properties, String to) {
-    String text = RestCall.getString(params, from, "");
+    String text = JsonMembers.getString(params, from, "");
     if (!text.isEmpty()) {
       properties.put(to, text);
     }
@@ -129,8 +138,8 @@ final class CreateCollectionHandler {
   private static List<DdlRequest.CreateIndex> indexesOf(
       RestCall call, String collection, CollectionSchema schema) {
     List<DdlRequest.CreateIndex> indexes = new ArrayList<>();
-    for (JsonNode node : RestCall.getObjects(call.body(), "indexParams")) {
-      String field = RestCall.getString(node, "fieldName", "");
+    for (JsonNode node : JsonMembers.getObjects(call.body(), "indexParams")) {
+      String field = JsonMembers.getString(node, "fieldName", "");
       if (schema.field(field) == null) {
         throw DbException.verbatim(
             ErrorCode.MISSING_REQUIRED_PARAMETERS,
@@ -139,33 +148,8 @@ final class CreateCollectionHandler {
                 + field
                 + "` hasn't defined in schema");
       }
-      indexes.add(
-          index(call, collection, field, RestCall.getString(node, "indexName", ""), params(node)));
+      indexes.add(RestIndexParams.read(call, collection, field, node));
     }
     return indexes;
-  }
-
-  /// Returns the index parameters of an `indexParams` entry. Its `params` object remains one JSON
-  /// string, the form that gRPC clients send and expect from DescribeIndex.
-  static Map<String, String> params(JsonNode node) {
-    Map<String, String> params = new TreeMap<>();
-    ObjectNode nested = RestCall.getObject(node, "params");
-    if (nested != null && !nested.isEmpty()) {
-      params.put("params", nested.toString());
-    }
-    String metric = RestCall.getString(node, "metricType", "");
-    if (!metric.isEmpty()) {
-      params.put(IndexParamKeys.METRIC_TYPE, metric);
-    }
-    String type = RestCall.getString(node, "indexType", "");
-    if (!type.isEmpty()) {
-      params.put(IndexParamKeys.INDEX_TYPE, type);
-    }
-    return params;
-  }
-
-  static DdlRequest.CreateIndex index(
-      RestCall call, String collection, String field, String name, Map<String, String> params) {
-    return new DdlRequest.CreateIndex(call.database(), collection, field, name, params, Map.of());
   }
 }

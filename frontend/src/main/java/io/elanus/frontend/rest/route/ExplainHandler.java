@@ -4,6 +4,8 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
 import io.elanus.base.time.Clock;
 import io.elanus.base.trace.RecordedSpan;
+import io.elanus.frontend.rest.convert.RestCall;
+import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -11,16 +13,15 @@ import tools.jackson.databind.node.ObjectNode;
 /// tree of the request, with the duration and attributes of each span.
 ///
 /// Thread-safe.
-public record ExplainHandler(Clock clock) {
-  RouteHandler when(RouteHandler read) {
-    return call -> {
-      if (!call.getBoolean("explain", false)) {
-        return read.handle(call);
-      }
-      RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
-      return root.endAfter(read.handle(call.within(root)))
-          .thenApply(members -> members.set("explain", toJson(root.snapshot())));
-    };
+record ExplainHandler(Clock clock, RouteHandler read) implements RouteHandler {
+  @Override
+  public CompletableFuture<ObjectNode> handle(RestCall call) {
+    if (!call.getBoolean("explain", false)) {
+      return read.handle(call);
+    }
+    RecordedSpan root = RecordedSpan.begin("Read", clock, call.context().span());
+    return root.endAfter(read.handle(call.within(root)))
+        .thenApply(members -> members.set("explain", toJson(root.snapshot())));
   }
 
   private static ObjectNode toJson(RecordedSpan.Step step) {

@@ -1,12 +1,14 @@
 package io.elanus.frontend.rest.route;
 
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
+import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.DdlRequest;
-import java.util.Map;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -14,29 +16,34 @@ import tools.jackson.databind.node.ObjectNode;
 /// The `/file_resources` routes, which manage files such as the dictionaries of analyzers.
 ///
 /// Thread-safe.
-public final class FileResourceRoutes {
+final class FileResourceRoutes {
   private final ProxyApi proxy;
 
-  public FileResourceRoutes(ProxyApi proxy) {
+  FileResourceRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put(
-        "/file_resources/add",
-        call ->
-            ddl(
-                call,
-                new DdlRequest.AddFileResource(
-                    call.requireString("name"), call.requireString("path"))));
-    routes.put(
-        "/file_resources/remove",
-        call -> ddl(call, new DdlRequest.RemoveFileResource(call.requireString("name"))));
-    routes.put("/file_resources/list", this::list);
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/file_resources/list", Operation.LIST_FILE_RESOURCES)
+            .summary("Lists the file resources")
+            .handler(this::list),
+        RestRoute.post("/file_resources/add", Operation.ADD_FILE_RESOURCE)
+            .summary("Registers a file in the object store for analyzers")
+            .required("name", "path")
+            .handler(ddl(proxy, FileResourceRoutes::add)),
+        RestRoute.post("/file_resources/remove", Operation.REMOVE_FILE_RESOURCE)
+            .summary("Removes an unused file resource")
+            .required("name")
+            .handler(ddl(proxy, FileResourceRoutes::remove)));
   }
 
-  private CompletableFuture<ObjectNode> ddl(RestCall call, DdlRequest request) {
-    return proxy.ddl(call.context(), request).thenApply(_ -> RestJson.empty());
+  private static DdlRequest add(RestCall call) {
+    return new DdlRequest.AddFileResource(call.requireString("name"), call.requireString("path"));
+  }
+
+  private static DdlRequest remove(RestCall call) {
+    return new DdlRequest.RemoveFileResource(call.requireString("name"));
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {

@@ -3,9 +3,11 @@ package io.elanus.frontend.rest.route;
 import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.ImportPhase;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.DdlRequest;
@@ -23,21 +25,41 @@ import tools.jackson.databind.node.ObjectNode;
 /// The `/jobs/import` routes.
 ///
 /// Thread-safe.
-public final class ImportRoutes {
+final class ImportRoutes {
 
   private final ProxyApi proxy;
 
-  public ImportRoutes(ProxyApi proxy) {
+  ImportRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/jobs/import/create", this::create);
-    routes.put("/jobs/import/list", this::list);
-    routes.put("/jobs/import/describe", this::describe);
-    routes.put("/jobs/import/get_progress", this::describe);
-    routes.put("/jobs/import/commit", call -> commitOrAbort(call, true));
-    routes.put("/jobs/import/abort", call -> commitOrAbort(call, false));
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/jobs/import/create", Operation.IMPORT)
+            .summary("Starts a bulk import from files")
+            .required("collectionName", "files")
+            .optional("partitionName", "options")
+            .handler(this::create),
+        RestRoute.post("/jobs/import/list", Operation.LIST_IMPORTS)
+            .summary("Lists the import jobs of a database or collection")
+            .optional("collectionName")
+            .handler(this::list),
+        RestRoute.post("/jobs/import/describe", Operation.GET_IMPORT_STATE)
+            .summary("Returns the state and progress of an import job")
+            .required("jobId")
+            .handler(this::describe),
+        RestRoute.post("/jobs/import/get_progress", Operation.GET_IMPORT_STATE)
+            .summary("Alias of /jobs/import/describe")
+            .required("jobId")
+            .handler(this::describe),
+        RestRoute.post("/jobs/import/commit", Operation.IMPORT)
+            .summary("Commits an import job, making its rows visible")
+            .required("jobId")
+            .handler(call -> commitOrAbort(call, true)),
+        RestRoute.post("/jobs/import/abort", Operation.IMPORT)
+            .summary("Aborts an import job, discarding its rows")
+            .required("jobId")
+            .handler(call -> commitOrAbort(call, false)));
   }
 
   private CompletableFuture<ObjectNode> create(RestCall call) {
@@ -61,7 +83,7 @@ public final class ImportRoutes {
   private static List<List<String>> files(JsonNode groups) {
     List<List<String>> files = new ArrayList<>();
     if (!groups.isArray() || !groups.valueStream().allMatch(JsonNode::isArray)) {
-      throw RestCall.wrongType("files", "an array of arrays of strings", groups);
+      throw JsonMembers.wrongType("files", "an array of arrays of strings", groups);
     }
     for (JsonNode group : groups) {
       files.add(group.valueStream().map(file -> strictString("files", file)).toList());
@@ -89,7 +111,7 @@ public final class ImportRoutes {
   /// Requires a JSON string. A wrongly coerced value would fail only later, in the background job.
   private static String strictString(String key, JsonNode node) {
     if (!node.isString()) {
-      throw RestCall.wrongType(key, "a string", node);
+      throw JsonMembers.wrongType(key, "a string", node);
     }
     return node.stringValue();
   }
@@ -101,7 +123,7 @@ public final class ImportRoutes {
 
   private static Map<String, String> options(RestCall call) {
     Map<String, String> options = new TreeMap<>();
-    ObjectNode json = RestCall.getObject(call.body(), "options");
+    ObjectNode json = JsonMembers.getObject(call.body(), "options");
     if (json != null) {
       json.properties()
           .forEach(option ->

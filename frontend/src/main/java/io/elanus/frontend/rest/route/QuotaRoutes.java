@@ -3,8 +3,10 @@ package io.elanus.frontend.rest.route;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.DataCoordService.StoredSize;
 import io.elanus.wire.service.DataCoordService.StoredSizes;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -14,15 +16,18 @@ import tools.jackson.databind.node.ObjectNode;
 /// JSON string with Milvus's member names.
 ///
 /// Thread-safe.
-public final class QuotaRoutes {
+final class QuotaRoutes {
   private final ProxyApi proxy;
 
-  public QuotaRoutes(ProxyApi proxy) {
+  QuotaRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/quotacenter/describe", this::describe);
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/quotacenter/describe", Operation.GET_QUOTA_METRICS)
+            .summary("Returns the sizes that count toward disk quotas")
+            .handler(this::describe));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {

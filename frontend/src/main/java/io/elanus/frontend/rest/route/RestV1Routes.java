@@ -4,7 +4,9 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.frontend.rest.convert.JsonMembers;
 import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.role.proxy.api.ProxyApi;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -111,13 +113,13 @@ public final class RestV1Routes {
     ObjectNode body = NODES.objectNode();
     body.set("collectionName", v1Body.get("collectionName"));
     body.set("dimension", v1Body.get("dimension"));
-    body.put("description", RestCall.getString(v1Body, "description", ""));
+    body.put("description", JsonMembers.getString(v1Body, "description", ""));
     body.put("autoID", true);
-    body.put("metricType", RestCall.getString(v1Body, "metricType", "L2"));
-    body.put("primaryFieldName", RestCall.getString(v1Body, "primaryField", "id"));
-    body.put("vectorFieldName", RestCall.getString(v1Body, "vectorField", "vector"));
+    body.put("metricType", JsonMembers.getString(v1Body, "metricType", "L2"));
+    body.put("primaryFieldName", JsonMembers.getString(v1Body, "primaryField", "id"));
+    body.put("vectorFieldName", JsonMembers.getString(v1Body, "vectorField", "vector"));
     body.putObject("params")
-        .put("enableDynamicField", RestCall.getBoolean(v1Body, "enableDynamicField", true));
+        .put("enableDynamicField", JsonMembers.getBoolean(v1Body, "enableDynamicField", true));
     return body;
   }
 
@@ -143,10 +145,15 @@ public final class RestV1Routes {
     ObjectNode body = v1Body.deepCopy();
     body.remove(List.of("vector", "params"));
     body.putArray("data").add(v1Body.get("vector"));
-    ObjectNode params = RestCall.getObject(v1Body, "params");
+    ObjectNode params = JsonMembers.getObject(v1Body, "params");
     if (params != null) {
       body.putObject("searchParams").set("params", params);
     }
     return body;
+  }
+
+  /// Returns the handler that deletes by primary key, which has no v2 route.
+  public static RouteHandler deleteByKeys(ProxyApi proxy) {
+    return new EntityRoutes(proxy)::deleteByKeys;
   }
 }

@@ -1,68 +1,84 @@
 package io.elanus.frontend.rest.route;
 
+import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
+
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.access.Privileges;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.meta.GrantMeta;
-import io.elanus.wire.meta.PrivilegeGroupMeta;
 import io.elanus.wire.meta.RoleMeta;
 import io.elanus.wire.service.DdlRequest;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /// The `/roles` routes, which manage roles and their grants.
 ///
 /// Thread-safe.
-public final class RoleRoutes {
+final class RoleRoutes {
   private final ProxyApi proxy;
 
-  public RoleRoutes(ProxyApi proxy) {
+  RoleRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/roles/list", this::list);
-    routes.put("/roles/describe", this::describe);
-    routes.put(
-        "/roles/create",
-        ddl(call -> new DdlRequest.CreateRole(role(call), call.getString("description", ""))));
-    routes.put(
-        "/roles/alter",
-        ddl(call -> new DdlRequest.AlterRole(role(call), call.getString("description", ""))));
-    routes.put("/roles/drop", ddl(call -> new DdlRequest.DropRole(role(call), false)));
-    routes.put("/roles/grant_privilege", ddl(call -> operatePrivilege(call, false)));
-    routes.put("/roles/revoke_privilege", ddl(call -> operatePrivilege(call, true)));
-    routes.put("/roles/grant_privilege_v2", ddl(call -> operatePrivilegeV2(call, false)));
-    routes.put("/roles/revoke_privilege_v2", ddl(call -> operatePrivilegeV2(call, true)));
-    routes.put("/users/grant_role", ddl(call -> operateUserRole(call, true)));
-    routes.put("/users/revoke_role", ddl(call -> operateUserRole(call, false)));
-    routes.put("/privilege_groups/list", this::listGroups);
-    routes.put(
-        "/privilege_groups/create", ddl(call -> new DdlRequest.CreatePrivilegeGroup(group(call))));
-    routes.put(
-        "/privilege_groups/drop", ddl(call -> new DdlRequest.DropPrivilegeGroup(group(call))));
-    routes.put("/privilege_groups/add_privileges_to_group", ddl(call -> operateGroup(call, true)));
-    routes.put(
-        "/privilege_groups/remove_privileges_from_group", ddl(call -> operateGroup(call, false)));
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/roles/list", Operation.SELECT_ROLE)
+            .summary("Lists the roles")
+            .handler(this::list),
+        RestRoute.post("/roles/describe", Operation.SELECT_GRANT)
+            .summary("Returns the grants of a role")
+            .required("roleName")
+            .handler(this::describe),
+        RestRoute.post("/roles/create", Operation.CREATE_ROLE)
+            .summary("Creates a role")
+            .required("roleName")
+            .optional("description")
+            .handler(ddl(proxy, RoleRoutes::create)),
+        RestRoute.post("/roles/alter", Operation.ALTER_ROLE)
+            .summary("Changes the description of a role")
+            .required("roleName")
+            .optional("description")
+            .handler(ddl(proxy, RoleRoutes::alter)),
+        RestRoute.post("/roles/drop", Operation.DROP_ROLE)
+            .summary("Drops a role")
+            .required("roleName")
+            .handler(ddl(proxy, call -> new DdlRequest.DropRole(role(call), false))),
+        RestRoute.post("/roles/grant_privilege", Operation.OPERATE_PRIVILEGE)
+            .summary("Grants a privilege on an object")
+            .required("roleName", "objectType", "objectName", "privilege")
+            .handler(ddl(proxy, call -> operatePrivilege(call, false))),
+        RestRoute.post("/roles/revoke_privilege", Operation.OPERATE_PRIVILEGE)
+            .summary("Revokes a privilege on an object")
+            .required("roleName", "objectType", "objectName", "privilege")
+            .handler(ddl(proxy, call -> operatePrivilege(call, true))),
+        RestRoute.post("/roles/grant_privilege_v2", Operation.OPERATE_PRIVILEGE_V2)
+            .summary("Grants a privilege or privilege group")
+            .required("roleName", "privilege")
+            .optional("collectionName")
+            .handler(ddl(proxy, call -> operatePrivilegeV2(call, false))),
+        RestRoute.post("/roles/revoke_privilege_v2", Operation.OPERATE_PRIVILEGE_V2)
+            .summary("Revokes a privilege or privilege group")
+            .required("roleName", "privilege")
+            .optional("collectionName")
+            .handler(ddl(proxy, call -> operatePrivilegeV2(call, true))));
   }
 
-  private RouteHandler ddl(Function<RestCall, DdlRequest> request) {
-    return call -> proxy.ddl(call.context(), request.apply(call)).thenApply(_ -> RestJson.empty());
+  private static DdlRequest create(RestCall call) {
+    return new DdlRequest.CreateRole(role(call), call.getString("description", ""));
+  }
+
+  private static DdlRequest alter(RestCall call) {
+    return new DdlRequest.AlterRole(role(call), call.getString("description", ""));
   }
 
   private static String role(RestCall call) {
     return call.requireString("roleName").strip();
-  }
-
-  private static String group(RestCall call) {
-    return call.requireString("privilegeGroupName");
   }
 
   private static DdlRequest operatePrivilege(RestCall call, boolean revoke) {
@@ -84,16 +100,6 @@ public final class RoleRoutes {
             call.getString("collectionName", ""));
     return new DdlRequest.OperatePrivilege(
         new GrantMeta(role(call), scope, privilege, call.user()), false, revoke);
-  }
-
-  private static DdlRequest operateUserRole(RestCall call, boolean add) {
-    return new DdlRequest.OperateUserRole(call.requireString("userName").strip(), role(call), add);
-  }
-
-  private static DdlRequest operateGroup(RestCall call, boolean add) {
-    String group = group(call);
-    call.requireNode("privileges");
-    return new DdlRequest.OperatePrivilegeGroup(group, call.getStrings("privileges"), add);
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
@@ -125,22 +131,5 @@ public final class RoleRoutes {
               ObjectNode members = RestJson.data(list);
               return members.put("description", found.map(RoleMeta::description).orElse(""));
             });
-  }
-
-  private CompletableFuture<ObjectNode> listGroups(RestCall call) {
-    return proxy
-        .describeRbac(call.context())
-        .thenApply(access -> {
-          ObjectNode data = RestJson.NODES.objectNode();
-          ArrayNode list = data.putArray("privilegeGroups");
-          List<PrivilegeGroupMeta> groups = new ArrayList<>(access.groups().values());
-          groups.addAll(access.builtIn());
-          for (PrivilegeGroupMeta group : groups) {
-            list.addObject()
-                .put("privilegeGroupName", group.name())
-                .put("privileges", String.join(",", group.privileges()));
-          }
-          return RestJson.data(data);
-        });
   }
 }

@@ -3,13 +3,23 @@ package io.elanus.frontend.rest.route;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
+import io.elanus.base.schema.CollectionSchema;
+import io.elanus.base.time.Clock;
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.meta.CollectionMeta;
+import io.elanus.wire.service.CatalogService;
+import io.elanus.wire.service.DdlRequest;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /// Building blocks that the route classes share.
 ///
 /// Thread-safe.
-public final class RouteHandlers {
+final class RouteHandlers {
   private RouteHandlers() {}
 
   static boolean hasCode(@Nullable Throwable failure, ErrorCode code) {
@@ -20,7 +30,7 @@ public final class RouteHandlers {
 
   /// Wraps `handler` so that COLLECTION_NOT_FOUND has the message that Milvus uses on routes that
   /// look up the schema. Clients match on it.
-  public static RouteHandler withCollectionNotFoundMessage(RouteHandler handler) {
+  static RouteHandler withCollectionNotFoundMessage(RouteHandler handler) {
     return call -> {
       String database = call.database(); // Avoids retaining the parsed rows.
       String collection = call.getString("collectionName", "");
@@ -44,5 +54,30 @@ public final class RouteHandlers {
     return failure instanceof CompletionException wrapped
         ? wrapped
         : new CompletionException(failure);
+  }
+
+  /// Looks up the collection that the request names.
+  static CompletableFuture<CollectionMeta> findCollection(ProxyApi proxy, RestCall call) {
+    return proxy
+        .describeCollection(
+            call.context(),
+            CatalogService.FindCollection.byName(call.database(), call.collectionName()))
+        .thenApply(view -> view.meta());
+  }
+
+  /// Looks up the schema of the collection that the request names.
+  static CompletableFuture<CollectionSchema> findSchema(ProxyApi proxy, RestCall call) {
+    return findCollection(proxy, call).thenApply(CollectionMeta::schema);
+  }
+
+  /// Returns a handler that runs the DDL built by `toDdl` and responds with empty `data`.
+  static RouteHandler ddl(ProxyApi proxy, Function<RestCall, DdlRequest> toDdl) {
+    return call -> proxy.ddl(call.context(), toDdl.apply(call)).thenApply(_ -> RestJson.empty());
+  }
+
+  /// Wraps the handler of a search or query with [ExplainHandler] and
+  /// [#withCollectionNotFoundMessage].
+  static RouteHandler explainableRead(Clock clock, RouteHandler read) {
+    return withCollectionNotFoundMessage(new ExplainHandler(clock, read));
   }
 }

@@ -1,31 +1,49 @@
 package io.elanus.frontend.rest.route;
 
+import static io.elanus.frontend.rest.convert.RestJson.NODES;
+
 import io.elanus.base.id.CollectionId;
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.CatalogService.FindCollection;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The route that describes the segments of a collection. Unlike Milvus, it lists no binlog IDs,
-/// because segment files have none.
+/// The routes that flush, compact and describe the segments of a collection.
 ///
 /// Thread-safe.
-public final class SegmentRoutes {
+final class SegmentRoutes {
   private final ProxyApi proxy;
 
-  public SegmentRoutes(ProxyApi proxy) {
+  SegmentRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/segments/describe", this::describe);
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/segments/describe", Operation.GET_PERSISTENT_SEGMENT_INFO)
+            .summary("Describes the segments of a collection")
+            .optional("collectionID", "segmentIDs")
+            .handler(this::describe),
+        RestRoute.post("/collections/flush", Operation.FLUSH)
+            .summary("Seals and persists all rows written so far")
+            .required("collectionName")
+            .handler(this::flush),
+        RestRoute.post("/collections/compact", Operation.MANUAL_COMPACTION)
+            .summary("Starts a compaction")
+            .required("collectionName")
+            .optional("isClustering")
+            .handler(this::compact),
+        RestRoute.post("/collections/get_compaction_state", Operation.GET_COMPACTION_STATE)
+            .summary("Returns the progress of a compaction")
+            .optional("jobID")
+            .handler(this::compactionState));
   }
 
   private CompletableFuture<ObjectNode> describe(RestCall call) {
@@ -49,6 +67,7 @@ public final class SegmentRoutes {
         });
   }
 
+  /// Unlike Milvus, lists no binlog IDs, because segment files have none.
   private static void putSegment(ObjectNode out, SegmentMeta segment) {
     out.put("segmentID", segment.id().value());
     out.put("collectionID", segment.location().collectionId().value());
@@ -56,5 +75,44 @@ public final class SegmentRoutes {
     out.put("vChannel", segment.location().vchannel().name());
     out.put("numRows", segment.stats().rows());
     out.put("state", segment.state().number());
+  }
+
+  private CompletableFuture<ObjectNode> flush(RestCall call) {
+    return proxy
+        .flushAndWait(call.context(), call.database(), call.collectionName())
+        .thenApply(_ -> RestJson.empty());
+  }
+
+  private CompletableFuture<ObjectNode> compact(RestCall call) {
+    return proxy
+        .compact(
+            call.context(),
+            call.database(),
+            call.collectionName(),
+            call.getBoolean("isClustering", false))
+        .thenApply(started -> {
+          ObjectNode id = NODES.objectNode();
+          id.put("compactionID", started.compactionId());
+          return RestJson.data(id);
+        });
+  }
+
+  private CompletableFuture<ObjectNode> compactionState(RestCall call) {
+    long id = call.getLong("jobID", call.getLong("jobId", 0));
+    return proxy
+        .compactionStatus(call.context(), id)
+        .thenApply(status -> {
+          ObjectNode state = NODES.objectNode();
+          state.put("compactionID", id);
+          state.put("state", status.completed() ? "Completed" : "Executing");
+          state.put("executingPlanNumber", status.executing());
+          state.put("timeoutPlanNumber", 0);
+          state.put("completedPlanNumber", status.done());
+          if (status.failed() > 0) {
+            state.put("failedPlanNumber", status.failed());
+            state.put("reason", status.failReason());
+          }
+          return RestJson.data(state);
+        });
   }
 }

@@ -7,11 +7,11 @@ import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.validation.SnapshotRequestValidator;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.ImportStatus;
 import io.elanus.wire.service.CatalogService.RestoreStatus;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -19,24 +19,39 @@ import tools.jackson.databind.node.ObjectNode;
 /// The `/jobs/snapshot` routes, which export and restore snapshots.
 ///
 /// Thread-safe.
-public final class SnapshotRoutes {
+final class SnapshotRoutes {
 
   private final ProxyApi proxy;
 
-  public SnapshotRoutes(ProxyApi proxy) {
+  SnapshotRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/jobs/snapshot/export", this::export);
-    routes.put("/jobs/snapshot/restore_external", this::restore);
-    routes.put("/jobs/snapshot/describe", this::describe);
-    routes.put("/jobs/snapshot/list", this::list);
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/jobs/snapshot/export", Operation.EXPORT_SNAPSHOT)
+            .summary("Exports a snapshot to the object store")
+            .required("collectionName", "snapshotName", "targetS3Path")
+            .optional("externalSpec")
+            .handler(this::export),
+        RestRoute.post("/jobs/snapshot/restore_external", Operation.RESTORE_EXTERNAL_SNAPSHOT)
+            .summary("Restores an exported snapshot as a new collection")
+            .required("targetCollectionName", "snapshotMetadataURI")
+            .optional("externalSpec")
+            .handler(this::restore),
+        RestRoute.post("/jobs/snapshot/describe", Operation.GET_RESTORE_SNAPSHOT_STATE)
+            .summary("Returns the state and progress of a restore job")
+            .required("jobId")
+            .handler(this::describe),
+        RestRoute.post("/jobs/snapshot/list", Operation.LIST_RESTORE_SNAPSHOT_JOBS)
+            .summary("Lists the restore jobs of a database or collection")
+            .optional("collectionName")
+            .handler(this::list));
   }
 
   private CompletableFuture<ObjectNode> export(RestCall call) {
     CollectionTarget target =
-        new CollectionTarget(call.database(), call.requireString("collectionName"), List.of());
+        new CollectionTarget(call.database(), call.collectionName(), List.of());
     String name = call.requireString("snapshotName");
     String directory = call.requireString("targetS3Path");
     SnapshotRequestValidator.rejectExternalSpec(call.getString("externalSpec", ""));

@@ -1,13 +1,16 @@
 package io.elanus.frontend.rest.route;
 
+import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
+
 import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.Credentials;
 import io.elanus.role.proxy.api.ProxyApi;
 import io.elanus.role.proxy.api.UserUpdate;
+import io.elanus.wire.access.Operation;
 import io.elanus.wire.meta.UserMeta;
 import io.elanus.wire.service.DdlRequest;
-import java.util.Map;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
@@ -15,19 +18,44 @@ import tools.jackson.databind.node.ObjectNode;
 /// The `/users` routes. Unlike in gRPC, passwords are not Base64-encoded.
 ///
 /// Thread-safe.
-public final class UserRoutes {
+final class UserRoutes {
   private final ProxyApi proxy;
 
-  public UserRoutes(ProxyApi proxy) {
+  UserRoutes(ProxyApi proxy) {
     this.proxy = proxy;
   }
 
-  public void register(Map<String, RouteHandler> routes) {
-    routes.put("/users/list", this::list);
-    routes.put("/users/describe", this::describe);
-    routes.put("/users/create", this::create);
-    routes.put("/users/update_password", this::update);
-    routes.put("/users/drop", this::drop);
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/users/list", Operation.LIST_CRED_USERS)
+            .summary("Lists the users")
+            .handler(this::list),
+        RestRoute.post("/users/describe", Operation.SELECT_USER)
+            .summary("Returns the roles of a user")
+            .required("userName")
+            .handler(this::describe),
+        RestRoute.post("/users/create", Operation.CREATE_CREDENTIAL)
+            .summary("Creates a user")
+            .required("userName", "password")
+            .optional("description")
+            .handler(this::create),
+        RestRoute.post("/users/update_password", Operation.UPDATE_CREDENTIAL)
+            .summary("Changes the password or description of a user")
+            .required("userName")
+            .optional("password", "newPassword", "description")
+            .handler(this::update),
+        RestRoute.post("/users/drop", Operation.DELETE_CREDENTIAL)
+            .summary("Drops a user")
+            .required("userName")
+            .handler(this::drop),
+        RestRoute.post("/users/grant_role", Operation.OPERATE_USER_ROLE)
+            .summary("Grants a role to a user")
+            .required("userName", "roleName")
+            .handler(ddl(proxy, call -> operateUserRole(call, true))),
+        RestRoute.post("/users/revoke_role", Operation.OPERATE_USER_ROLE)
+            .summary("Revokes a role from a user")
+            .required("userName", "roleName")
+            .handler(ddl(proxy, call -> operateUserRole(call, false))));
   }
 
   private CompletableFuture<ObjectNode> list(RestCall call) {
@@ -81,5 +109,10 @@ public final class UserRoutes {
         .ddl(
             call.context(), new DdlRequest.DeleteCredential(call.requireString("userName").strip()))
         .thenApply(_ -> RestJson.empty());
+  }
+
+  private static DdlRequest operateUserRole(RestCall call, boolean add) {
+    return new DdlRequest.OperateUserRole(
+        call.requireString("userName").strip(), call.requireString("roleName").strip(), add);
   }
 }

@@ -1,0 +1,47 @@
+package io.elanus.frontend.rest.convert;
+
+import io.elanus.base.schema.IndexParamKeys;
+import io.elanus.wire.service.DdlRequest;
+import java.util.Map;
+import java.util.TreeMap;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Converts the `indexParams` entries of a REST request.
+///
+/// Thread-safe.
+public final class RestIndexParams {
+  private RestIndexParams() {}
+
+  /// Returns the index parameters of an `indexParams` entry. Its `params` object remains one JSON
+  /// string, the form that gRPC clients send and expect from DescribeIndex.
+  private static Map<String, String> params(JsonNode node) {
+    Map<String, String> params = new TreeMap<>();
+    ObjectNode nested = JsonMembers.getObject(node, "params");
+    if (nested != null && !nested.isEmpty()) {
+      params.put("params", nested.toString());
+    }
+    String metric = JsonMembers.getString(node, "metricType", "");
+    if (!metric.isEmpty()) {
+      params.put(IndexParamKeys.METRIC_TYPE, metric);
+    }
+    String type = JsonMembers.getString(node, "indexType", "");
+    if (!type.isEmpty()) {
+      params.put(IndexParamKeys.INDEX_TYPE, type);
+    }
+    return params;
+  }
+
+  /// Returns the DDL that creates an index. An empty `name` selects the default name.
+  public static DdlRequest.CreateIndex toDdl(
+      RestCall call, String collection, String field, String name, Map<String, String> params) {
+    return new DdlRequest.CreateIndex(call.database(), collection, field, name, params, Map.of());
+  }
+
+  /// Returns the DDL that creates the index described by `entry` on `field`.
+  public static DdlRequest.CreateIndex read(
+      RestCall call, String collection, String field, JsonNode entry) {
+    return toDdl(
+        call, collection, field, JsonMembers.getString(entry, "indexName", ""), params(entry));
+  }
+}

@@ -1,0 +1,107 @@
+package io.elanus.frontend.rest.convert;
+
+import io.elanus.base.error.DbException;
+import io.elanus.base.schema.ConsistencyLevel;
+import io.elanus.common.ingest.RestValues;
+import io.elanus.role.proxy.api.Consistency;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.role.proxy.api.TemplateArgument;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// Reads the options that REST queries and searches share.
+///
+/// Thread-safe.
+public final class RestReadOptions {
+  /// The `limit` of a search or query that specifies none.
+  public static final String DEFAULT_LIMIT = "100";
+
+  private RestReadOptions() {}
+
+  /// Returns the collection, partitions, filter and output fields of a read. `defaultOutputs`
+  /// applies if the request names no output fields.
+  public static ReadTarget target(RestCall call, String filter, List<String> defaultOutputs) {
+    List<String> outputs = call.getStrings("outputFields");
+    return new ReadTarget(
+        call.database(),
+        call.collectionName(),
+        call.getStrings("partitionNames"),
+        filter,
+        templates(call.body()),
+        outputs.isEmpty() ? defaultOutputs : outputs);
+  }
+
+  /// Reads `consistencyLevel` and `guaranteeTimestamp`. Without a level, the collection's default
+  /// applies.
+  public static Consistency consistency(RestCall call) {
+    String name = call.getString("consistencyLevel", "");
+    long lowerBound = call.getLong("guaranteeTimestamp", 0);
+    if (lowerBound < 0) {
+      throw DbException.outOfRange("guaranteeTimestamp", lowerBound, 0, Long.MAX_VALUE);
+    }
+    return new Consistency(
+        name.isEmpty(),
+        name.isEmpty() ? ConsistencyLevel.STRONG : parseConsistencyLevel(name),
+        0,
+        lowerBound);
+  }
+
+  /// Returns the level with a case-sensitive name, or throws PARAMETER_INVALID.
+  public static ConsistencyLevel parseConsistencyLevel(String name) {
+    for (ConsistencyLevel level : ConsistencyLevel.values()) {
+      if (level.wireName().equals(name)) {
+        return level;
+      }
+    }
+    throw DbException.invalid(
+        "consistencyLevel can only be [Strong, Session, Bounded, Eventually, Customized], default: "
+            + "Bounded, got "
+            + name);
+  }
+
+  /// Returns the filter template arguments in the `exprParams` of a request or sub-search.
+  public static Map<String, TemplateArgument> templates(JsonNode object) {
+    @Nullable ObjectNode params = JsonMembers.getObject(object, "exprParams");
+    if (params == null) {
+      return Map.of();
+    }
+    Map<String, TemplateArgument> out = new TreeMap<>();
+    params.properties().forEach(e -> out.put(e.getKey(), template(e.getKey(), e.getValue())));
+    return out;
+  }
+
+  private static TemplateArgument template(String name, JsonNode json) {
+    JsonNode node = RestValues.integral(json);
+    if (node.isBoolean()) {
+      return new TemplateArgument.Bool(node.booleanValue());
+    }
+    if (node.isIntegralNumber()) {
+      return new TemplateArgument.Int64(JsonMembers.asLong("exprParams " + name, node));
+    }
+    if (node.isNumber()) {
+      return new TemplateArgument.Float64(node.doubleValue());
+    }
+    if (node.isString()) {
+      return new TemplateArgument.Text(node.stringValue());
+    }
+    if (node.isArray()) {
+      List<TemplateArgument> values = new ArrayList<>();
+      node.forEach(value -> values.add(template(name, value)));
+      return new TemplateArgument.ListOf(values);
+    }
+    throw DbException.invalid(
+        "exprParams " + name + " should be a boolean, number, string or array, got " + node);
+  }
+
+  /// Sets a parameter unless `value` is empty.
+  public static void putIfSet(Map<String, String> params, String key, String value) {
+    if (!value.isEmpty()) {
+      params.put(key, value);
+    }
+  }
+}

@@ -1,0 +1,103 @@
+package io.elanus.frontend.rest.route;
+
+import static io.elanus.frontend.rest.convert.RestReadOptions.DEFAULT_LIMIT;
+import static io.elanus.frontend.rest.convert.RestReadOptions.putIfSet;
+import static io.elanus.frontend.rest.route.RouteHandlers.explainableRead;
+import static io.elanus.frontend.rest.route.RouteHandlers.findSchema;
+
+import io.elanus.base.time.Clock;
+import io.elanus.frontend.rest.convert.JsonChunks;
+import io.elanus.frontend.rest.convert.RestCall;
+import io.elanus.frontend.rest.convert.RestJson;
+import io.elanus.frontend.rest.convert.RestPrimaryKeys;
+import io.elanus.frontend.rest.convert.RestReadOptions;
+import io.elanus.frontend.rest.convert.RestRowWriter;
+import io.elanus.role.proxy.api.ProxyApi;
+import io.elanus.role.proxy.api.QueryRequest;
+import io.elanus.role.proxy.api.ReadTarget;
+import io.elanus.wire.access.Operation;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+
+/// The `/entities` routes that read rows by primary key or filter.
+///
+/// Thread-safe.
+final class QueryRoutes {
+  private final ProxyApi proxy;
+  private final Clock clock;
+
+  QueryRoutes(ProxyApi proxy, Clock clock) {
+    this.proxy = proxy;
+    this.clock = clock;
+  }
+
+  List<RestRoute> routes() {
+    return List.of(
+        RestRoute.post("/entities/get", Operation.QUERY)
+            .summary("Returns rows by primary key")
+            .required("collectionName", "id")
+            .optional("outputFields", "partitionNames", "consistencyLevel", "guaranteeTimestamp")
+            .handler(explainableRead(clock, this::get)),
+        RestRoute.post("/entities/query", Operation.QUERY)
+            .summary("Returns the rows that match a filter")
+            .required("collectionName")
+            .optional(
+                "filter",
+                "outputFields",
+                "limit",
+                "offset",
+                "orderByFields",
+                "partitionNames",
+                "exprParams",
+                "consistencyLevel",
+                "guaranteeTimestamp")
+            .handler(explainableRead(clock, this::query)));
+  }
+
+  private CompletableFuture<ObjectNode> get(RestCall call) {
+    JsonNode ids = call.requireNode("id");
+    return findSchema(proxy, call)
+        .thenCompose(schema -> {
+          ReadTarget target =
+              RestReadOptions.target(
+                  call, RestPrimaryKeys.keyFilter(schema.primaryKey(), ids), List.of("*"));
+          return queryRows(
+              call, new QueryRequest(target, Map.of(), RestReadOptions.consistency(call)));
+        });
+  }
+
+  private CompletableFuture<ObjectNode> query(RestCall call) {
+    call.requireString("collectionName");
+    ReadTarget target = RestReadOptions.target(call, call.getString("filter", ""), List.of("*"));
+    Map<String, String> params = new TreeMap<>();
+    boolean counts =
+        target.outputFields().size() == 1
+            && target.outputFields().getFirst().equalsIgnoreCase("count(*)");
+    if (!counts) {
+      putIfPositive(params, "limit", call.getLong("limit", Long.parseLong(DEFAULT_LIMIT)));
+      putIfPositive(params, "offset", call.getLong("offset", 0));
+      putIfSet(params, "order_by_fields", String.join(",", call.getStrings("orderByFields")));
+    }
+    return queryRows(call, new QueryRequest(target, params, RestReadOptions.consistency(call)));
+  }
+
+  private CompletableFuture<ObjectNode> queryRows(RestCall call, QueryRequest request) {
+    return proxy
+        .query(call.context(), request)
+        .thenApply(reply -> {
+          RestRowWriter writer = new RestRowWriter(reply.columns(), call.int64AsNumber());
+          call.context().memory().grow(writer.largestRowBytes());
+          return RestJson.withCost(JsonChunks.lazyArray(writer.rows(), writer::row));
+        });
+  }
+
+  private static void putIfPositive(Map<String, String> params, String key, long value) {
+    if (value > 0) {
+      params.put(key, Long.toString(value));
+    }
+  }
+}
