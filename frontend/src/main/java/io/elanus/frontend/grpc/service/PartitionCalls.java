@@ -5,7 +5,6 @@ import io.elanus.frontend.grpc.convert.KeyValuePairs;
 import io.elanus.frontend.grpc.interceptor.CallContextInterceptor;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.proto.milvus.BoolResponse;
@@ -37,17 +36,13 @@ final class PartitionCalls {
 
   void hasPartition(HasPartitionRequest request, StreamObserver<BoolResponse> observer) {
     CallContext context = CallContextInterceptor.current();
-    String partition = request.getPartitionName();
-    FindCollection find =
-        FindCollection.byName(
-            CallContextInterceptor.database(request.getDbName()), request.getCollectionName());
+    String database = CallContextInterceptor.database(request.getDbName());
     GrpcResponses.respond(
         observer,
-        () -> {
-          NameValidator.checkPartition(partition, true);
-          return proxy.describeCollection(context, find);
-        },
-        view -> GrpcResponses.bool(view.meta().partition(partition) != null),
+        () ->
+            proxy.hasPartition(
+                context, database, request.getCollectionName(), request.getPartitionName()),
+        GrpcResponses::bool,
         status -> BoolResponse.newBuilder().setStatus(status).build());
   }
 

@@ -4,7 +4,6 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 import static io.elanus.frontend.rest.route.RouteHandlers.withCollectionNotFoundMessage;
 
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
@@ -161,20 +160,10 @@ final class CollectionRoutes {
           CompletableFuture<QueryCoordService.LoadStatus> load =
               proxy.loadStatus(call.context(), target);
           CompletableFuture<DataCoordService.IndexList> indexes =
-              proxy
-                  .describeIndexes(call.context(), meta.owner().databaseName(), meta.name(), "")
-                  .exceptionally(CollectionRoutes::noneIfMissing);
+              proxy.listIndexes(call.context(), meta.owner().databaseName(), meta.name());
           return load.thenCombine(
               indexes, (state, list) -> RestJson.data(toJson(view, state, list)));
         });
-  }
-
-  /// An absent index is an answer here, not an error.
-  private static DataCoordService.IndexList noneIfMissing(Throwable failure) {
-    if (RouteHandlers.hasCode(failure, ErrorCode.INDEX_NOT_FOUND)) {
-      return new DataCoordService.IndexList(List.of());
-    }
-    throw RouteHandlers.rethrown(failure);
   }
 
   private static ObjectNode toJson(

@@ -4,7 +4,6 @@ import static io.elanus.frontend.rest.convert.RestJson.NODES;
 import static io.elanus.frontend.rest.route.RouteHandlers.ddl;
 import static io.elanus.frontend.rest.route.RouteHandlers.findCollection;
 
-import io.elanus.base.error.ErrorCode;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.schema.IndexParamKeys;
 import io.elanus.base.schema.PropertyKeys;
@@ -88,15 +87,10 @@ final class IndexRoutes {
 
   private CompletableFuture<ObjectNode> listIndexes(RestCall call) {
     return proxy
-        .describeIndexes(call.context(), call.database(), call.collectionName(), "")
-        .handle((found, failure) -> {
-          if (failure != null && !RouteHandlers.hasCode(failure, ErrorCode.INDEX_NOT_FOUND)) {
-            throw RouteHandlers.rethrown(failure);
-          }
+        .listIndexes(call.context(), call.database(), call.collectionName())
+        .thenApply(found -> {
           ArrayNode names = NODES.arrayNode();
-          if (failure == null) {
-            found.indexes().forEach(status -> names.add(status.index().name()));
-          }
+          found.indexes().forEach(status -> names.add(status.index().name()));
           return RestJson.data(names);
         });
   }
@@ -138,6 +132,7 @@ final class IndexRoutes {
     return out;
   }
 
+  /// Returns the name of a value of Milvus's `IndexState` enum.
   private static String stateName(int state) {
     return switch (state) {
       case 1 -> "Unissued";

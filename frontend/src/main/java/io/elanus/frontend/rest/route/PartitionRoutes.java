@@ -8,7 +8,6 @@ import io.elanus.frontend.rest.convert.RestCall;
 import io.elanus.frontend.rest.convert.RestJson;
 import io.elanus.role.proxy.api.CollectionTarget;
 import io.elanus.role.proxy.api.ProxyApi;
-import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.access.Operation;
 import io.elanus.wire.service.DdlRequest;
 import java.util.List;
@@ -93,13 +92,9 @@ final class PartitionRoutes {
 
   private CompletableFuture<ObjectNode> hasPartition(RestCall call) {
     String name = call.requireString("partitionName");
-    NameValidator.checkPartition(name, true);
-    return findCollection(proxy, call)
-        .thenApply(meta -> {
-          ObjectNode has = NODES.objectNode();
-          has.put("has", meta.partition(name) != null);
-          return RestJson.data(has);
-        });
+    return proxy
+        .hasPartition(call.context(), call.database(), call.collectionName(), name)
+        .thenApply(has -> RestJson.data(NODES.objectNode().put("has", has)));
   }
 
   private CompletableFuture<ObjectNode> partitionStats(RestCall call) {

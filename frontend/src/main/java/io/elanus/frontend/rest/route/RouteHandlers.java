@@ -14,19 +14,12 @@ import io.elanus.wire.service.DdlRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /// Building blocks that the route classes share.
 ///
 /// Thread-safe.
 final class RouteHandlers {
   private RouteHandlers() {}
-
-  static boolean hasCode(@Nullable Throwable failure, ErrorCode code) {
-    return failure != null
-        && Futures.unwrap(failure) instanceof DbException known
-        && known.code() == code;
-  }
 
   /// Wraps `handler` so that COLLECTION_NOT_FOUND has the message that Milvus uses on routes that
   /// look up the schema. Clients match on it.
@@ -37,23 +30,19 @@ final class RouteHandlers {
       return handler
           .handle(call)
           .exceptionally(failure -> {
-            if (hasCode(failure, ErrorCode.COLLECTION_NOT_FOUND)) {
+            if (Futures.unwrap(failure) instanceof DbException error
+                && error.code() == ErrorCode.COLLECTION_NOT_FOUND) {
               throw DbException.verbatim(
                       ErrorCode.COLLECTION_NOT_FOUND,
                       "can't find collection[database=%s][collection=%s]"
                           .formatted(database, collection))
                   .causedBy(failure);
             }
-            throw rethrown(failure);
+            throw failure instanceof CompletionException wrapped
+                ? wrapped
+                : new CompletionException(failure);
           });
     };
-  }
-
-  /// `failure` in a form that a stage may throw.
-  static CompletionException rethrown(Throwable failure) {
-    return failure instanceof CompletionException wrapped
-        ? wrapped
-        : new CompletionException(failure);
   }
 
   /// Looks up the collection that the request names.

@@ -2,12 +2,14 @@ package io.elanus.role.proxy.api;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.role.proxy.validation.NameValidator;
 import io.elanus.wire.meta.DatabaseMeta;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.status.WireStatus;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /// Changes and describes the catalog: databases, collections, aliases, indexes, snapshots and file
@@ -67,6 +69,19 @@ public interface CatalogApi {
         });
   }
 
+  /// Returns whether a collection has a partition. Fails if the collection does not exist or the
+  /// partition name is invalid.
+  default CompletableFuture<Boolean> hasPartition(
+      CallContext context, String database, String collection, String partition) {
+    try {
+      NameValidator.checkPartition(partition, true);
+    } catch (DbException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    return describeCollection(context, CatalogService.FindCollection.byName(database, collection))
+        .thenApply(view -> view.meta().partition(partition) != null);
+  }
+
   /// Returns the aliases of one collection, or of the whole database if the request names no
   /// collection.
   CompletableFuture<CatalogService.AliasList> listAliases(
@@ -83,6 +98,19 @@ public interface CatalogApi {
   /// @return at least one index. Fails with INDEX_NOT_FOUND if none matches.
   CompletableFuture<DataCoordService.IndexList> describeIndexes(
       CallContext context, String database, String collection, String indexName);
+
+  /// Returns all indexes of a collection. Unlike [#describeIndexes], succeeds if there are none.
+  default CompletableFuture<DataCoordService.IndexList> listIndexes(
+      CallContext context, String database, String collection) {
+    return describeIndexes(context, database, collection, "")
+        .exceptionally(failure -> {
+          DbException error = WireStatus.classify(failure);
+          if (error.code() != ErrorCode.INDEX_NOT_FOUND) {
+            throw error;
+          }
+          return new DataCoordService.IndexList(List.of());
+        });
+  }
 
   /// Returns the number of rows in flushed segments. Deleted rows count until they are compacted
   /// away; an exact count requires a `count(*)` query. Fails with PARTITION_NOT_FOUND for an
