@@ -3,28 +3,29 @@ package io.elanus.base.fs;
 import java.io.IOException;
 import java.util.List;
 
-/// One folder as the embedded log uses it: the seam behind which tests put a faulty disk.
+/// A directory of files with explicit durability. Tests substitute an implementation that simulates
+/// disk faults and power failures.
 ///
-/// Thread-safe: callable from any thread.
+/// Thread-safe.
 public interface FileDirectory {
-  /// The sub-folder `name`, created when it is missing and durable in this one.
+  /// Returns the subdirectory `name`, durably creating it if necessary.
   FileDirectory subdirectory(String name) throws IOException;
 
-  /// Whole name, for messages.
+  /// Returns the full path of the file `name`, for use in messages.
   String pathOf(String name);
 
-  /// Names of the files, in no particular order.
+  /// Returns the names of the regular files in unspecified order.
   List<String> listFiles() throws IOException;
 
-  /// A new, empty file; fails when the name is taken. The name is durable after [#sync].
+  /// Creates an empty file, failing if it exists. Its directory entry is durable after [#sync].
   FileHandle create(String name) throws IOException;
 
-  /// An existing file, for reading and writing.
+  /// Opens an existing file for reading and writing.
   FileHandle open(String name) throws IOException;
 
-  /// Removes the name; handles that are open keep working.
+  /// Deletes the file if it exists. Open handles remain usable.
   void delete(String name) throws IOException;
 
-  /// Makes creations and deletions of names durable.
+  /// Makes all previous file creations and deletions in this directory durable.
   void sync() throws IOException;
 }

@@ -11,9 +11,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/// [FileDirectory] on a real folder.
+/// A [FileDirectory] on the local file system.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class LocalDirectory implements FileDirectory {
   private final Path root;
 
@@ -21,7 +21,7 @@ public final class LocalDirectory implements FileDirectory {
     this.root = root;
   }
 
-  /// The files of `root`, which is created when it is missing. Its name is durable afterwards.
+  /// Opens `root`, creating it and its ancestors if necessary. The directory is durable on return.
   public static LocalDirectory openOrCreate(Path root) throws IOException {
     if (Files.isDirectory(root)) {
       syncParent(root);
@@ -31,8 +31,8 @@ public final class LocalDirectory implements FileDirectory {
     return new LocalDirectory(root);
   }
 
-  /// A process that was killed may have made the folder and not synced its name. In a parent that
-  /// can't be read it was made by somebody else.
+  /// Syncs the parent in case a killed process created `directory` without doing so. An unreadable
+  /// parent is skipped: the directory was then created by another user.
   private static void syncParent(Path directory) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (parent != null && Files.isReadable(parent)) {

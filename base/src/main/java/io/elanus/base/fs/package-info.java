@@ -1,3 +1,9 @@
+/// A minimal file system abstraction, injected so that tests can simulate disk faults.
+///
+/// [FileDirectory] and [FileHandle] are the interfaces; [LocalDirectory] uses the real disk.
+///
+/// As in POSIX, file content is durable only after [FileHandle#force], and a file's creation or
+/// deletion only after [FileDirectory#sync].
 @NullMarked
 package io.elanus.base.fs;
 

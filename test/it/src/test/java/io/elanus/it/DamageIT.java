@@ -54,7 +54,7 @@ class DamageIT {
     fill(false);
     Path log = largest(path -> path.toString().endsWith(".wal"));
     flip(log, Files.size(log) / 2);
-    refusesToStart("restore the folder from a copy");
+    refusesToStart("restore the directory from a backup");
   }
 
   @Test
@@ -64,14 +64,14 @@ class DamageIT {
     try (FileChannel file = FileChannel.open(log, StandardOpenOption.WRITE)) {
       file.truncate(file.size() / 2);
     }
-    refusesToStart("restore the folder from a copy");
+    refusesToStart("restore the directory from a backup");
   }
 
   @Test
   void aMissingLogFileIsRefused() throws Exception {
     fill(false);
     Files.delete(largest(path -> path.toString().endsWith(".wal")));
-    refusesToStart("restore the folder from a copy");
+    refusesToStart("restore the directory from a backup");
   }
 
   @Test

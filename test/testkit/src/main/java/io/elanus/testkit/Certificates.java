@@ -11,10 +11,9 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 
-/// Throw-away certificates: an authority and what it signed, as PEM files in one folder. Made by
-/// the JDK's `keytool`.
+/// A disposable certificate authority for TLS tests. Generates PEM files with the JDK's `keytool`.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class Certificates {
   private static final String PASSWORD = "changeit";
   private static final Base64.Encoder LINES = Base64.getMimeEncoder(64, new byte[] {'\n'});
@@ -22,23 +21,24 @@ public final class Certificates {
   private final Path directory;
   private final Path store;
 
-  /// Where a certificate and its key are.
+  /// The PEM files of a certificate and its PKCS #8 private key.
   public record Pair(Path certificate, Path key) {}
 
-  /// Makes the authority.
+  /// Creates a self-signed authority that keeps its files in `directory`.
   public Certificates(Path directory) {
     this.directory = directory;
     this.store = directory.resolve("store.p12");
     generate("authority", "EC", "-ext", "bc:c");
   }
 
-  /// The authority's certificate.
+  /// Returns the path of the CA certificate.
   public Path authority() {
     return directory.resolve("authority.pem");
   }
 
-  /// A certificate for `localhost` and 127.0.0.1, signed by the authority.
+  /// Issues a certificate for `localhost` and 127.0.0.1.
   ///
+  /// @param name the common name, which is also the base name of the files
   /// @param algorithm `EC`, `RSA` or `Ed25519`
   public Pair issue(String name, String algorithm) {
     return generate(
@@ -82,13 +82,13 @@ public final class Certificates {
       try (InputStream in = Files.newInputStream(store)) {
         keys.load(in, PASSWORD.toCharArray());
       }
-      // Without the authority: who trusts it has it.
+      // Omit the CA certificate, which peers already have in their trust stores.
       Files.writeString(
           pair.certificate(), pem("CERTIFICATE", keys.getCertificate(name).getEncoded()));
       Files.writeString(
           pair.key(), pem("PRIVATE KEY", keys.getKey(name, PASSWORD.toCharArray()).getEncoded()));
     } catch (IOException | GeneralSecurityException | InterruptedException e) {
-      throw new IllegalStateException("no certificate for " + name, e);
+      throw new IllegalStateException("failed to generate a certificate for " + name, e);
     }
     return pair;
   }

@@ -4,8 +4,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/// A real etcd for tests, a process of its own on free ports of this machine: the program that
-/// `ELANUS_ETCD` names, or `etcd` on the path. Tests fail where there is none.
+/// Runs a single-node etcd as a child process on free local ports. The executable is
+/// `$ELANUS_ETCD`, or `etcd` on the `PATH`; tests fail if it is missing.
+///
+/// Not thread-safe.
 public final class EtcdServer implements AutoCloseable {
   private final Path directory;
   private final String program;
@@ -20,7 +22,7 @@ public final class EtcdServer implements AutoCloseable {
     this.peerPort = ServerProcesses.freePort();
   }
 
-  /// Starts one that keeps its data in `directory`.
+  /// Starts a server with its data in `directory` and waits until it listens.
   public static EtcdServer start(Path directory) throws IOException, InterruptedException {
     String program =
         ServerProcesses.findProgram("ELANUS_ETCD", "etcd", "apt-get install etcd-server");
@@ -29,7 +31,7 @@ public final class EtcdServer implements AutoCloseable {
     return server;
   }
 
-  /// Starts it again after [#kill], on the same port with the same data.
+  /// Restarts the server after [#kill] with the same ports and data.
   public void start() throws IOException, InterruptedException {
     String peers = "http://" + ServerProcesses.HOST + ":" + peerPort;
     Path output = directory.resolve("etcd.log");
@@ -52,12 +54,12 @@ public final class EtcdServer implements AutoCloseable {
     ServerProcesses.awaitListening(started, clientPort, output);
   }
 
-  /// `host:port` for clients.
+  /// Returns the client address as `host:port`.
   public String endpoint() {
     return ServerProcesses.HOST + ":" + clientPort;
   }
 
-  /// As kill −9 does.
+  /// Sends SIGKILL and waits for the process to exit.
   public void kill() throws InterruptedException {
     Process running = process;
     if (running != null) {

@@ -14,18 +14,18 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A disk in memory that can be full, fail to sync, lose what wasn't synced, tear writes and flip
-/// bits. One instance is the root folder; folders made from it share the disk.
+/// An in-memory [FileDirectory] that simulates a full disk, failed syncs, lost or torn writes and
+/// bit flips. Subdirectories share the simulated disk of their root.
 ///
 /// Thread-safe: guarded by the disk's monitor.
 public final class FaultyDirectory implements FileDirectory {
-  /// What a crash does with that which wasn't synced.
+  /// The effect of a crash on unsynced data.
   public enum Crash {
-    /// The process ends, the system lives: everything written is there.
+    /// A process crash, which preserves all writes.
     PROCESS,
-    /// A power cut, and nothing that wasn't synced reached the disk.
+    /// A power failure that loses all unsynced changes.
     LOSE_UNSYNCED,
-    /// A power cut while the system was writing back: of each unsynced write any sectors are there.
+    /// A power failure during writeback, which preserves a random subset of the unsynced sectors.
     TEAR_UNSYNCED
   }
 
@@ -43,7 +43,7 @@ public final class FaultyDirectory implements FileDirectory {
     this.path = path;
   }
 
-  /// An unsynced change of a file's content; `bytes` null means a cut to `position`.
+  /// An unsynced write, or a truncation to `position` if `bytes` is null.
   private record Change(long position, byte @Nullable [] bytes) {}
 
   private static final class Inode {
@@ -84,15 +84,15 @@ public final class FaultyDirectory implements FileDirectory {
     Runnable beforeChange = () -> {};
   }
 
-  /// Runs `hook` before every change of the disk, syncs included. What it throws comes out of the
-  /// change, which then doesn't take place.
+  /// Runs `hook` before every modification or sync. If it throws, the operation is aborted with
+  /// that exception.
   public void beforeChange(Runnable hook) {
     synchronized (disk) {
       disk.beforeChange = hook;
     }
   }
 
-  /// Ends the process or the machine: every open handle is dead, content is what survived.
+  /// Simulates a crash, which invalidates all open handles and discards data according to `mode`.
   public void crash(Crash mode, Rng rng) {
     synchronized (disk) {
       disk.generation++;
@@ -156,60 +156,62 @@ public final class FaultyDirectory implements FileDirectory {
     return content;
   }
 
-  /// Writes beyond `bytes` more bytes fail as on a full disk, after a part of them was written.
+  /// Limits further file growth to `bytes`. A write that exceeds the limit is applied partially and
+  /// fails.
   public void limitFreeSpace(long bytes) {
     synchronized (disk) {
       disk.freeBytes = bytes;
     }
   }
 
-  /// The disk has room again.
+  /// Removes the limit set by [#limitFreeSpace].
   public void clearSpaceLimit() {
     limitFreeSpace(Long.MAX_VALUE);
   }
 
-  /// The next `count` syncs of file content fail.
+  /// Fails the next `count` file syncs.
   public void failForces(int count) {
     synchronized (disk) {
       disk.failForces = count;
     }
   }
 
-  /// The next `count` truncations of files fail.
+  /// Fails the next `count` file truncations.
   public void failTruncates(int count) {
     synchronized (disk) {
       disk.failTruncates = count;
     }
   }
 
-  /// The next `count` creations of files fail.
+  /// Fails the next `count` file creations.
   public void failCreates(int count) {
     synchronized (disk) {
       disk.failCreates = count;
     }
   }
 
-  /// Syncs of file content so far.
+  /// Returns the number of successful file syncs.
   public int forceCount() {
     synchronized (disk) {
       return disk.forces;
     }
   }
 
-  /// Paths of all files, such as `folder/name`.
+  /// Returns the sorted paths of all files, such as `directory/name`.
   public List<String> paths() {
     synchronized (disk) {
       return List.copyOf(disk.names.keySet());
     }
   }
 
+  /// Returns a copy of a file's content, including unsynced writes.
   public byte[] content(String filePath) {
     synchronized (disk) {
       return node(filePath).content.clone();
     }
   }
 
-  /// Replaces a file's content, synced.
+  /// Durably replaces the content of a file.
   public void setContent(String filePath, byte[] content) {
     synchronized (disk) {
       Inode node = node(filePath);
@@ -218,16 +220,19 @@ public final class FaultyDirectory implements FileDirectory {
     }
   }
 
+  /// Durably inverts bit `bit` (0 to 7) of the byte at `offset`.
   public void flipBit(String filePath, int offset, int bit) {
     byte[] content = content(filePath);
     content[offset] ^= (byte) (1 << bit);
     setContent(filePath, content);
   }
 
+  /// Durably shortens a file to `size` bytes.
   public void truncate(String filePath, int size) {
     setContent(filePath, Arrays.copyOf(content(filePath), size));
   }
 
+  /// Durably deletes a file.
   public void remove(String filePath) {
     synchronized (disk) {
       disk.names.remove(filePath);
@@ -272,7 +277,7 @@ public final class FaultyDirectory implements FileDirectory {
       disk.beforeChange.run();
       if (disk.failCreates > 0) {
         disk.failCreates--;
-        throw new IOException("injected: can't create " + name);
+        throw new IOException("injected: cannot create " + name);
       }
       if (disk.names.containsKey(path + name)) {
         throw new FileAlreadyExistsException(path + name);
@@ -335,7 +340,7 @@ public final class FaultyDirectory implements FileDirectory {
 
     private void check() throws IOException {
       if (closed || generation != disk.generation) {
-        throw new IOException("handle is dead");
+        throw new IOException("handle is closed or predates a crash");
       }
     }
 

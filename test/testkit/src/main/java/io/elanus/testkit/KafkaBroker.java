@@ -7,8 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A real Kafka broker for tests, a process of its own on free ports of this machine, from the
-/// classes on the test's own class path (`org.apache.kafka:kafka_2.13`).
+/// Runs a single-node Kafka cluster as a child process on free local ports. Requires
+/// `org.apache.kafka:kafka_2.13` on the class path.
+///
+/// Not thread-safe.
 public final class KafkaBroker implements AutoCloseable {
   private static final String CLUSTER = "4L6g3nShT-eMCtK--X86sw";
 
@@ -23,7 +25,8 @@ public final class KafkaBroker implements AutoCloseable {
     this.controllerPort = ServerProcesses.freePort();
   }
 
-  /// Starts one that keeps its data in `directory`; takes several seconds.
+  /// Starts a broker with its data in `directory` and waits until it listens, which takes several
+  /// seconds.
   public static KafkaBroker start(Path directory) throws IOException, InterruptedException {
     KafkaBroker broker = new KafkaBroker(directory);
     Path settings = broker.writeSettings();
@@ -103,19 +106,19 @@ public final class KafkaBroker implements AutoCloseable {
         .start();
   }
 
-  /// Starts it again after [#kill], on the same port with the same data.
+  /// Restarts the broker after [#kill] with the same ports and data.
   public void start() throws IOException, InterruptedException {
     Process started = run("kafka.Kafka", settings().toString());
     process = started;
     ServerProcesses.awaitListening(started, port, directory.resolve("kafka.log"));
   }
 
-  /// `host:port` for clients.
+  /// Returns the bootstrap address as `host:port`.
   public String address() {
     return ServerProcesses.HOST + ":" + port;
   }
 
-  /// As kill −9 does.
+  /// Sends SIGKILL and waits for the process to exit.
   public void kill() throws InterruptedException {
     Process running = process;
     if (running != null) {

@@ -3,11 +3,11 @@ package io.elanus.testkit;
 import io.elanus.base.time.Clock;
 import java.time.Duration;
 
-/// A clock that stands still until the test moves it.
+/// A [Clock] that only the test advances.
 ///
-/// Thread-safe: fields are guarded by `this`.
+/// Thread-safe: guarded by `this`.
 public final class ManualClock implements Clock {
-  /// 2026-01-01T00:00:00Z.
+  /// The default start time, 2026-01-01T00:00:00Z.
   public static final long START_WALL_MS = 1_767_225_600_000L;
 
   private long wallMs;
@@ -32,11 +32,11 @@ public final class ManualClock implements Clock {
     return nanos;
   }
 
-  /// Moves both scales forward.
+  /// Advances both the wall clock and the monotonic clock.
   public synchronized void advance(Duration by) {
     long step = by.toNanos();
     if (step < 0) {
-      throw new IllegalArgumentException("time can't go back: " + by);
+      throw new IllegalArgumentException("time cannot go back: " + by);
     }
     nanos += step;
     nanosInMs += step;
@@ -44,7 +44,7 @@ public final class ManualClock implements Clock {
     nanosInMs %= 1_000_000;
   }
 
-  /// Steps the wall clock, in either direction; the monotonic scale doesn't move.
+  /// Sets the wall clock, possibly backward, without affecting the monotonic clock.
   public synchronized void setWallMs(long newWallMs) {
     wallMs = newWallMs;
   }

@@ -6,9 +6,9 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
-/// Timers over a [ManualClock]: a due task is handed to its executor when the test fires it.
+/// [Timers] on a [ManualClock] that fire only when the test calls [#fireNext].
 ///
-/// Thread-safe: guarded by `this`; tasks are handed over outside of it.
+/// Thread-safe: guarded by `this`. Tasks are submitted outside the lock.
 public final class ManualTimers implements Timers {
   private record Key(long atNanos, long number) implements Comparable<Key> {
     @Override
@@ -46,7 +46,7 @@ public final class ManualTimers implements Timers {
     armed.remove(key);
   }
 
-  /// Hands over the earliest task that is due; false when none is.
+  /// Submits the earliest due task to its executor, or returns false if none is due.
   public boolean fireNext() {
     Armed due;
     synchronized (this) {
@@ -59,7 +59,7 @@ public final class ManualTimers implements Timers {
     return true;
   }
 
-  /// When the earliest task is due on the clock's monotonic scale; empty when none is armed.
+  /// Returns the monotonic time at which the next task is due, if one is scheduled.
   public synchronized OptionalLong nextAtNanos() {
     return armed.isEmpty() ? OptionalLong.empty() : OptionalLong.of(armed.firstKey().atNanos());
   }

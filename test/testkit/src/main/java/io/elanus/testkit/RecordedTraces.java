@@ -13,15 +13,15 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/// A tracer that keeps every span in memory and numbers them. Several processes of a test may share
-/// one: a trace that goes on in another process is then seen whole.
+/// A [Tracer] that records all spans in memory. Nodes of one test can share an instance to capture
+/// distributed traces.
 ///
-/// Thread-safe: concurrent maps.
+/// Thread-safe.
 public final class RecordedTraces implements Tracer {
   private final AtomicLong spanIds = new AtomicLong();
   private final ConcurrentSkipListMap<Long, RecordedSpan> spans = new ConcurrentSkipListMap<>();
 
-  /// A step as recorded. `parent` is 0 for the first one of a trace.
+  /// A recorded span. The parent id of a root span is 0.
   public final class RecordedSpan implements Span {
     private final long trace;
     private final long id = spanIds.incrementAndGet();
@@ -49,7 +49,7 @@ public final class RecordedTraces implements Tracer {
       return attributes.get(key);
     }
 
-    /// The names from the trace's first step to this one: `a/b/c`.
+    /// Returns the span names from the root to this span, such as `a/b/c`.
     public String path() {
       RecordedSpan parentSpan = spans.get(parent);
       return parentSpan == null ? name : parentSpan.path() + "/" + name;
@@ -103,15 +103,15 @@ public final class RecordedTraces implements Tracer {
     }
     String[] parts = traceparent.split("-", -1);
     return Objects.requireNonNull(
-        spans.get(Long.parseLong(parts[2], 16)), () -> "nobody recorded " + traceparent);
+        spans.get(Long.parseLong(parts[2], 16)), () -> "unknown parent span " + traceparent);
   }
 
-  /// Every step, in the order in which they began.
+  /// Returns all spans in start order.
   public List<RecordedSpan> spans() {
     return new ArrayList<>(spans.values());
   }
 
-  /// The steps of this name.
+  /// Returns the spans named `name` in start order.
   public List<RecordedSpan> named(String name) {
     return spans().stream().filter(span -> span.name().equals(name)).toList();
   }

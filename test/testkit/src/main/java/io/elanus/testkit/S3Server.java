@@ -4,11 +4,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/// A service that speaks S3 for tests, a process of its own on a free port of this machine:
-/// versitygw, the program that `ELANUS_VERSITYGW` names or the one on the path. Tests fail where
-/// there is none.
+/// Runs the S3-compatible server versitygw as a child process on a free local port. The executable
+/// is `$ELANUS_VERSITYGW`, or `versitygw` on the `PATH`; tests fail if it is missing.
 ///
-/// Not MinIO: it occasionally rejects a put with 403 while a sibling key is being deleted.
+/// MinIO is unsuitable because it occasionally rejects a put with 403 while a sibling key is being
+/// deleted.
 public final class S3Server implements AutoCloseable {
   public static final String ACCESS_KEY = "elanus";
   public static final String SECRET_KEY = "elanus-secret";
@@ -21,7 +21,7 @@ public final class S3Server implements AutoCloseable {
     this.port = port;
   }
 
-  /// Starts one that keeps its objects in `directory`.
+  /// Starts a server with its objects in `directory` and waits until it listens.
   public static S3Server start(Path directory) throws IOException, InterruptedException {
     String program =
         ServerProcesses.findProgram(
@@ -49,7 +49,7 @@ public final class S3Server implements AutoCloseable {
     return new S3Server(process, port);
   }
 
-  /// `host:port` for clients.
+  /// Returns the client address as `host:port`.
   public String address() {
     return ServerProcesses.HOST + ":" + port;
   }

@@ -4,14 +4,15 @@ import io.elanus.base.random.Rng;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Consumer;
 
-/// Seeds of randomised tests. A failing run prints its seed; `-Delanus.seed=<seed>` runs only that
-/// one. `-Delanus.rounds=<n>` makes every such test run `n` rounds.
+/// Runs reproducible randomized tests. A failure reports its seed, which `-Delanus.seed=<seed>`
+/// replays. `-Delanus.rounds=<n>` overrides the number of rounds.
 ///
 /// Thread-safe: stateless.
 public final class Seeds {
   private Seeds() {}
 
-  /// Runs `body` for `rounds` seeds that are the same in every run, or for the given one.
+  /// Runs `body` once for each of `rounds` seeds, which are derived deterministically from the name
+  /// `test`.
   public static void forEach(String test, int rounds, Consumer<Rng> body) {
     Long fixed = Long.getLong("elanus.seed");
     if (fixed != null) {
@@ -37,7 +38,7 @@ public final class Seeds {
     }
   }
 
-  /// `length` random bytes.
+  /// Returns `length` random bytes.
   public static byte[] bytes(Rng rng, int length) {
     byte[] bytes = new byte[length];
     for (int i = 0; i < length; ) {
@@ -49,7 +50,8 @@ public final class Seeds {
     return bytes;
   }
 
-  /// A text of 1 to `maxChars` characters out of a small alphabet, so that prefixes collide.
+  /// Returns a string of 1 to `maxChars` characters from a small alphabet, so that prefixes often
+  /// collide.
   public static String word(Rng rng, int maxChars) {
     byte[] chars = new byte[1 + rng.nextInt(maxChars)];
     for (int i = 0; i < chars.length; i++) {
@@ -58,7 +60,7 @@ public final class Seeds {
     return new String(chars, StandardCharsets.US_ASCII);
   }
 
-  /// True in about one of `n` calls.
+  /// Returns true with probability `1/n`.
   public static boolean oneIn(Rng rng, int n) {
     return rng.nextInt(n) == 0;
   }

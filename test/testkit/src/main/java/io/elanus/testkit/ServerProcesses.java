@@ -13,43 +13,44 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// What tests that start real servers need: programs, ports, patience.
+/// Finds executables and free ports for tests that start server processes, and waits for their
+/// startup.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ServerProcesses {
   static final String HOST = "127.0.0.1";
 
-  /// A minute, in twentieths of a second.
+  /// One minute at 50 ms per attempt.
   private static final int START_ATTEMPTS = 1200;
 
-  /// Systems give outgoing connections ports from 32768 on, or higher ones.
+  /// Keeps the allocated ports below the ephemeral range, which starts at 32768 or higher.
   private static final int FIRST_PORT = 20_000;
 
   private static final int PORTS = 12_000;
 
-  /// Processes that run side by side begin in different places.
+  /// Starts at an offset derived from the pid, so that concurrent test processes rarely collide.
   private static final AtomicInteger NEXT_PORT =
       new AtomicInteger((int) (ProcessHandle.current().pid() * 97 % PORTS));
 
   private ServerProcesses() {}
 
-  /// A port of this machine that nobody listens on, another one at each call. It is none of those
-  /// that the system gives to outgoing connections: one of them, even an attempt to reach the
-  /// server that is to listen there, could take it before that server does.
+  /// Returns a different unused local port on each call. The port is outside the ephemeral range;
+  /// otherwise an outgoing connection, even one to this very port, could occupy it before the
+  /// server binds.
   public static int freePort() throws IOException {
     for (int i = 0; i < PORTS; i++) {
       int port = FIRST_PORT + Math.floorMod(NEXT_PORT.getAndIncrement(), PORTS);
       try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
         return socket.getLocalPort();
       } catch (BindException e) {
-        // Somebody listens there: the next one.
+        // The port is in use; try the next one.
       }
     }
-    throw new IOException("no port is free from " + FIRST_PORT + " on");
+    throw new IOException("no free port at or above " + FIRST_PORT);
   }
 
-  /// The program that `variable` of the environment names, or the one called `name` on the path.
-  /// Throws with `installHint` when there is none.
+  /// Returns the value of the environment variable `variable`, or else the executable `name` on the
+  /// `PATH`. Throws with `installHint` if neither exists.
   static String findProgram(String variable, String name, String installHint) throws IOException {
     String named = System.getenv(variable);
     if (named != null) {
@@ -66,7 +67,8 @@ public final class ServerProcesses {
                     .formatted(name, variable, installHint)));
   }
 
-  /// Waits until `process` listens on `port`; fails with what it said in `output` when it ends.
+  /// Waits until `process` listens on `port`. Throws with the content of `output` if it exits or
+  /// times out.
   static void awaitListening(Process process, int port, Path output)
       throws IOException, InterruptedException {
     for (int i = 0; i < START_ATTEMPTS; i++) {
@@ -79,6 +81,6 @@ public final class ServerProcesses {
         }
       }
     }
-    throw new IOException("a server did not start: " + Files.readString(output));
+    throw new IOException("server failed to start: " + Files.readString(output));
   }
 }

@@ -16,14 +16,14 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// [io.elanus.base.loop.Threads] without threads: tasks wait until the test pumps them, on the
-/// test's own thread, and time stands still until the test moves it. Without a seed tasks run in
-/// the order of arrival; with one, the next loop, pool or blocking task is drawn from it (each loop
-/// keeps its own order), so that one seed is one interleaving.
+/// A deterministic [Threads] implementation. Tasks are queued until the test runs them on its own
+/// thread, and time advances only on request.
 ///
-/// A task that throws fails the pump.
+/// Without a seed, tasks run in submission order. With a seed, the next executor is chosen randomly
+/// while each loop stays FIFO, so a seed identifies one interleaving. An exception in a task
+/// propagates to the test.
 ///
-/// Confined to the caller; `execute` may be called from other threads.
+/// Confined to the test's thread, except that any thread may submit tasks.
 public final class TestThreads implements Threads {
   private static final int TASK_LIMIT = 10_000_000;
 
@@ -37,17 +37,17 @@ public final class TestThreads implements Threads {
   private long tasksRun;
   private @Nullable TaskQueue running;
 
-  /// Tasks run in the order of arrival.
+  /// Creates a scheduler that runs tasks in submission order.
   public TestThreads() {
     this.rng = null;
   }
 
-  /// Tasks run in an order drawn from `rng`.
+  /// Creates a scheduler that draws its interleaving from `rng`.
   public TestThreads(Rng rng) {
     this.rng = rng;
   }
 
-  /// A queue of tasks of which any order of execution that the real thing could have may be tried.
+  /// The queue of one simulated executor. Tasks may be reordered unless the executor is serial.
   private final class TaskQueue implements Loop, WorkPool {
     private final String name;
     private final int bound;
@@ -151,7 +151,7 @@ public final class TestThreads implements Threads {
       running = outer;
     }
     if (++tasksRun > TASK_LIMIT) {
-      throw new AssertionError("more than " + TASK_LIMIT + " tasks: a loop feeds itself");
+      throw new AssertionError("more than " + TASK_LIMIT + " tasks ran; possible livelock");
     }
   }
 
@@ -195,7 +195,7 @@ public final class TestThreads implements Threads {
     return timers;
   }
 
-  /// Runs one task; false when none waits.
+  /// Runs one task, or returns false if none is queued.
   public boolean step() {
     TaskQueue next = choose();
     if (next == null) {
@@ -225,7 +225,7 @@ public final class TestThreads implements Threads {
     return ready.get(rng.nextInt(ready.size()));
   }
 
-  /// Runs tasks, and timers that are due, until nothing is left to do at this moment.
+  /// Runs queued tasks and due timers until none remain, without advancing time.
   public void pump() {
     boolean more;
     do {
@@ -233,7 +233,7 @@ public final class TestThreads implements Threads {
     } while (more);
   }
 
-  /// Moves time forward by `duration`, stopping at each timer on the way to run what it starts.
+  /// Advances time by `duration`, running each timer and its resulting tasks at its due time.
   public void advance(Duration duration) {
     pump();
     long target = clock.nanoTime() + duration.toNanos();
@@ -249,15 +249,15 @@ public final class TestThreads implements Threads {
     pump();
   }
 
-  /// Pumps until `future` is done, moving time to the next timer when nothing else is left, by at
-  /// most `limit`. Answers its value or throws its failure.
+  /// Runs tasks until `future` completes, advancing time by at most `limit` when idle. Returns its
+  /// value or throws its failure; throws [AssertionError] if it does not complete.
   public <T> T await(CompletableFuture<T> future, Duration limit) {
     long target = clock.nanoTime() + limit.toNanos();
     pump();
     while (!future.isDone()) {
       OptionalLong next = timers.nextAtNanos();
       if (next.isEmpty() || next.getAsLong() > target) {
-        throw new AssertionError("nothing left to run, and the future isn't done");
+        throw new AssertionError("no runnable task remains, but the future is incomplete");
       }
       clock.advance(Duration.ofNanos(Math.max(0, next.getAsLong() - clock.nanoTime())));
       pump();
@@ -265,7 +265,7 @@ public final class TestThreads implements Threads {
     return result(future);
   }
 
-  /// [#await] without moving time.
+  /// Runs tasks until `future` completes, without advancing time.
   public <T> T await(CompletableFuture<T> future) {
     return await(future, Duration.ZERO);
   }

@@ -1,7 +1,11 @@
-/// Fakes, contract suites and generators for tests of every module.
+/// Test support for all modules: deterministic threads, clocks and disks, and launchers for
+/// external servers.
 ///
-/// Start with [TestThreads] (a whole node on one thread, driven by the test) and [Seeds]. Fakes are
-/// honest: each passes the contract suite of its SPI, and can be told to fail.
+/// Start with [TestThreads], which runs a whole node on the test's thread, and [Seeds].
+///
+/// This module depends only on `base`, so that every other module can use it. The contract suites
+/// and fault injectors of the storage and WAL interfaces are in the test jars of `engine/storage`
+/// and `engine/log`.
 @NullMarked
 package io.elanus.testkit;
 

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// The switches of the fakes.
+/// Tests that randomized tests are reproducible.
 class SeedsTest {
 
   @Test

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/// Tests port allocation and the lookup of executables.
 class ServerProcessesTest {
   @Test
   void freePortsAreBelowEphemeralRange() throws IOException {

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
+/// Tests task ordering and virtual time in the deterministic scheduler.
 class TestThreadsTest {
   private static List<String> interleaving(TestThreads threads) {
     List<String> ran = new ArrayList<>();

@@ -11,10 +11,10 @@ import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A key of this process's own, under a lease, whose revision each request compares: writing it
-/// again keeps requests that were sent before from being applied.
+/// A fencing token for this client's own requests. It is the mod revision of a private, leased key
+/// that every transaction compares. Rewriting the key prevents delayed requests from being applied.
 ///
-/// Thread-safe: guarded by `lock`; used for one request at a time.
+/// Thread-safe: guarded by `lock`. Serves one request at a time.
 final class ClientEpoch implements AutoCloseable {
   private static final long TTL_S = 60;
   private static final ByteSequence EMPTY_VALUE = EtcdKeys.bytes("");
@@ -33,7 +33,7 @@ final class ClientEpoch implements AutoCloseable {
 
   private record ActiveLease(long lease, CloseableClient keepAlive) {}
 
-  /// @param key nobody else's
+  /// Creates an epoch that is written lazily to `key`, which must be unique to this client.
   ClientEpoch(KV kv, Lease leases, ByteSequence key, TxnPipeline.RequestSender sender) {
     this.kv = kv;
     this.leases = leases;
@@ -45,14 +45,14 @@ final class ClientEpoch implements AutoCloseable {
     return key;
   }
 
-  /// The next request writes the key first.
+  /// Forces the next call to [#revision()] to start a new epoch.
   void invalidate() {
     synchronized (lock) {
       revision = 0;
     }
   }
 
-  /// What requests compare now.
+  /// Returns the revision that requests must compare, writing the key first if necessary.
   CompletableFuture<Long> revision() {
     ActiveLease lease;
     synchronized (lock) {
@@ -68,7 +68,7 @@ final class ClientEpoch implements AutoCloseable {
               if (!EtcdErrors.isLeaseNotFound(failure)) {
                 return CompletableFuture.failedFuture(failure);
               }
-              onLeaseLost(lease.lease); // It ran out while this process stood still.
+              onLeaseLost(lease.lease); // The lease expired during a process pause.
               return grantAndWrite();
             });
   }
@@ -124,7 +124,7 @@ final class ClientEpoch implements AutoCloseable {
         });
   }
 
-  /// Removes the key, as far as etcd can be reached.
+  /// Revokes the lease, and with it the key, on a best-effort basis.
   @Override
   public void close() {
     ActiveLease lease;

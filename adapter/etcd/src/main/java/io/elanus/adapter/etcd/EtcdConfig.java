@@ -8,44 +8,49 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 
-/// Where the metadata store of a cluster is.
+/// Connection settings for the etcd metadata store.
 ///
 /// Immutable.
 public record EtcdConfig(
     @Key(
             value = "etcd.endpoints",
             defaultValue = "localhost:2379",
-            doc = "Addresses of etcd, `host:port`, with commas between them.")
+            doc = "Comma-separated `host:port` addresses of the etcd servers.")
         String endpoints,
     @Key(
             value = "etcd.rootPath",
             defaultValue = "by-dev",
-            doc = "First part of all keys in etcd; clusters that share an etcd need one each.")
+            doc = "Prefix of all etcd keys. Clusters that share an etcd need distinct values.")
         String rootPath,
     @Key(
             value = "etcd.metaSubPath",
             defaultValue = "meta",
-            doc = "Second part of all keys in etcd.")
+            doc = "Path under `etcd.rootPath` that holds the metadata.")
         String metaSubPath,
     @Key(
             value = "etcd.requestTimeout",
             defaultValue = "10000",
             unit = "ms",
-            doc = "How long a request to etcd may take.")
+            doc = "Timeout of a single etcd request.")
         Duration requestTimeout,
     @Key(
             value = "etcd.auth.enabled",
             defaultValue = "false",
-            doc = "Whether etcd wants a user name and a password.")
+            doc = "Whether to authenticate to etcd with a user name and password.")
         boolean authEnabled,
-    @Key(value = "etcd.auth.userName", defaultValue = "", doc = "User name for etcd.")
+    @Key(
+            value = "etcd.auth.userName",
+            defaultValue = "",
+            doc = "User name for etcd authentication.")
         String userName,
-    @Key(value = "etcd.auth.password", defaultValue = "", doc = "Password for etcd.")
+    @Key(value = "etcd.auth.password", defaultValue = "", doc = "Password for etcd authentication.")
         String password,
     @Key(
             value = "etcd.ssl.enabled",
             defaultValue = "false",
-            doc = "Whether etcd is reached over TLS. Not supported yet: true is refused at start.")
+            doc =
+                "Whether to connect to etcd over TLS. Not supported yet: true is rejected at"
+                    + " startup.")
         boolean sslEnabled) {
   public EtcdConfig {
     if (sslEnabled) {
@@ -55,7 +60,7 @@ public record EtcdConfig(
     }
   }
 
-  /// The same with other endpoints and another root.
+  /// Returns a copy with different endpoints and root path.
   public EtcdConfig withLocation(String otherEndpoints, String otherRoot) {
     return new EtcdConfig(
         otherEndpoints,
@@ -76,12 +81,12 @@ public record EtcdConfig(
         .toList();
   }
 
-  /// First part of every key, with its slash.
+  /// Returns the prefix of all metadata keys, including the trailing slash.
   String root() {
     return rootPath + "/" + metaSubPath + "/";
   }
 
-  /// Without the password.
+  /// Describes the connection without revealing credentials.
   @Override
   public String toString() {
     return "etcd " + endpoints + " " + root();

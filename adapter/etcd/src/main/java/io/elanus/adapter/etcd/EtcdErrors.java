@@ -6,8 +6,8 @@ import io.elanus.base.loop.Futures;
 import io.etcd.jetcd.common.exception.EtcdException;
 import io.grpc.Status;
 
-/// etcd's errors as those of the metadata store. The client's library passes on some of gRPC's
-/// exceptions as they are and wraps others: the status in them is what counts.
+/// Translates etcd failures into metadata store errors. They are classified by gRPC status, because
+/// jetcd wraps some gRPC exceptions and propagates others unchanged.
 ///
 /// Thread-safe: stateless.
 final class EtcdErrors {
@@ -19,11 +19,11 @@ final class EtcdErrors {
 
   static DbException timedOut(String endpoints, Object timeout) {
     return DbException.described(
-            ErrorCode.IO_FAILED, "etcd at " + endpoints + " did not answer within " + timeout)
+            ErrorCode.IO_FAILED, "etcd at " + endpoints + " did not respond within " + timeout)
         .asRetriable();
   }
 
-  /// The error that callers see.
+  /// Converts `failure` to a [DbException], which is retriable unless etcd rejected the request.
   static DbException translate(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     if (cause instanceof DbException known) {
@@ -40,7 +40,7 @@ final class EtcdErrors {
     return isRejected(cause) ? error : error.asRetriable();
   }
 
-  /// gRPC's code of an error; the library's own exceptions use the same names.
+  /// Returns the gRPC status code of a failure; jetcd's error codes use the same names.
   static Status.Code codeOf(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return cause instanceof EtcdException etcd
@@ -54,7 +54,7 @@ final class EtcdErrors {
         || String.valueOf(cause.getMessage()).contains("requested lease not found");
   }
 
-  /// Whether etcd looked at the request and changed nothing.
+  /// Returns whether etcd definitely did not apply the request.
   static boolean isRejected(Throwable failure) {
     return switch (codeOf(failure)) {
       case NOT_FOUND, INVALID_ARGUMENT, PERMISSION_DENIED, UNAUTHENTICATED, FAILED_PRECONDITION ->

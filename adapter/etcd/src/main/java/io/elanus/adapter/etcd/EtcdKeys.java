@@ -6,7 +6,7 @@ import io.elanus.engine.storage.meta.LeaseId;
 import io.etcd.jetcd.ByteSequence;
 import java.nio.charset.StandardCharsets;
 
-/// Keys as etcd has them: the root, then the UTF-8 bytes of the key, whose order etcd keeps.
+/// Maps metadata keys to etcd keys by prepending the root path and encoding them in UTF-8.
 ///
 /// Immutable.
 final class EtcdKeys {
@@ -14,11 +14,11 @@ final class EtcdKeys {
   private final int rootBytes;
   private final ByteSequence end;
 
-  /// @param root ends with a slash
+  /// Creates a mapping under `root`, which must end with a slash.
   EtcdKeys(String root) {
     this.root = root;
     this.rootBytes = root.getBytes(StandardCharsets.UTF_8).length;
-    // A slash is followed by the digit zero.
+    // '0' is the character after '/', so this bounds all keys under the root.
     this.end = bytes(root.substring(0, root.length() - 1) + '0');
   }
 
@@ -38,7 +38,7 @@ final class EtcdKeys {
     return encode(range.from());
   }
 
-  /// First key behind the range.
+  /// Returns the exclusive upper bound of `range`.
   ByteSequence rangeEnd(KeyRange range) {
     String to = range.to();
     return to == null ? end : encode(to);

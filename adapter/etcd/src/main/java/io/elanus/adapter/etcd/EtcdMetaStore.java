@@ -35,17 +35,14 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The [io.elanus.engine.storage.meta.MetaStore] of a cluster: etcd, version 3.4 or later, through
-/// jetcd.
+/// A [MetaStore] on etcd 3.4 or later, using jetcd.
 ///
-/// Transactions go through a [TxnPipeline], which keeps their order. Each request has a time limit;
-/// a transaction whose answer was lost fails with IO_FAILED, is never sent again by this class, and
-/// is not applied any more once a later one is. Ranges are read in pages at one revision. Leases
-/// end with their time, not with the process; etcd counts in seconds and has a least time.
+/// Transactions are ordered and batched by a [TxnPipeline]. Every request has a timeout. A
+/// transaction whose response is lost fails with IO_FAILED, is not resent, and cannot take effect
+/// after a later transaction. Ranges are read in pages at a single revision. Leases outlive the
+/// process until they expire; etcd measures them in whole seconds and enforces a minimum.
 ///
-/// Futures complete on threads of the client's library: continuations must not block.
-///
-/// Thread-safe.
+/// Thread-safe. Futures complete on jetcd's threads, so continuations must not block.
 public final class EtcdMetaStore implements MetaStore {
   private static final Logger log = LoggerFactory.getLogger(EtcdMetaStore.class);
   private static final int PAGE_SIZE = 1000;
@@ -75,10 +72,9 @@ public final class EtcdMetaStore implements MetaStore {
     this.txns = new TxnPipeline(client.getKVClient(), keys, epoch, sender);
   }
 
-  /// A store over the etcd that `config` names. Connecting is lazy: requests fail with IO_FAILED
-  /// while it can't be reached.
+  /// Creates a store that connects lazily. Requests fail with IO_FAILED while etcd is unreachable.
   ///
-  /// @param rng for a name of this process that no other has
+  /// @param rng generates the client id, so it must be seeded differently in each process
   public static EtcdMetaStore open(EtcdConfig config, Threads threads, Rng rng) {
     ClientBuilder builder =
         Client.builder()
@@ -94,7 +90,7 @@ public final class EtcdMetaStore implements MetaStore {
     return new EtcdMetaStore(config, threads, rng, builder.build());
   }
 
-  /// The answer of `request`, with the errors of this interface, within the time limit.
+  /// Sends `request` and fails it with IO_FAILED if the request timeout elapses.
   private <T> CompletableFuture<T> sendWithTimeout(Supplier<CompletableFuture<T>> request) {
     if (closed) {
       return CompletableFuture.failedFuture(EtcdErrors.closed());
@@ -173,7 +169,7 @@ public final class EtcdMetaStore implements MetaStore {
               ErrorCode.PARAMETER_TOO_LARGE,
               "transaction of "
                   + operations
-                  + " operations, etcd takes "
+                  + " operations exceeds etcd's limit of "
                   + TxnBatch.MAX_OPERATIONS));
     }
     return txns.submit(txn);
@@ -242,7 +238,7 @@ public final class EtcdMetaStore implements MetaStore {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException | TimeoutException e) {
-      log.atWarn().setCause(e).log("transactions were not answered before the close");
+      log.atWarn().setCause(e).log("closing with transactions still in flight");
     }
     closed = true;
     epoch.close();

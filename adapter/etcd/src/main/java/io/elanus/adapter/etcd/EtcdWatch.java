@@ -13,11 +13,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A watch on a range. The client's library resumes it after most kinds of lost connection, this
-/// class after the others; when etcd has compacted what was missed, the listener is told that
-/// events were lost.
+/// A watch on an etcd key range. After most connection failures jetcd resumes the watch, and this
+/// class handles the remaining case. If the missed revisions have been compacted, the watch is
+/// reported as lost.
 ///
-/// Thread-safe: called by one thread of the library at a time.
+/// Thread-safe, provided that jetcd invokes the callbacks sequentially.
 final class EtcdWatch implements Watch {
   private final EtcdKeys keys;
   private final WatchQueue queue;
@@ -35,13 +35,13 @@ final class EtcdWatch implements Watch {
     this.starter = starter;
   }
 
-  /// Begins to watch at a revision, 0 for the present one.
+  /// Starts a jetcd watch at a revision, where 0 means the current one.
   @FunctionalInterface
   interface WatchStarter {
     io.etcd.jetcd.Watch.Watcher start(long revision, io.etcd.jetcd.Watch.Listener listener);
   }
 
-  /// Completes once etcd has confirmed the watch.
+  /// Returns a future that completes when etcd confirms the watch.
   CompletableFuture<Watch> started() {
     return started;
   }
@@ -56,7 +56,7 @@ final class EtcdWatch implements Watch {
     }
   }
 
-  /// One watch of the library. What it says after another one took its place counts no more.
+  /// The listener of one jetcd watch. Its callbacks are ignored once a newer attempt replaces it.
   private final class Attempt implements io.etcd.jetcd.Watch.Listener {
     @Override
     public void onNext(WatchResponse response) {
@@ -91,7 +91,7 @@ final class EtcdWatch implements Watch {
     for (io.etcd.jetcd.watch.WatchEvent event : response.getEvents()) {
       long revision = event.getKeyValue().getModRevision();
       if (revision <= seenRevision) {
-        continue; // Delivered before the connection was lost.
+        continue; // Already delivered before the reconnect.
       }
       last = Math.max(last, revision);
       if (event.getEventType() == EventType.PUT) {
@@ -106,7 +106,7 @@ final class EtcdWatch implements Watch {
     }
   }
 
-  /// Told of lost connections too, behind which the library goes on by itself.
+  /// Handles an error, ignoring connection failures from which jetcd recovers automatically.
   private void onFailure(Throwable failure) {
     Status.Code code = EtcdErrors.codeOf(failure);
     boolean resumes = code == Status.Code.UNAVAILABLE || code == Status.Code.INTERNAL;
@@ -114,8 +114,7 @@ final class EtcdWatch implements Watch {
       return;
     }
     if (started.isDone() && String.valueOf(failure.getMessage()).contains("channel closed")) {
-      start(
-          seenRevision + 1); // A connection that broke while it was written to: no code of its own.
+      start(seenRevision + 1); // A broken write has no specific status code.
     } else {
       terminate(EtcdErrors.translate(failure));
     }

@@ -15,19 +15,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/// Transactions that one request carries, each with its own compares. etcd evaluates all compares
-/// before it applies anything and lets a request name a key once, so a transaction may join only
-/// when it neither looks at nor touches what those before it change.
+/// Combines independent transactions into one etcd request as nested transactions. etcd evaluates
+/// all compares before applying any change and forbids writing a key twice, so a transaction can
+/// join only if it neither compares nor writes a key that the batch changes.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class TxnBatch {
-  /// etcd takes 128 operations a level and counts those of the levels above too.
+  /// etcd's default operation limit, which includes the operations of enclosing transactions.
   private static final int MAX_NESTED = 128;
 
-  /// What is left for a transaction that goes alone.
+  /// The operation limit for a transaction that is sent alone.
   static final int MAX_OPERATIONS = MAX_NESTED - 1;
 
-  /// Below etcd's limit of 1.5 MB a request; one transaction alone may be larger.
+  /// Keeps a batch below etcd's 1.5 MB request limit. A single transaction may exceed this value.
   private static final int MAX_BYTES = 1 << 20;
 
   private final EtcdKeys keys;
@@ -41,7 +41,7 @@ final class TxnBatch {
     this.keys = keys;
   }
 
-  /// Takes `txn` in unless it has to wait for those before it.
+  /// Adds `txn`, or returns false if it does not fit or conflicts with the batch.
   boolean tryAdd(Txn txn) {
     long size = sizeOf(txn);
     int newMaxOperations = Math.max(maxOperations, operations(txn));
@@ -57,7 +57,7 @@ final class TxnBatch {
     return true;
   }
 
-  /// Operations as etcd counts them: the larger of what is compared and what is changed.
+  /// Returns an upper bound on etcd's operation count. Each condition needs up to two compares.
   static int operations(Txn txn) {
     return Math.max(2 * txn.compares().size(), txn.puts().size() + txn.deletes().size());
   }

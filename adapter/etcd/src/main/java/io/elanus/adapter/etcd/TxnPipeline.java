@@ -17,19 +17,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Transactions in the order of their calls: one request at a time is on its way, and carries all
-/// that wait and don't meet one another, so many callers share a round trip.
+/// Sends transactions to etcd in submission order. One request is in flight at a time, and it
+/// carries a [TxnBatch] of queued transactions so that callers share the round trip.
 ///
-/// A request without an answer may still reach etcd later, behind newer ones. So each request
-/// compares this process's [ClientEpoch], and after a lost answer the epoch is renewed before
-/// anything else is sent: what was answered with an error is not applied any more once a later
-/// transaction is.
+/// A request that timed out may still reach etcd after newer ones. Every request therefore compares
+/// the [ClientEpoch], which is advanced after a lost response. As a result, a failed transaction
+/// can never be applied after a later one.
 ///
-/// Thread-safe: guarded by `lock`; futures complete outside of it.
+/// Thread-safe: guarded by `lock`. Transaction futures complete outside the lock.
 final class TxnPipeline {
   private static final int MAX_WAITING = 65_536;
 
-  /// What is sent and told apart from reads: requests with a time limit.
+  /// Sends an etcd request with the configured timeout.
   interface RequestSender {
     <T> CompletableFuture<T> sendWithTimeout(Supplier<CompletableFuture<T>> request);
   }
@@ -50,7 +49,8 @@ final class TxnPipeline {
   @GuardedBy("lock")
   private boolean closed;
 
-  /// So many of those that wait go alone, because a request that carried them was refused.
+  /// The number of queued transactions to send individually, to isolate the one that caused their
+  /// batch to be rejected.
   @GuardedBy("lock")
   private int unbatchedCount;
 
@@ -123,7 +123,8 @@ final class TxnPipeline {
             .commit());
   }
 
-  /// What the callers are to be told; those that have to go again are put back.
+  /// Requeues the transactions if they must be resent; otherwise returns a task that completes
+  /// their futures.
   private Runnable handleResponse(
       List<PendingTxn> calls, @Nullable TxnResponse response, @Nullable Throwable failure) {
     if (response != null && response.isSucceeded()) {
@@ -136,7 +137,7 @@ final class TxnPipeline {
       };
     }
     if (response != null) {
-      // The epoch ended with its lease; nothing was applied.
+      // The epoch's lease expired, so nothing was applied.
       epoch.invalidate();
       requeue(calls, 0);
       return () -> {};
@@ -160,7 +161,7 @@ final class TxnPipeline {
     }
   }
 
-  /// Refuses more; completes when those that wait are answered.
+  /// Rejects new transactions and returns a future that completes when the queue has drained.
   CompletableFuture<Void> close() {
     synchronized (lock) {
       closed = true;

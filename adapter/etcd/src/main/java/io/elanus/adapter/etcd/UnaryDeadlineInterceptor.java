@@ -8,7 +8,8 @@ import io.grpc.MethodDescriptor;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/// Ends each single request after its time; streams (watches, keepalives) have none.
+/// Sets a deadline on unary gRPC calls. Streams, such as watches and keepalives, are left
+/// unbounded.
 ///
 /// Immutable.
 record UnaryDeadlineInterceptor(Duration limit) implements ClientInterceptor {

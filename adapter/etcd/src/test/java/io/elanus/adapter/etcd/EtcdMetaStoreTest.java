@@ -43,7 +43,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [EtcdMetaStore] against a real etcd.
+/// Runs the store contract and failure scenarios against a real etcd.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class EtcdMetaStoreTest extends PersistentMetaStoreContract {
@@ -114,7 +114,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     }
   }
 
-  /// etcd's clock can't be moved: its leases take their time.
+  /// Sleeps, because etcd expires leases in real time.
   @Override
   protected void advanceTime(Duration time) {
     pause(time);
@@ -176,7 +176,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.PARAMETER_TOO_LARGE));
   }
 
-  /// Collects from another thread.
+  /// Records events that are delivered on another thread.
   private static final class ConcurrentListener implements WatchListener {
     final ConcurrentLinkedQueue<WatchEvent> events = new ConcurrentLinkedQueue<>();
     final ConcurrentLinkedQueue<Throwable> losses = new ConcurrentLinkedQueue<>();
@@ -202,7 +202,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     for (int i = 0; i < 300; i++) {
       if (i == 100 || i == 200) {
         server().kill();
-        // A write that meets no server.
+        // Attempt a write while the server is down.
         failed += tryPut(quick, "w/down" + i) ? 0 : 1;
         server().start();
       }
@@ -230,7 +230,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     quick.close();
   }
 
-  /// What is there, in the order in which it was written: each key was written once.
+  /// Returns the stored keys in write order; each was written once.
   private List<String> byRevision(MetaStore store) {
     return await(store.range(KeyRange.prefix("w/"))).entries().stream()
         .sorted((a, b) -> Long.compare(a.modRevision(), b.modRevision()))
@@ -264,7 +264,7 @@ class EtcdMetaStoreTest extends PersistentMetaStoreContract {
     }
   }
 
-  /// As after a pause of the whole process.
+  /// Simulates a process pause that outlasts the client's lease.
   @Test
   void keepsWritingAfterClientLeaseExpires() {
     await(store.txn(Txn.put("a", bytes("1"))));

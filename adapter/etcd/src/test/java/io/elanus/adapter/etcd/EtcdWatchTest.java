@@ -14,8 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests watch resumption with a stubbed jetcd client.
 final class EtcdWatchTest {
-  /// The client's library gives up such a watch and then says that it has ended.
+  /// jetcd abandons such a watch and then calls `onCompleted`, which must be ignored.
   @Test
   void resumesAfterLastRevisionWhenChannelCloses() {
     List<Throwable> losses = new ArrayList<>();

@@ -20,10 +20,11 @@ import org.apache.kafka.common.errors.WakeupException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Reads the ends of all open logs back, committed records only, and tells each how far it got and
-/// which marks it met: what is read back before the mark of a later epoch counts for ever.
+/// Consumes the tails of all open logs with `read_committed` isolation and reports progress and
+/// epoch markers to their writers. A record that is read before the marker of a later epoch is
+/// permanently valid and can be acknowledged.
 ///
-/// Thread-safe: the consumer belongs to the loop, the set of logs is guarded by `lock`.
+/// Thread-safe: the consumer is confined to the loop, and `lock` guards the listeners.
 final class FenceMonitor implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(FenceMonitor.class);
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
@@ -31,17 +32,18 @@ final class FenceMonitor implements AutoCloseable {
 
   private record Marker(long epoch, long offset) {}
 
-  /// A log's view of its own end.
+  /// Observes the tail of one log.
   interface Listener {
+    /// Returns the partition to monitor.
     TopicPartition partition();
 
-    /// Where to begin: behind the log's own mark.
+    /// Returns the offset after the writer's own marker.
     long startOffset();
 
-    /// The mark of `epoch` lies at `offset`. Called before [#onRead] passes it.
+    /// Reports the marker of `epoch` at `offset`, before [#onRead] passes that offset.
     void onMarker(long epoch, long offset);
 
-    /// Everything before `offset` was read.
+    /// Reports that all records before `offset` have been read.
     void onRead(long offset);
   }
 
@@ -53,7 +55,7 @@ final class FenceMonitor implements AutoCloseable {
   @GuardedBy("lock")
   private final Map<TopicPartition, List<Listener>> listeners = new HashMap<>();
 
-  /// Marks met since a partition is read: a log that joins later has to know of those.
+  /// The markers seen in each partition, which are replayed to listeners that register later.
   @GuardedBy("lock")
   private final Map<TopicPartition, List<Marker>> markers = new HashMap<>();
 
@@ -97,7 +99,7 @@ final class FenceMonitor implements AutoCloseable {
     }
   }
 
-  /// Reads until there is nothing to read, or the end.
+  /// Polls until closed. Reschedules itself after an error or while no log is open.
   private void run() {
     while (!closed) {
       if (!pollOnce()) {
@@ -117,10 +119,10 @@ final class FenceMonitor implements AutoCloseable {
       }
       return !snapshot.isEmpty();
     } catch (WakeupException e) {
-      log.atTrace().log("woken for another log, or to end");
+      log.atTrace().log("poll interrupted by a new log or by close");
       return true;
     } catch (KafkaException e) {
-      log.atWarn().setCause(e).log("the ends of the logs can't be read, retrying");
+      log.atWarn().setCause(e).log("failed to poll the log tails, retrying");
       return false;
     }
   }
@@ -167,7 +169,7 @@ final class FenceMonitor implements AutoCloseable {
         });
   }
 
-  /// Ends the consumer on its own thread.
+  /// Closes the consumer on the loop that owns it.
   @Override
   public void close() {
     closed = true;
@@ -175,7 +177,7 @@ final class FenceMonitor implements AutoCloseable {
     try {
       loop.execute(this::run);
     } catch (RejectedExecutionException e) {
-      log.atDebug().log("closed before");
+      log.atDebug().log("already closed");
     }
     loop.close();
   }

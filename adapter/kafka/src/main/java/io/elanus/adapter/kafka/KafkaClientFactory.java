@@ -13,14 +13,14 @@ import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/// Makes Kafka's clients with the settings that the log relies on.
+/// Creates Kafka clients with the settings that the WAL's guarantees depend on.
 ///
 /// Immutable.
 final class KafkaClientFactory {
-  /// An opener that died amidst its transaction holds readers up for no longer.
+  /// Bounds how long a writer that crashed while opening a log can block committed reads.
   private static final int TRANSACTION_TIMEOUT_MS = 10_000;
 
-  /// What is sent and not acknowledged, of all logs together, beside two of the largest records.
+  /// Producer buffer size for all logs, in addition to space for two records of maximum size.
   private static final long BUFFER_BYTES = 64L << 20;
 
   private final KafkaConfig config;
@@ -78,13 +78,14 @@ final class KafkaClientFactory {
     return settings;
   }
 
-  /// For records: idempotent, in order, without transactions.
+  /// Creates the idempotent, non-transactional producer for records.
   KafkaProducer<byte[], byte[]> producer() {
     return new KafkaProducer<>(
         producerSettings(), new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /// For opening a log: whoever makes the next one for `pchannel` cuts this one off.
+  /// Creates the producer that opens a log. Initializing it fences the previous such producer of
+  /// `pchannel`.
   KafkaProducer<byte[], byte[]> transactionalProducer(PChannel pchannel) {
     Map<String, Object> settings = producerSettings();
     settings.put("transactional.id", "elanus-" + pchannel.name());
@@ -92,15 +93,15 @@ final class KafkaClientFactory {
     return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
-  /// A consumer of records that are known to exist. Its fetches barely wait, because closing or
-  /// seeking queues behind the prefetch that it sends past the end of the log.
+  /// Creates a consumer for records that are known to exist. Its fetch wait is short, because
+  /// closing or seeking must wait for the prefetch past the end of the log.
   ///
-  /// @param committed whether records of open transactions hold it up
+  /// @param committed whether to use the `read_committed` isolation level
   KafkaConsumer<byte[], byte[]> consumer(boolean committed) {
     return consumer(committed, Duration.ofMillis(10));
   }
 
-  /// A consumer whose fetches wait at the broker for up to `fetchWait` for new records.
+  /// Creates a consumer whose fetches wait up to `fetchWait` for new records.
   KafkaConsumer<byte[], byte[]> consumer(boolean committed, Duration fetchWait) {
     Map<String, Object> settings = commonSettings();
     settings.put("isolation.level", committed ? "read_committed" : "read_uncommitted");
@@ -112,14 +113,14 @@ final class KafkaClientFactory {
     return new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }
 
-  /// What comes next in `partition`, the only one that `consumer` reads; nothing when only Kafka's
-  /// own records lie there. Fails when the brokers don't give it in the time of a request.
+  /// Polls `partition`, which must be the consumer's only assignment. The result is empty if only
+  /// control records were read. Throws if the position does not advance within the request timeout.
   ConsumerRecords<byte[], byte[]> pollOrTimeOut(
       KafkaConsumer<byte[], byte[]> consumer, TopicPartition partition) {
     long from = consumer.position(partition);
     ConsumerRecords<byte[], byte[]> records = consumer.poll(config.requestTimeout());
     if (consumer.position(partition) == from) {
-      throw new TimeoutException("nothing came from " + partition + " at " + from);
+      throw new TimeoutException("timed out fetching " + partition + " at " + from);
     }
     return records;
   }

@@ -3,14 +3,14 @@ package io.elanus.adapter.kafka;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// Where the log of a cluster is.
+/// Connection and topic settings for the Kafka WAL.
 ///
 /// Immutable.
 public record KafkaConfig(
     @Key(
             value = "kafka.brokerList",
             defaultValue = "localhost:9092",
-            doc = "Addresses of Kafka's brokers, `host:port`, with commas between them.")
+            doc = "Comma-separated `host:port` addresses of the Kafka bootstrap brokers.")
         String brokers,
     @Key(
             value = "kafka.securityProtocol",
@@ -21,11 +21,19 @@ public record KafkaConfig(
     @Key(
             value = "kafka.saslMechanisms",
             defaultValue = "",
-            doc = "Kafka's sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512; empty for none.")
+            doc =
+                "Kafka's sasl.mechanism: PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512. Empty"
+                    + " disables SASL.")
         String saslMechanism,
-    @Key(value = "kafka.saslUsername", defaultValue = "", doc = "User name for Kafka.")
+    @Key(
+            value = "kafka.saslUsername",
+            defaultValue = "",
+            doc = "User name for Kafka SASL authentication.")
         String saslUsername,
-    @Key(value = "kafka.saslPassword", defaultValue = "", doc = "Password for Kafka.")
+    @Key(
+            value = "kafka.saslPassword",
+            defaultValue = "",
+            doc = "Password for Kafka SASL authentication.")
         String saslPassword,
     @Key(
             value = "elanus.kafka.replicationFactor",
@@ -33,8 +41,8 @@ public record KafkaConfig(
             max = "32767",
             defaultValue = "-1",
             doc =
-                "Copies of each topic that is made; -1 takes the brokers' default. Use 3 in"
-                    + " production, with the brokers' min.insync.replicas at 2.")
+                "Replication factor of new topics; -1 uses the broker default. Use 3 in"
+                    + " production, with min.insync.replicas set to 2 on the brokers.")
         int replicationFactor,
     @Key(
             value = "elanus.kafka.maxRecordMb",
@@ -42,19 +50,19 @@ public record KafkaConfig(
             defaultValue = "104",
             unit = "MB",
             doc =
-                "Largest record, max.message.bytes of the topics; the brokers'"
-                    + " socket.request.max.bytes has to be above it.")
+                "Maximum record size, applied as the topics' max.message.bytes. The brokers'"
+                    + " socket.request.max.bytes must be larger.")
         int maxRecordMb,
     @Key(
             value = "elanus.kafka.requestTimeout",
             defaultValue = "30s",
             unit = "s",
-            doc = "How long Kafka may take for a request, and for an append with its retries.")
+            doc = "Timeout of a Kafka request, and of an append including its retries.")
         Duration requestTimeout) {
 
   private static final int RECORD_OVERHEAD_BYTES = 4096;
 
-  /// Kafka's limit for a message, which is a record with what Kafka and the log put around it.
+  /// Returns the maximum Kafka message size, which includes headers and framing.
   int maxMessageBytes() {
     return maxRecordMb << 20;
   }
@@ -63,7 +71,7 @@ public record KafkaConfig(
     return maxMessageBytes() - RECORD_OVERHEAD_BYTES;
   }
 
-  /// The same with other brokers.
+  /// Returns a copy with different bootstrap brokers.
   public KafkaConfig withBrokers(String otherBrokers) {
     return new KafkaConfig(
         otherBrokers,
@@ -76,7 +84,7 @@ public record KafkaConfig(
         requestTimeout);
   }
 
-  /// Without the password.
+  /// Describes the connection without revealing credentials.
   @Override
   public String toString() {
     return "Kafka " + brokers;

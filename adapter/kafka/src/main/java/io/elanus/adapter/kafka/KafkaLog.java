@@ -32,24 +32,24 @@ import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 import org.jspecify.annotations.Nullable;
 
-/// A writer's hold on a log: appends are plain idempotent sends that carry the epoch's number, and
-/// are acknowledged once the [FenceMonitor] has read past them without meeting the mark of a later
-/// epoch. From such a mark on nothing of this writer counts, whenever it arrives.
+/// A writer's handle to a log in Kafka. Appends are idempotent, non-transactional sends tagged with
+/// the [WriterEpoch]. They are acknowledged once the [FenceMonitor] has read past them without
+/// encountering the marker of a later epoch. Records that land after such a marker are invalid.
 ///
-/// A send whose outcome is not known ends the log: what became of it is decided by the next epoch.
-/// Sends behind it may have arrived, so records are numbered: the next epoch cuts this one at the
-/// first gap, and nothing behind one is acknowledged.
+/// A send with an unknown outcome closes the log and leaves the decision to the next epoch.
+/// Subsequent sends may have succeeded, so records carry sequence numbers: the next epoch truncates
+/// this one at the first gap, and nothing after a gap is acknowledged.
 ///
-/// Thread-safe: guarded by `lock`; answers are given on one loop, in order.
+/// Thread-safe: guarded by `lock`. Futures complete in order on a single loop.
 final class KafkaLog implements WalLog, FenceMonitor.Listener {
-  /// Appends that may be unanswered, and their bytes.
+  /// Maximum number of batches that are waiting to be sent.
   private static final int MAX_IN_FLIGHT = 1 << 16;
 
   private static final long MAX_BYTES_IN_FLIGHT = 256L << 20;
 
   private static final long NONE = -1;
 
-  /// What a log works with.
+  /// The clients and executors that all logs share.
   record Deps(
       KafkaClientFactory clients,
       KafkaProducer<byte[], byte[]> producer,
@@ -91,23 +91,25 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   @GuardedBy("lock")
   private long last;
 
-  /// Of a send: nothing is sent behind it.
+  /// The failure of a send, after which nothing more is sent.
   @GuardedBy("lock")
   private @Nullable Exception failure;
 
-  /// Why a batch failed: those behind it fail too.
+  /// The error of the first failed batch, which also fails all later batches.
   @GuardedBy("lock")
   private @Nullable DbException batchError;
 
   @GuardedBy("lock")
   private @Nullable DbException closeReason;
 
-  /// Records sent; of the loop `sends`.
+  /// The sequence of the next record. Confined to `sendLoop`.
   private long nextSequence;
 
-  /// @param epochs all of the log, this one's the last
-  /// @param first offset of the first record, -1 for none
-  /// @param last offset of the last record, -1 for none
+  /// Creates the handle for a newly committed epoch.
+  ///
+  /// @param epochs all epochs of the log, ending with this writer's
+  /// @param first the offset of the first valid record, or -1
+  /// @param last the offset of the last valid record, or -1
   KafkaLog(Deps deps, PChannel pchannel, List<WriterEpoch> epochs, long first, long last) {
     this.deps = deps;
     this.blocking = deps.threads.blocking("kafka/log/" + pchannel);
@@ -182,7 +184,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
         return CompletableFuture.failedFuture(WalErrors.tooManyAppends(pchannel));
       }
       try {
-        // Under the lock, so that batches lie in the order of the calls.
+        // Submit under the lock so that batches are sent in call order.
         sendLoop.execute(() -> send(batch, kept));
       } catch (RejectedExecutionException e) {
         return CompletableFuture.failedFuture(WalErrors.tooManyAppends(pchannel).causedBy(e));
@@ -193,8 +195,8 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     return batch.result;
   }
 
-  /// Waits while the client's buffer, which all logs share, is full: never to be called under the
-  /// lock, for room comes only after callbacks that take it.
+  /// Sends a batch, blocking while the shared producer buffer is full. Must not be called with
+  /// `lock` held: buffer space is freed only after callbacks that acquire it.
   private void send(Batch batch, List<ByteBuffer> records) {
     for (int i = 0; i < records.size(); i++) {
       int index = i;
@@ -253,7 +255,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
   }
 
-  /// Answers what is decided, in order.
+  /// Completes, in order, the batches and waiters whose outcome is known.
   private void completeBatches() {
     List<Runnable> completions = new ArrayList<>();
     boolean empty;
@@ -287,7 +289,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       DbException end = closeReason;
       empty = inFlight.isEmpty() && end != null;
       if (empty) {
-        // The tail tells this log no more.
+        // The monitor will report no further progress to this log.
         waiting.forEach(waiter -> completions.add(() -> waiter.reached.completeExceptionally(end)));
         waiting.clear();
       }
@@ -298,11 +300,11 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     }
   }
 
-  /// Why a batch fails; null while it may still succeed.
+  /// Returns the error with which `batch` fails, or null if it can still succeed.
   @GuardedBy("lock")
   private @Nullable DbException failureOf(Batch batch) {
     if (batch.pendingSends > 0) {
-      return null; // Where it lies, if anywhere, is not known yet.
+      return null; // Its offsets are not known yet.
     }
     if (batchError != null) {
       return batchError;
@@ -316,7 +318,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       DbException unknown =
           DbException.described(
                   ErrorCode.CHANNEL_NOT_AVAILABLE,
-                  "Kafka gave no answer to an append to " + pchannel + ": " + batch.failure)
+                  "Kafka did not acknowledge an append to " + pchannel + ": " + batch.failure)
               .causedBy(batch.failure);
       batchError = unknown;
       closeReason = unknown;
@@ -395,7 +397,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
             .offset());
   }
 
-  /// Completes once the tail has read everything before `offset`.
+  /// Returns a future that completes when the monitor has read all records before `offset`.
   CompletableFuture<Void> whenReadUpTo(long offset) {
     OffsetWaiter reached = new OffsetWaiter(offset, new CompletableFuture<>());
     synchronized (lock) {
@@ -414,7 +416,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       if (closeReason != null) {
         throw closeReason;
       }
-      // The last record stays: behind it the next epoch looks for a gap.
+      // Keep the last record: the next epoch starts its search for a gap there.
       to = Math.min(before.value(), last);
     }
     if (to <= 0) {
@@ -446,12 +448,12 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       throw WalErrors.closed(pchannel);
     } catch (ExecutionException | TimeoutException | KafkaException e) {
       throw WalErrors.ioFailed(
-          pchannel, "Kafka did not do it", e.getCause() == null ? e : e.getCause());
+          pchannel, "Kafka admin request failed", e.getCause() == null ? e : e.getCause());
     }
   }
 
-  /// Kafka keeps what it has acknowledged; a topic that lost its end is told by the position that
-  /// the next opener brings.
+  /// Only waits for preceding appends. A topic that loses records is detected through the
+  /// high-water mark that the next writer passes to `open`.
   @Override
   public CompletableFuture<MessageId> persistHighWater() {
     CompletableFuture<MessageId> result = new CompletableFuture<>();
@@ -491,12 +493,12 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     scheduleCompletion();
   }
 
-  /// Completes when the log has ended and everything is answered.
+  /// Returns a future that completes when the log is closed and no append is in flight.
   CompletableFuture<Void> drained() {
     return drained;
   }
 
-  /// Answers what is left, undecided as it is.
+  /// Fails all in-flight appends, although their outcome is unknown.
   void abandon() {
     List<Batch> left;
     synchronized (lock) {

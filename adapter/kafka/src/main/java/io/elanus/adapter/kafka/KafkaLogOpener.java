@@ -35,18 +35,19 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Becomes the writer of a log: a transaction writes the mark of a new epoch into the log's topic
-/// and the list of all epochs into a topic beside it. Its transactional id is the channel's, so of
-/// two openers at a time the later one cuts the earlier one off.
+/// Takes over a log as its writer. One Kafka transaction writes the marker of a new [WriterEpoch]
+/// to the log topic and the updated epoch list to the epochs topic. The transactional id is derived
+/// from the PChannel, so the later of two concurrent openers fences the earlier one. All methods
+/// block.
 ///
-/// Confined to the caller; blocks.
+/// Not thread-safe.
 final class KafkaLogOpener {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaLogOpener.class);
   private static final byte[] KEY = "epochs".getBytes(StandardCharsets.US_ASCII);
 
   private static final String MAX_BYTES = "max.message.bytes";
 
-  /// So many epochs before the log's beginning are kept.
+  /// The number of epochs to retain whose markers precede the log start offset.
   private static final int OLD_EPOCHS = 1;
 
   private final KafkaClientFactory clients;
@@ -69,7 +70,7 @@ final class KafkaLogOpener {
     return new TopicPartition(pchannel.name() + "_epochs", 0);
   }
 
-  /// All epochs of the log, this opening's the last.
+  /// Commits a new epoch for `term` and returns all epochs, ending with the new one.
   List<WriterEpoch> open(long term, MessageId highWater) {
     try {
       ensureTopics(highWater);
@@ -81,7 +82,7 @@ final class KafkaLogOpener {
     } catch (ProducerFencedException | InvalidProducerEpochException e) {
       throw WalErrors.fenced(pchannel, term).causedBy(e);
     } catch (KafkaException | ExecutionException | TimeoutException e) {
-      throw translate("can't be opened", e);
+      throw translate("cannot be opened", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw WalErrors.closed(pchannel);
@@ -99,8 +100,8 @@ final class KafkaLogOpener {
     return WalErrors.ioFailed(pchannel, operation, cause);
   }
 
-  /// From the moment of `initTransactions` on no earlier opener can commit, so what is read here is
-  /// the last word.
+  /// Must follow `initTransactions`, after which no earlier opener can commit, so the epoch list
+  /// read here is final.
   private List<WriterEpoch> commitEpoch(KafkaProducer<byte[], byte[]> producer, long term)
       throws InterruptedException, ExecutionException, TimeoutException {
     List<WriterEpoch> epochs = new ArrayList<>(readEpochs());
@@ -126,7 +127,7 @@ final class KafkaLogOpener {
     return epochs;
   }
 
-  /// Without the epochs that lie wholly before the log's beginning.
+  /// Drops the epochs whose records have all been truncated.
   private List<WriterEpoch> trimmed(List<WriterEpoch> epochs) {
     long begin = new OffsetFinder(clients, pchannel, epochs).logStartOffset();
     int before = (int) epochs.stream().filter(epoch -> epoch.offset() < begin).count();
@@ -139,7 +140,7 @@ final class KafkaLogOpener {
     }
   }
 
-  /// Makes the topics of a log that was never written; one that should have records is damaged.
+  /// Creates the topics of a new log. Missing topics are data loss if `highWater` is set.
   private void ensureTopics(MessageId highWater)
       throws InterruptedException, ExecutionException, TimeoutException {
     long timeoutMs = config.requestTimeout().toMillis();
@@ -153,7 +154,7 @@ final class KafkaLogOpener {
     if (!highWater.isNone()) {
       throw WalErrors.endsBeforeHighWater(pchannel, MessageId.NONE.value(), highWater);
     }
-    // The log's topic last: without its epochs it would be read as empty.
+    // Create the log topic last: without its epochs it would appear empty.
     create(
         new NewTopic(epochsPartition().topic(), Optional.of(1), replicas())
             .configs(Map.of("cleanup.policy", "compact")));
@@ -173,8 +174,8 @@ final class KafkaLogOpener {
                     "CreateTime")));
   }
 
-  /// Raises the topic's limit to that of the settings, which may have grown: a record that Kafka
-  /// refuses ends the log. Without the right to do so the log opens all the same.
+  /// Raises the topic's `max.message.bytes` to the configured value, because a record that Kafka
+  /// rejects closes the log. A failure, such as a missing permission, is only logged.
   private void ensureMaxMessageBytes() throws InterruptedException, TimeoutException {
     long timeoutMs = config.requestTimeout().toMillis();
     ConfigResource topic =
@@ -200,7 +201,7 @@ final class KafkaLogOpener {
           .addKeyValue("topic", topic.name())
           .addKeyValue(MAX_BYTES, required.value())
           .setCause(e.getCause())
-          .log("limit of records not ensured");
+          .log("failed to raise the topic's message size limit");
     }
   }
 
@@ -224,7 +225,7 @@ final class KafkaLogOpener {
     }
   }
 
-  /// The newest list that was committed.
+  /// Returns the most recently committed epoch list.
   private List<WriterEpoch> readEpochs() {
     TopicPartition partition = epochsPartition();
     List<WriterEpoch> newest = List.of();

@@ -15,9 +15,9 @@ import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
-/// Reads what counts of a log, up to what its writer has acknowledged.
+/// Reads the valid records of a Kafka log, up to the last one that its writer has acknowledged.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class KafkaReader implements WalReader {
   private final KafkaClientFactory clients;
   private final KafkaConsumer<byte[], byte[]> consumer;
@@ -28,7 +28,7 @@ final class KafkaReader implements WalReader {
   private final ArrayDeque<ConsumerRecord<byte[], byte[]>> fetched = new ArrayDeque<>();
   private long position;
 
-  /// @param last offset of the last record that may be read
+  /// Creates a reader at offset `from`; `last` supplies the highest offset that may be read.
   KafkaReader(
       KafkaClientFactory clients,
       PChannel pchannel,
@@ -54,7 +54,7 @@ final class KafkaReader implements WalReader {
     while (position <= end) {
       if (fetched.isEmpty()) {
         if (!batch.isEmpty()) {
-          return batch; // What is at hand is worth more than a full batch.
+          return batch; // Return a partial batch rather than block.
         }
         fetch();
         continue;
@@ -78,14 +78,14 @@ final class KafkaReader implements WalReader {
     try {
       clients.pollOrTimeOut(consumer, partition).forEach(fetched::add);
       if (fetched.isEmpty()) {
-        // Nothing but Kafka's own records.
+        // The fetch contained only control records.
         position = Math.max(position, consumer.position(partition));
       }
     } catch (OffsetOutOfRangeException e) {
       long begin = new OffsetFinder(clients, pchannel, epochs).logStartOffset();
       throw WalErrors.truncated(pchannel, position, begin).causedBy(e);
     } catch (KafkaException e) {
-      throw WalErrors.ioFailed(pchannel, "can't be read", e);
+      throw WalErrors.ioFailed(pchannel, "cannot be read", e);
     }
   }
 

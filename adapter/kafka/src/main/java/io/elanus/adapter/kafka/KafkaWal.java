@@ -23,10 +23,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.KafkaException;
 import org.jspecify.annotations.Nullable;
 
-/// The log of a cluster: Kafka 4, a topic of one partition for each PChannel and a small one beside
-/// it for its epochs. How writers are fenced is in docs/internals/decisions/0008.
+/// A [WalBackend] on Kafka 4. Each PChannel has a single-partition topic for its records and a
+/// compacted topic for its writer epochs. Clients connect lazily.
 ///
-/// Connects when the first log is opened.
+/// The fencing protocol is described in docs/internals/decisions/0008-kafka-writer-fencing.md.
 ///
 /// Thread-safe.
 public final class KafkaWal implements WalBackend {
@@ -44,7 +44,7 @@ public final class KafkaWal implements WalBackend {
   @GuardedBy("lock")
   private boolean closed;
 
-  /// Clients that all logs share.
+  /// The clients shared by all logs.
   private record Connection(
       KafkaProducer<byte[], byte[]> producer,
       Admin admin,
@@ -75,7 +75,7 @@ public final class KafkaWal implements WalBackend {
           Throwable cause = e.getCause() == null ? e : e.getCause();
           throw DbException.described(
                   ErrorCode.IO_FAILED,
-                  "Kafka's settings are not usable (" + config + "): " + cause.getMessage())
+                  "invalid Kafka settings (" + config + "): " + cause.getMessage())
               .causedBy(e);
         }
         connection = open;
@@ -105,7 +105,7 @@ public final class KafkaWal implements WalBackend {
       long begin = offsets.logStartOffset();
       long last = offsets.findLast(begin, markerOffset);
       long first = last < 0 ? -1 : offsets.findFirst(begin, markerOffset);
-      // What was truncated was there.
+      // Truncated records count toward the high-water mark.
       long lastKnown = last < 0 && epochs.size() > 1 ? begin - 1 : last;
       if (options.highWater().value() > lastKnown) {
         throw WalErrors.endsBeforeHighWater(pchannel, lastKnown, options.highWater());
@@ -127,7 +127,7 @@ public final class KafkaWal implements WalBackend {
               lastKnown),
           open.monitor);
     } catch (KafkaException e) {
-      throw WalErrors.ioFailed(pchannel, "can't be opened", e);
+      throw WalErrors.ioFailed(pchannel, "cannot be opened", e);
     }
   }
 
@@ -147,7 +147,7 @@ public final class KafkaWal implements WalBackend {
     return DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, "the log is closed");
   }
 
-  /// Asks the brokers which cluster they are.
+  /// Probes the brokers with a DescribeCluster request.
   @Override
   public CompletableFuture<Void> checkReachable(Duration timeout) {
     synchronized (lock) {
@@ -164,7 +164,7 @@ public final class KafkaWal implements WalBackend {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
           return CompletableFuture.failedFuture(
               DbException.described(
-                      ErrorCode.IO_FAILED, config + " can't be reached: " + cause.getMessage())
+                      ErrorCode.IO_FAILED, config + " cannot be reached: " + cause.getMessage())
                   .causedBy(cause)
                   .asRetriable());
         });

@@ -9,12 +9,13 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
 
-/// Where the records of a log begin and end. Marks, records of deposed writers and Kafka's own lie
-/// between them and don't count.
+/// Locates valid records in a Kafka log, skipping epoch markers, control records and the records of
+/// fenced writers. All methods block.
 ///
-/// Confined to the caller; blocks.
+/// Not thread-safe.
 final class OffsetFinder {
-  /// Small: records can be large, and the last one lies nearly always right before the end.
+  /// The initial window of a backward search. It is small because records can be large and the last
+  /// valid one is usually near the end.
   private static final long FIRST_STEP_BACK = 4;
 
   private static final long NONE = -1;
@@ -31,13 +32,13 @@ final class OffsetFinder {
     this.epochs = List.copyOf(epochs);
   }
 
-  /// Offset below which everything was truncated.
+  /// Returns the offset below which the log has been truncated.
   long logStartOffset() {
     return withConsumer(
         consumer -> consumer.beginningOffsets(List.of(partition)).getOrDefault(partition, 0L));
   }
 
-  /// The first record at or behind `from` and before `end`; -1 when there is none.
+  /// Returns the offset of the first valid record in `[from, end)`, or -1.
   long findFirst(long from, long end) {
     return withConsumer(consumer -> {
       consumer.seek(partition, from);
@@ -52,7 +53,7 @@ final class OffsetFinder {
     });
   }
 
-  /// The last record in `[begin, end)`; -1 when there is none.
+  /// Returns the offset of the last valid record in `[begin, end)`, or -1.
   long findLast(long begin, long end) {
     return withConsumer(consumer -> findLast(consumer, begin, end));
   }
@@ -70,8 +71,9 @@ final class OffsetFinder {
     return NONE;
   }
 
-  /// The first record of the last epoch, which ended at `end`, that lies behind a failed send; -1
-  /// when there is none. What was acknowledged lies before it, so only what was in flight is read.
+  /// Returns the offset of the first record that follows a failed send in the last epoch, which
+  /// ends at `end`, or -1. Only records that were in flight are scanned, since acknowledged records
+  /// precede any gap.
   long findGap(long end) {
     return withConsumer(consumer -> {
       long start = epochs.getLast().offset() + 1;
@@ -91,7 +93,7 @@ final class OffsetFinder {
     });
   }
 
-  /// @param first place of the first record; -1 for whichever it has
+  /// Scans for a sequence gap; `first` is the expected first sequence, or -1 to accept any.
   private long findGap(KafkaConsumer<byte[], byte[]> consumer, long from, long last, long first) {
     long expected = first;
     consumer.seek(partition, from);
@@ -118,7 +120,7 @@ final class OffsetFinder {
       consumer.assign(List.of(partition));
       return lookup.applyAsLong(consumer);
     } catch (KafkaException e) {
-      throw WalErrors.ioFailed(pchannel, "can't be read", e);
+      throw WalErrors.ioFailed(pchannel, "cannot be read", e);
     }
   }
 

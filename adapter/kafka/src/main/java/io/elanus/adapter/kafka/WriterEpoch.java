@@ -6,22 +6,25 @@ import java.util.List;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 
-/// One opening of a log: its number, which grows by one with each, the term that it was opened for,
-/// and where its mark lies. Records behind the mark count only when they carry this number, until
-/// the next mark.
+/// One writer's tenure of a Kafka log, which starts at a marker record. Between this marker and the
+/// next, only records that carry this epoch's number are valid.
 ///
 /// Immutable.
+///
+/// @param number incremented each time the log is opened, starting at 1
+/// @param term the ownership term of the writer
+/// @param offset the Kafka offset of the marker
 record WriterEpoch(long number, long term, long offset) {
-  /// On every record: the number of the epoch that wrote it.
+  /// Record header: the number of the epoch that wrote the record.
   private static final String WRITER_HEADER = "e";
 
-  /// On every record: how many its epoch had before it. A gap is a send that failed.
+  /// Record header: the sequence within the epoch. A gap reveals a failed send.
   private static final String SEQUENCE_HEADER = "p";
 
-  /// On every record: the offset of the last one acknowledged before it was sent.
+  /// Record header: the last offset that was acknowledged before the record was sent.
   private static final String ACKNOWLEDGED_HEADER = "a";
 
-  /// On marks only: the number of the epoch that begins.
+  /// Marker header: the number of the new epoch.
   private static final String MARKER_HEADER = "m";
 
   private static final int BYTES = 3 * Long.BYTES;
@@ -31,7 +34,8 @@ record WriterEpoch(long number, long term, long offset) {
     return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
   }
 
-  /// From `offset` on nothing of this epoch counts, for no writer has the number 0.
+  /// Returns a pseudo-epoch that invalidates records from `offset` on, since no writer has number
+  /// 0.
   WriterEpoch truncatedAt(long offset) {
     return new WriterEpoch(0, term, offset - 1);
   }
@@ -42,12 +46,12 @@ record WriterEpoch(long number, long term, long offset) {
     headers.add(ACKNOWLEDGED_HEADER, bytes(acknowledged));
   }
 
-  /// -1 on records of versions that didn't count.
+  /// Returns the record's sequence, or -1 if it predates sequence headers.
   static long sequenceOf(Headers headers) {
     return number(headers.lastHeader(SEQUENCE_HEADER));
   }
 
-  /// -1 when there was none.
+  /// Returns the last offset acknowledged before the record was sent, or -1.
   static long acknowledgedBefore(Headers headers) {
     return number(headers.lastHeader(ACKNOWLEDGED_HEADER));
   }
@@ -56,12 +60,12 @@ record WriterEpoch(long number, long term, long offset) {
     headers.add(MARKER_HEADER, bytes(number));
   }
 
-  /// The epoch that wrote a record; -1 on what no log wrote.
+  /// Returns the number of the epoch that wrote a record, or -1 if it is not a WAL record.
   static long writerOf(Headers headers) {
     return number(headers.lastHeader(WRITER_HEADER));
   }
 
-  /// The epoch that a mark begins; -1 on other records.
+  /// Returns the number of the epoch that a marker starts, or -1 for other records.
   static long markerEpochOf(Headers headers) {
     return number(headers.lastHeader(MARKER_HEADER));
   }
@@ -89,7 +93,7 @@ record WriterEpoch(long number, long term, long offset) {
     return epochs;
   }
 
-  /// Whether a record at `offset` written by epoch `writer` counts, given all epochs in order.
+  /// Returns whether epoch `writer` was current at `offset`, given all epochs in ascending order.
   static boolean isValid(List<WriterEpoch> epochs, long offset, long writer) {
     for (WriterEpoch epoch : epochs.reversed()) {
       if (epoch.offset < offset) {

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [KafkaWal] against a real broker.
+/// Runs the WAL contract and fencing scenarios against a real broker.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class KafkaWalTest extends PersistentWalBackendContract {
@@ -53,7 +53,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
   private static final Queue<Throwable> faults = new ConcurrentLinkedQueue<>();
   private static int tests;
 
-  /// Each test has topics of its own.
+  /// Isolates the topics of each test.
   private final String prefix = "test-" + tests++;
 
   @BeforeAll
@@ -104,7 +104,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
     }
   }
 
-  /// Appends texts one by one until the log refuses, and adds what was acknowledged.
+  /// Pipelines 1,000 single-record appends and adds the successful ones to `acknowledged`.
   private static CompletableFuture<Void> flood(WalLog log, String name, List<String> acknowledged) {
     List<CompletableFuture<?>> completions = new ArrayList<>();
     for (int i = 0; i < 1000; i++) {
@@ -223,7 +223,7 @@ class KafkaWalTest extends PersistentWalBackendContract {
     limitRecordsTo(100_000);
     List<String> expected = new ArrayList<>(List.of("a"));
     CompletableFuture<List<MessageId>> following;
-    while (true) { // The broker hears of its new limit when it likes.
+    while (true) { // The broker applies the new limit asynchronously.
       CompletableFuture<List<MessageId>> batch = append(log, "begin", large, "commit");
       following = append(log, "behind");
       expected.add("begin");

@@ -19,13 +19,13 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/// What reads a log when no broker answers.
+/// Tests that reads fail with a retriable error when no broker is reachable.
 @Timeout(value = 30, unit = TimeUnit.SECONDS)
 class UnreachableKafkaTest {
   private static final PChannel CHANNEL = PChannel.of("gone", 0);
   private static final List<WriterEpoch> EPOCHS = List.of(new WriterEpoch(1, 1, 0));
 
-  /// Nobody listens on port 1.
+  /// Points at port 1, which is closed.
   private static final KafkaConfig CONFIG =
       ConfigBinder.bind(
           KafkaConfig.class,

@@ -4,20 +4,20 @@ import io.elanus.base.config.Key;
 import java.net.URI;
 import java.time.Duration;
 
-/// Where the objects of a cluster are: S3, or a service that speaks its protocol.
+/// Connection settings for S3 or an S3-compatible object store.
 ///
 /// Immutable.
 public record S3Config(
     @Key(
             value = "minio.address",
             defaultValue = "localhost:9000",
-            doc = "Address of the object store, `host` or `host:port`.")
+            doc = "Address of the object store, as `host` or `host:port`.")
         String address,
     @Key(
             value = "minio.port",
             max = "65535",
             defaultValue = "9000",
-            doc = "Port of the object store, when `minio.address` names none.")
+            doc = "Port of the object store, used if `minio.address` has none.")
         int port,
     @Key(
             value = "minio.accessKeyID",
@@ -33,36 +33,36 @@ public record S3Config(
             value = "minio.useIAM",
             defaultValue = "false",
             doc =
-                "Whether the keys come from the surroundings (environment, profile, role of the"
-                    + " machine) instead of the settings.")
+                "Whether to use the AWS default credentials chain (environment, profile,"
+                    + " instance role) instead of the configured keys.")
         boolean useIam,
     @Key(
             value = "minio.useSSL",
             defaultValue = "false",
-            doc = "Whether the object store is reached over HTTPS.")
+            doc = "Whether to connect to the object store over HTTPS.")
         boolean useSsl,
     @Key(
             value = "minio.bucketName",
             defaultValue = "a-bucket",
-            doc = "Bucket of all objects; made when it is missing.")
+            doc = "Bucket that holds all objects. It is created if it does not exist.")
         String bucket,
     @Key(
             value = "minio.rootPath",
             defaultValue = "files",
-            doc = "First part of all object keys; clusters that share a bucket need one each.")
+            doc = "Prefix of all object keys. Clusters that share a bucket need distinct values.")
         String rootPath,
     @Key(value = "minio.region", defaultValue = "us-east-1", doc = "Region of the bucket.")
         String region,
     @Key(
             value = "minio.useVirtualHost",
             defaultValue = "false",
-            doc = "Whether the bucket is a part of the host name rather than of the path.")
+            doc = "Whether to use virtual-hosted-style instead of path-style addressing.")
         boolean useVirtualHost,
     @Key(
             value = "minio.requestTimeoutMs",
             defaultValue = "10000",
             unit = "ms",
-            doc = "How long the object store may stay silent during a request.")
+            doc = "Connection and socket timeout of object store requests.")
         Duration requestTimeout) {
 
   URI endpoint() {
@@ -70,7 +70,7 @@ public record S3Config(
     return URI.create((useSsl ? "https://" : "http://") + host);
   }
 
-  /// The same at another address and in another folder.
+  /// Returns a copy with a different address and root path.
   public S3Config withLocation(String otherAddress, String otherRoot) {
     return new S3Config(
         otherAddress,
@@ -86,7 +86,7 @@ public record S3Config(
         requestTimeout);
   }
 
-  /// Without the keys.
+  /// Describes the location without revealing credentials.
   @Override
   public String toString() {
     return "S3 " + endpoint() + "/" + bucket + "/" + rootPath;

@@ -14,14 +14,14 @@ import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.CompletedPart;
 
-/// Stores files: small ones at once, large ones in parts.
+/// Uploads a local file with a single PutObject request or, if it is large, as a multipart upload.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class S3FileUploader {
   private static final Logger log = LoggerFactory.getLogger(S3FileUploader.class);
   private static final int PART_BYTES = 32 << 20;
 
-  /// Larger parts above this size keep below the limit of 10,000 parts.
+  /// Parts grow beyond their default size to stay near this count, below S3's limit of 10,000.
   private static final int MAX_PARTS = 9_000;
 
   private final S3Client client;
@@ -32,7 +32,7 @@ final class S3FileUploader {
     this.bucket = bucket;
   }
 
-  /// Throws what the client's library throws; nothing is stored then, and no part stays.
+  /// Uploads `file`. On failure, aborts any multipart upload and throws an [SdkException].
   void upload(String key, Path file) {
     try {
       long size = Files.size(file);
@@ -43,7 +43,7 @@ final class S3FileUploader {
       uploadParts(key, file, size);
     } catch (IOException e) {
       throw software.amazon.awssdk.core.exception.SdkClientException.create(
-          "temporary file " + file + " can't be read: " + e, e);
+          "temporary file " + file + " cannot be read: " + e, e);
     }
   }
 
@@ -90,7 +90,7 @@ final class S3FileUploader {
     try {
       client.abortMultipartUpload(request -> request.bucket(bucket).key(key).uploadId(uploadId));
     } catch (SdkException e) {
-      log.atWarn().addKeyValue("key", key).setCause(e).log("parts of an upload stay behind");
+      log.atWarn().addKeyValue("key", key).setCause(e).log("failed to abort a multipart upload");
     }
   }
 }

@@ -41,13 +41,12 @@ import software.amazon.awssdk.services.s3.model.NoSuchBucketException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
 import software.amazon.awssdk.services.s3.model.S3Object;
 
-/// The [io.elanus.engine.storage.object.ObjectStore] of a cluster: a bucket of S3, or of a service
-/// that speaks its protocol and knows conditional writes.
+/// An [ObjectStore] on S3 or a compatible service that supports conditional writes.
 ///
-/// Content that is produced piece by piece goes through a temporary file; large files go in parts,
-/// which are given up when one fails. [#map] copies the object into a file that is deleted as soon
-/// as it is mapped. Requests are repeated by the client's library when the service or the network
-/// failed. A key may be an object and a folder here: nothing checks it.
+/// Streamed content is staged in a temporary file and, if large, sent as a multipart upload. [#map]
+/// downloads the object to a file that is unlinked once it is mapped. The AWS SDK retries service
+/// and network failures. Unlike the local store, this one does not reject a key that is both an
+/// object and a directory.
 ///
 /// Thread-safe.
 public final class S3ObjectStore implements ObjectStore {
@@ -71,10 +70,10 @@ public final class S3ObjectStore implements ObjectStore {
     this.root = config.rootPath().isEmpty() ? "" : config.rootPath() + "/";
   }
 
-  /// Opens the store and makes its bucket when it is missing. IO_FAILED when the service can't be
-  /// reached or refuses.
+  /// Opens the store and creates the bucket if necessary.
   ///
-  /// @param directory a local one for temporary files only, which is made when it is missing
+  /// @param directory a local directory reserved for temporary files; created if necessary
+  /// @throws DbException IO_FAILED if the service is unreachable or denies access
   public static S3ObjectStore open(S3Config config, Path directory) {
     TempFiles temp = openTemp(directory);
     AwsCredentialsProvider credentials =
@@ -116,13 +115,13 @@ public final class S3ObjectStore implements ObjectStore {
       return TempFiles.open(directory);
     } catch (IOException e) {
       throw DbException.described(
-              ErrorCode.IO_FAILED, "temporary folder " + directory + " can't be opened: " + e)
+              ErrorCode.IO_FAILED, "temporary directory " + directory + " cannot be opened: " + e)
           .causedBy(e);
     }
   }
 
-  /// Another request for the same key, or folder where a store has folders, was under way: S3 says
-  /// 409 then and asks for another try.
+  /// Returns whether the failure is a retriable 409, caused by a concurrent request for the same
+  /// key or, on services with real directories, the same directory.
   private static boolean isTransientConflict(Throwable failure) {
     return failure instanceof S3Exception rejected
         && rejected.statusCode() == CONFLICT
@@ -141,7 +140,7 @@ public final class S3ObjectStore implements ObjectStore {
         client.createBucket(request -> request.bucket(config.bucket()));
       } catch (SdkException rejected) {
         if (statusOf(rejected) != CONFLICT) {
-          throw ioFailed("making the bucket", rejected);
+          throw ioFailed("creating the bucket", rejected);
         }
       }
     }
@@ -214,15 +213,15 @@ public final class S3ObjectStore implements ObjectStore {
     }
   }
 
-  /// A conflict tells that another writer of the key is under way: it is tried again, and then it
-  /// has won or failed.
+  /// Uses `If-None-Match: *`. A 409 indicates a concurrent writer, so the request is retried until
+  /// that writer has succeeded or failed.
   @Override
   public boolean putIfAbsent(String key, ByteBuffer content) {
     String s3Key = keyOf(key);
     while (true) {
       try {
-        // MinIO closes the connection after a failed precondition; pooled, it would fail a later
-        // call.
+        // MinIO closes the connection after a failed precondition, so it must not return to the
+        // pool.
         client.putObject(
             request ->
                 request
@@ -383,7 +382,7 @@ public final class S3ObjectStore implements ObjectStore {
       if (statusOf(e) == NOT_FOUND) {
         return OptionalLong.empty();
       }
-      throw ioFailed("asking for object " + key, e);
+      throw ioFailed("reading size of object " + key, e);
     }
   }
 

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// [S3ObjectStore] against a service that speaks S3.
+/// Runs the store contract and S3-specific scenarios against a real S3-compatible server.
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("full")
 class S3ObjectStoreTest extends PersistentObjectStoreContract {

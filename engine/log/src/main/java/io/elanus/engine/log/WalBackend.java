@@ -4,27 +4,53 @@ import io.elanus.base.id.PChannel;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/// SPI of the log: one ordered, durable, fenced log per PChannel.
+/// The service provider interface of the write-ahead log (WAL). A backend stores one ordered,
+/// durable log of opaque records per PChannel and admits one writer per log.
 ///
-/// Thread-safe: callable from any thread.
+/// Writers are identified by a *term*, which the coordinator increases whenever it reassigns a
+/// PChannel. Opening a log fences its previous writer, so a node that has lost the channel cannot
+/// append even if it is unaware of the loss (rule W-01).
+///
+/// ```java
+/// WalLog log = backend.open(pchannel, term, WalOpenOptions.DEFAULT).join();
+/// MessageId id = log.appendBytes(List.of(payload)).join().getFirst();
+/// try (WalReader reader = log.read(id)) {
+///   List<WalRecord> records = reader.readBatch(1 << 20);
+/// }
+/// ```
+///
+/// Failures are [io.elanus.base.error.DbException]s, usually created by [WalErrors].
+/// Implementations must pass `WalBackendContract`, and `PersistentWalBackendContract` if they are
+/// durable.
+///
+/// Thread-safe.
 public interface WalBackend extends AutoCloseable {
-  /// Opens the log of `pchannel` for a writer of `term` and fences every writer that opened it
-  /// before with the same or a lower term: once the future has completed, none of their appends
-  /// succeeds.
+  /// Opens the log of a PChannel for writing, creating or recovering it as needed. Once the future
+  /// completes, no new append through an earlier handle succeeds, even if it has the same term.
   ///
-  /// Fails with CHANNEL_NOT_AVAILABLE when a higher term has opened the log already; with
-  /// DATA_INTEGRITY when durable records are damaged or missing (the message names file, offset and
-  /// remedy); with OPERATION_UNSUPPORTED when a newer version wrote the log; with IO_FAILED when
-  /// the disk or the service fails.
+  /// The future fails with:
+  ///
+  /// - CHANNEL_NOT_AVAILABLE if a higher term has opened the log or the backend is closed;
+  /// - DATA_INTEGRITY if durable records are corrupt or missing; the message states the location
+  ///   and a remedy;
+  /// - OPERATION_UNSUPPORTED if a newer version wrote the log;
+  /// - IO_FAILED if the disk or the remote service fails.
+  ///
+  /// @param term the caller's ownership term; at least that of every previous writer
+  /// @param options the caller's knowledge of the log, which is used to detect data loss
+  /// @return the writer's handle, which the caller must close
   CompletableFuture<WalLog> open(PChannel pchannel, long term, WalOpenOptions options);
 
-  /// Completes once the service that keeps the logs answers; fails with IO_FAILED (retriable) when
-  /// it doesn't within `timeout`. Logs in this process are always reached.
+  /// Checks that the service that stores the logs is reachable. In-process backends succeed
+  /// immediately.
+  ///
+  /// @param timeout the maximum time to wait for a response
+  /// @return a future that fails with a retriable IO_FAILED if the service does not respond
   default CompletableFuture<Void> checkReachable(Duration timeout) {
     return CompletableFuture.completedFuture(null);
   }
 
-  /// Waits for accepted appends, then ends all logs. Idempotent.
+  /// Blocks until accepted appends have completed, then closes all logs. Idempotent.
   @Override
   void close();
 }

@@ -5,39 +5,46 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 
-/// The errors of logs in one place, for every engine.
+/// Creates the exceptions of the WAL interfaces, so that all backends use the same codes and
+/// messages.
 ///
 /// Thread-safe: stateless.
 public final class WalErrors {
   private WalErrors() {}
 
+  /// Returns CHANNEL_NOT_AVAILABLE for a writer that has been superseded.
   public static DbException fenced(PChannel pchannel, long term) {
     return DbException.described(
         ErrorCode.CHANNEL_NOT_AVAILABLE,
         "term " + term + " of " + pchannel + " is fenced by a later one");
   }
 
+  /// Returns CHANNEL_NOT_AVAILABLE for a call on a closed log.
   public static DbException closed(PChannel pchannel) {
     return DbException.described(
         ErrorCode.CHANNEL_NOT_AVAILABLE, "log of " + pchannel + " is closed");
   }
 
+  /// Returns IO_KEY_NOT_FOUND for a read at `from` when the log starts at `first`.
   public static DbException truncated(PChannel pchannel, long from, long first) {
     return DbException.described(
         ErrorCode.IO_KEY_NOT_FOUND,
         "log of " + pchannel + " begins at " + first + ", position " + from + " is truncated");
   }
 
+  /// Returns the retriable TOO_MANY_REQUESTS for a full append queue.
   public static DbException tooManyAppends(PChannel pchannel) {
     return DbException.of(ErrorCode.TOO_MANY_REQUESTS, "log of " + pchannel);
   }
 
+  /// Returns PARAMETER_TOO_LARGE for a record of more than `limit` bytes.
   public static DbException recordTooLarge(PChannel pchannel, long bytes, long limit) {
     return DbException.described(
         ErrorCode.PARAMETER_TOO_LARGE,
         "record of " + bytes + " bytes for " + pchannel + ", the limit is " + limit);
   }
 
+  /// Returns a retriable IO_FAILED that describes the failed operation.
   public static DbException ioFailed(PChannel pchannel, String operation, Throwable cause) {
     return DbException.described(
             ErrorCode.IO_FAILED, "log of " + pchannel + ": " + operation + ": " + cause)
@@ -45,6 +52,7 @@ public final class WalErrors {
         .asRetriable();
   }
 
+  /// Returns DATA_INTEGRITY for a problem at a byte offset of a log file.
   public static DbException corrupt(String file, long offset, String problem) {
     return DbException.described(
         ErrorCode.DATA_INTEGRITY,
@@ -54,10 +62,11 @@ public final class WalErrors {
             + offset
             + ": "
             + problem
-            + "; acknowledged records are affected: restore the folder from a copy, or move it away"
-            + " to go on without its records");
+            + "; acknowledged records are affected: restore the directory from a backup, or"
+            + " move it away to continue without its records");
   }
 
+  /// Returns DATA_INTEGRITY for a log that ends before a position known to be durable.
   public static DbException endsBeforeHighWater(PChannel pchannel, long last, MessageId highWater) {
     return DbException.described(
         ErrorCode.DATA_INTEGRITY,
@@ -65,8 +74,8 @@ public final class WalErrors {
             + pchannel
             + " ends with record "
             + last
-            + " but a checkpoint saw record "
+            + " but a checkpoint refers to record "
             + highWater
-            + "; restore the log's folder from a copy");
+            + "; restore the log from a backup");
   }
 }

@@ -7,27 +7,43 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// One writer's hold on the log of a PChannel, for one term. Any number of batches may be in
-/// flight; they are written, and their futures completed, in the order of the calls. Futures
-/// complete on the log's own thread: continuations must be short and must not block.
+/// A writer's handle to the log of one PChannel, valid for one term. Obtained from
+/// [WalBackend#open].
 ///
-/// Thread-safe: callable from any thread; appends of one thread keep their order.
+/// Each record is identified by a [MessageId]. Ids increase strictly along the log but need not be
+/// consecutive.
+///
+/// Appends can be pipelined: batches are written, and their futures completed, in call order.
+/// Futures may complete on a backend thread or before the call returns, so continuations must be
+/// short and must not block.
+///
+/// Thread-safe. The appends of one thread keep their order.
 public interface WalLog extends AutoCloseable {
+  /// Returns the PChannel whose records this log stores.
   PChannel pchannel();
 
+  /// Returns the term with which this handle was opened.
   long term();
 
-  /// Appends the remaining bytes of each buffer as one record; completes with their ids once all
-  /// are durable. The buffers must not change until then; their positions aren't moved.
+  /// Appends a batch of records contiguously. A batch is not atomic across a crash: if it was not
+  /// acknowledged, any prefix of it may survive.
   ///
-  /// Fails with CHANNEL_NOT_AVAILABLE when this log is fenced or closed; with IO_FAILED (retriable)
-  /// when the disk failed or is full: then no record of the batch is in the log and a later append
-  /// can succeed; with TOO_MANY_REQUESTS when too much is in flight; with PARAMETER_TOO_LARGE for a
-  /// record above the engine's limit. After a crash a batch that wasn't answered may be there,
-  /// wholly or its first records only.
+  /// The future fails with:
+  ///
+  /// - CHANNEL_NOT_AVAILABLE if this handle is fenced or closed, or has lost track of a write. The
+  ///   outcome is unknown until the log is opened again.
+  /// - IO_FAILED (retriable) if the disk is full or faulty. No record of the batch is in the log,
+  ///   and later appends may succeed.
+  /// - TOO_MANY_REQUESTS (retriable) if too much data is in flight.
+  /// - PARAMETER_TOO_LARGE if a record exceeds the backend's limit.
+  ///
+  /// @param records one record per buffer, consisting of its remaining bytes; may be empty. The
+  ///   caller must not modify the buffers until the future completes. Their positions are left
+  ///   unchanged.
+  /// @return the record ids in the order of `records`, once all records are durable
   CompletableFuture<List<MessageId>> append(List<ByteBuffer> records);
 
-  /// [#append] for whole arrays.
+  /// Appends each array as one record, with the semantics of [#append].
   default CompletableFuture<List<MessageId>> appendBytes(List<byte[]> records) {
     List<ByteBuffer> buffers = new ArrayList<>(records.size());
     for (byte[] record : records) {
@@ -36,27 +52,38 @@ public interface WalLog extends AutoCloseable {
     return append(buffers);
   }
 
-  /// A reader that starts with the first record at or behind `from`
-  /// ([io.elanus.base.id.MessageId#NONE]: the oldest one). IO_KEY_NOT_FOUND when `from` has been
-  /// truncated away. Opening and reading block on the disk.
+  /// Opens a reader of this log's durable records. May block on I/O.
+  ///
+  /// @param from the inclusive start position, or [MessageId#NONE] for the oldest retained record;
+  ///   may be past the end of the log
+  /// @return a reader that the caller must close
+  /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if `from` has been truncated,
+  ///   IO_FAILED on an I/O error
   WalReader read(MessageId from);
 
-  /// Allows the log to forget records below `before`; it may keep them longer. Completes when the
-  /// new beginning is durable.
+  /// Allows the backend to discard a prefix of the log. The backend may retain more, for example to
+  /// delete only whole files. Repeating a call or passing an earlier position has no effect.
+  ///
+  /// @param before the first position that must remain readable
+  /// @return a future that completes when the new start of the log is durable; fails with
+  ///   CHANNEL_NOT_AVAILABLE if this handle is fenced or closed
   CompletableFuture<Void> truncate(MessageId before);
 
-  /// Makes the present end of the log durable knowledge, so that any later loss of a record up to
-  /// it is detected. To be called with checkpoints. Answers that position.
+  /// Waits for preceding appends and records the end of the log as its high-water mark, so that the
+  /// loss of any record up to it is detected. Call this before persisting a checkpoint. A remote
+  /// backend may rely solely on [WalOpenOptions#highWater] for the detection.
+  ///
+  /// @return the id of the last durable record, or [MessageId#NONE] if there is none
   CompletableFuture<MessageId> persistHighWater();
 
-  /// Oldest record; [io.elanus.base.id.MessageId#NONE] when the log holds none.
+  /// Returns the id of the oldest retained record, or [MessageId#NONE] if the log is empty.
   MessageId firstId();
 
-  /// Newest durable record, also when it has been truncated since;
-  /// [io.elanus.base.id.MessageId#NONE] on a log that never had one.
+  /// Returns the id of the newest durable record, even if it has been truncated, or
+  /// [MessageId#NONE] if nothing was ever appended.
   MessageId lastId();
 
-  /// Refuses further appends; those in flight are still answered. Idempotent, doesn't wait.
+  /// Rejects further appends without waiting for those in flight, which still complete. Idempotent.
   @Override
   void close();
 }

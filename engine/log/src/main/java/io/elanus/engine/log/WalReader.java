@@ -3,21 +3,29 @@ package io.elanus.engine.log;
 import io.elanus.base.id.MessageId;
 import java.util.List;
 
-/// Reads a log in order. Calls block on the disk.
+/// A forward-only cursor over the durable records of a log. Obtained from [WalLog#read].
 ///
-/// Confined to the caller.
+/// A reader does not prevent truncation. Calls block on I/O, so they must not run on a non-blocking
+/// event loop.
+///
+/// Not thread-safe.
 public interface WalReader extends AutoCloseable {
-  /// The next records, about `maxBytes` of them but at least one if there is any; empty when the
-  /// reader has caught up with what was durable at the call. Later calls see what was appended
-  /// since.
+  /// Reads the next records without waiting for new appends.
   ///
-  /// DATA_INTEGRITY when a record's checksum is wrong or one is missing, IO_KEY_NOT_FOUND when the
-  /// log was truncated beyond the reader's position.
+  /// @param maxBytes a soft limit on the batch size; at least one record is returned if one is
+  ///   available
+  /// @return the records in log order, or an empty list if the reader has caught up. Later calls
+  ///   return records appended in the meantime.
+  /// @throws io.elanus.base.error.DbException DATA_INTEGRITY if a record is corrupt or missing,
+  ///   IO_KEY_NOT_FOUND if the log was truncated past the reader, or a retriable IO_FAILED on an
+  ///   I/O error
   List<WalRecord> readBatch(int maxBytes);
 
-  /// Where the next record will be at or behind.
+  /// Returns a lower bound on the id of the next record. A new reader opened at this position
+  /// continues where this one stopped.
   MessageId position();
 
+  /// Releases the reader's file or connection. Records already returned remain valid.
   @Override
   void close();
 }

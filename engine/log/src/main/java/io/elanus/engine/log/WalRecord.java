@@ -4,17 +4,18 @@ import io.elanus.base.id.MessageId;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/// A record as read: its payload is `length` bytes of `buffer` from `offset`. The buffer is shared
-/// with the other records of the batch and never reused; nobody may write to it.
+/// A record returned by a [WalReader]. Its payload is `length` bytes of `buffer`, starting at
+/// `offset`. The buffer may be shared with other records; it is never reused and must not be
+/// modified.
 ///
 /// Immutable.
 public record WalRecord(MessageId id, byte[] buffer, int offset, int length) {
-  /// The payload, copied.
+  /// Returns a copy of the payload.
   public byte[] payload() {
     return Arrays.copyOfRange(buffer, offset, offset + length);
   }
 
-  /// The payload, not copied, read-only.
+  /// Returns a read-only view of the payload.
   public ByteBuffer view() {
     return ByteBuffer.wrap(buffer, offset, length).slice().asReadOnlyBuffer();
   }

@@ -1,13 +1,14 @@
-/// The write-ahead log of a PChannel: SPI and the embedded engine.
+/// The service provider interface of the write-ahead log.
 ///
-/// Start with [WalBackend], [WalLog] and [WalReader]. [io.elanus.engine.log.embedded.EmbeddedWal]
-/// keeps one segmented log per PChannel in a folder (format: docs/internals/format/wal-record.md);
-/// [io.elanus.engine.log.memory.MemoryWal] keeps nothing.
+/// [WalBackend] opens the log of a PChannel, [WalLog] appends to it and [WalReader] reads it.
+/// Implementations are in the subpackages `embedded` and `memory`, and in the Kafka adapter.
 ///
-/// Invariants: an append is answered only after its records are durable; records are answered, read
-/// and recovered in one order; after a higher term has opened a log, no append of a lower one
-/// succeeds; a log that lacks a record which was known to be durable is an error, never a shorter
-/// log.
+/// Invariants:
+///
+/// - An append is acknowledged only after its records are durable.
+/// - Records are acknowledged, read and recovered in the same order.
+/// - Once a higher term has opened a log, no append of a lower term succeeds.
+/// - The loss of a record known to be durable is an error; the log is never silently shortened.
 @NullMarked
 package io.elanus.engine.log;
 

@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A [WalBackend] in front of another one whose reads can fail and whose appends can be refused, or
-/// answered late: held appends are written at once, but nobody is told until [#release].
+/// A [WalBackend] decorator that can fail reads and appends, or delay the acknowledgment of appends
+/// that have been written.
 ///
-/// Thread-safe: guarded by `lock`; futures complete outside of it.
+/// Thread-safe: guarded by `lock`. Futures complete outside the lock.
 public final class FaultyWal implements WalBackend {
   private final WalBackend wal;
   private final Object lock = new Object();
@@ -40,7 +40,7 @@ public final class FaultyWal implements WalBackend {
     this.wal = wal;
   }
 
-  /// The next `count` appends fail with `error` and write nothing.
+  /// Fails the next `count` appends with `error` without writing them.
   public void failNextAppends(int count, DbException error) {
     synchronized (lock) {
       failures = count;
@@ -48,21 +48,21 @@ public final class FaultyWal implements WalBackend {
     }
   }
 
-  /// The next reader can't be opened.
+  /// Makes the next call to [WalLog#read] throw `error`.
   public void failNextRead(DbException error) {
     synchronized (lock) {
       readFailure = error;
     }
   }
 
-  /// Answers of appends wait until [#release] or [#releaseOne].
+  /// Delays the completion of appends until [#release] or [#releaseOne].
   public void holdCompletions() {
     synchronized (lock) {
       holding = true;
     }
   }
 
-  /// Gives the oldest answer that waits; false when none does.
+  /// Completes the oldest held append, or returns false if there is none.
   public boolean releaseOne() {
     Runnable completion;
     synchronized (lock) {
@@ -75,7 +75,7 @@ public final class FaultyWal implements WalBackend {
     return true;
   }
 
-  /// Gives every answer that waits, in order, and holds none back from then on.
+  /// Completes all held appends in order and stops holding.
   public void release() {
     synchronized (lock) {
       holding = false;
@@ -86,14 +86,14 @@ public final class FaultyWal implements WalBackend {
     } while (more);
   }
 
-  /// Answers that wait.
+  /// Returns the number of held completions.
   public int heldCount() {
     synchronized (lock) {
       return held.size();
     }
   }
 
-  /// Batches given to `append` so far.
+  /// Returns the number of batches submitted.
   public int appendCount() {
     synchronized (lock) {
       return appends;

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// The contract of every `WalBackend` that still has its data when it is closed and opened again.
+/// Extends the contract for WAL backends that retain their data when reopened.
 public abstract class PersistentWalBackendContract extends WalBackendContract {
   @Test
   void recordsSurviveReopen() {

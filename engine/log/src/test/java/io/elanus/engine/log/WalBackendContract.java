@@ -19,8 +19,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [WalBackend] has to do. Extend it and answer [#open]; engines with threads of their
-/// own override [#await].
+/// The contract tests for every [WalBackend]. Subclasses implement [#open]; backends that use real
+/// threads also override [#await].
 public abstract class WalBackendContract {
   protected final TestThreads threads = new TestThreads();
 
@@ -30,7 +30,7 @@ public abstract class WalBackendContract {
   /// Opens the backend under test.
   protected abstract WalBackend open();
 
-  /// The channels of one test; engines that outlive a test give each its own.
+  /// Returns a channel for the current test. Override this if storage is shared between tests.
   protected PChannel channel(int index) {
     return PChannel.of("by-dev-rootcoord-dml", index);
   }
@@ -67,7 +67,7 @@ public abstract class WalBackendContract {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  /// Appends texts as one batch.
+  /// Appends strings as one batch.
   protected final CompletableFuture<List<MessageId>> append(WalLog log, String... payloads) {
     List<byte[]> records = new ArrayList<>();
     for (String text : payloads) {
@@ -76,7 +76,7 @@ public abstract class WalBackendContract {
     return log.appendBytes(records);
   }
 
-  /// Every text from `from` on.
+  /// Reads all records from `from` on as strings.
   protected static List<String> readAll(WalLog log, MessageId from) {
     List<String> payloads = new ArrayList<>();
     try (WalReader reader = log.read(from)) {

@@ -8,29 +8,32 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The file `durable.mark` beside the segments: what the log must at least hold. Two slots, at 0
-/// and 4096, written in turn; the valid one with the higher generation counts. A slot, little
-/// endian:
+/// The file `durable.mark`, which records how much of the log must exist so that recovery can
+/// distinguish data loss from a torn tail.
 ///
-/// | bytes | what |
+/// Two slots, at offsets 0 and 4096, are written alternately; the valid slot with the higher
+/// generation wins. Each slot is little-endian:
+///
+/// | Bytes | Content |
 /// | --- | --- |
 /// | 0..7 | `ELANMARK` |
 /// | 8..15 | generation |
-/// | 16..23 | durable: last sequence known to be on the disk, -1 for none |
-/// | 24..31 | first: base of the oldest segment that must exist |
-/// | 32..39 | highest term that opened the log |
+/// | 16..23 | last sequence known to be durable, or -1 |
+/// | 24..31 | base of the oldest segment that must exist |
+/// | 32..39 | highest term that has opened the log |
 /// | 40..43 | 0 |
 /// | 44..47 | CRC32C of bytes 0..43 |
 ///
-/// A slot is written after every fsync of the log, itself without one: it survives the end of the
-/// process at once, a power cut as soon as the system has written it back. It is synced when a
-/// segment is begun, on truncation, on [io.elanus.engine.log.WalLog#persistHighWater] and on close.
+/// A slot is written, but not synced, after every fsync of the log. It therefore survives a process
+/// crash immediately, and a power failure after the kernel's writeback. The mark is synced on a
+/// segment roll, a term change, truncation, [io.elanus.engine.log.WalLog#persistHighWater] and
+/// close.
 ///
 /// Confined to the log's writer.
 final class DurableMark {
   static final String NAME = "durable.mark";
 
-  /// What a slot says.
+  /// The content of a slot.
   record State(long generation, long lastDurable, long firstBase, long term) {}
 
   private static final long MAGIC = 0x4B52414D4E414C45L;
@@ -52,7 +55,7 @@ final class DurableMark {
     return state;
   }
 
-  /// A fresh mark for a log without records; durable when this returns.
+  /// Creates and syncs the mark of an empty log.
   static DurableMark create(FileDirectory directory) throws IOException {
     FileHandle file = directory.create(NAME);
     DurableMark mark = new DurableMark(file, new State(0, -1, 0, -1));
@@ -67,7 +70,7 @@ final class DurableMark {
     return mark;
   }
 
-  /// The mark that is there; null when neither slot is intact.
+  /// Opens the existing mark, or returns null if neither slot is valid.
   static @Nullable DurableMark open(FileDirectory directory) throws IOException {
     FileHandle file = directory.open(NAME);
     State even = readSlot(file, 0);
@@ -97,7 +100,7 @@ final class DurableMark {
     return new State(in.getLong(8), in.getLong(16), in.getLong(24), in.getLong(32));
   }
 
-  /// Writes the next slot, without sync.
+  /// Overwrites the older slot without syncing.
   void write(long lastDurable, long firstBase, long term) throws IOException {
     State next = new State(state.generation() + 1, lastDurable, firstBase, term);
     slot.clear();

@@ -7,6 +7,7 @@ import io.elanus.base.fs.FileDirectory;
 import io.elanus.base.fs.LocalDirectory;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.loop.Threads;
+import io.elanus.base.random.Rng;
 import io.elanus.base.time.Clock;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.engine.log.WalErrors;
@@ -18,18 +19,23 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 
-/// The embedded [io.elanus.engine.log.WalBackend]: a folder per PChannel with segment files and a
-/// mark, written by one loop with one fsync for everything that waits. The format is
-/// docs/internals/format/wal-record.md, [LogSegmentHeader], [RecordFrame] and [DurableMark].
+/// A [WalBackend] on the local file system. Each PChannel has a directory of segment files and a
+/// writer loop that group-commits its appends. The format is specified in
+/// docs/internals/format/wal-record.md.
 ///
-/// What is promised after a crash: every answered record is there. An unanswered append may be
-/// there, wholly or its first records. A log that lost an answered record refuses to open (or to be
-/// read, for damage in an older segment), as long as something still proves the loss: the mark
-/// (exact after the end of the process; after a power cut at most some seconds old), a later
-/// record, or the position given with `open`. A disk that lies about fsync is outside the promise.
+/// Every acknowledged record survives a crash, provided that the disk honors fsync. An
+/// unacknowledged append may survive in full or as a prefix of its records.
 ///
-/// One process may use a folder. Thread-safe: `lock` guards the map, each log has its own queue.
+/// A log that has lost an acknowledged record fails to open, or fails to read if an older segment
+/// is affected. Detection needs evidence that the record was durable: the durable mark, a later
+/// record, or the high-water mark passed to [#open]. The durable mark is exact after a process
+/// crash and may be several seconds old after a power failure.
+///
+/// Only one process may use a directory at a time.
+///
+/// Thread-safe.
 public final class EmbeddedWal implements WalBackend {
   private final FileDirectory root;
   private final Threads threads;
@@ -45,13 +51,16 @@ public final class EmbeddedWal implements WalBackend {
   @GuardedBy("lock")
   private boolean closed;
 
+  /// Creates a backend on `root`. Logs are recovered lazily by [#open].
   public EmbeddedWal(FileDirectory root, Threads threads, EmbeddedWalOptions options) {
     this.root = root;
     this.threads = threads;
     this.options = options;
   }
 
-  /// The logs in `root`, which is created when it is missing (IO_FAILED when it can't be).
+  /// Creates a backend in the local directory `root`, which is created if necessary.
+  ///
+  /// @throws DbException IO_FAILED if the directory cannot be created
   public EmbeddedWal(Path root, Threads threads, EmbeddedWalOptions options) {
     this(openRoot(root), threads, options);
   }
@@ -60,7 +69,8 @@ public final class EmbeddedWal implements WalBackend {
     try {
       return LocalDirectory.openOrCreate(root);
     } catch (IOException e) {
-      throw DbException.described(ErrorCode.IO_FAILED, "can't create log folder " + root + ": " + e)
+      throw DbException.described(
+              ErrorCode.IO_FAILED, "cannot create log directory " + root + ": " + e)
           .causedBy(e);
     }
   }
@@ -76,7 +86,7 @@ public final class EmbeddedWal implements WalBackend {
         writer = writerFor(pchannel);
       } catch (IOException e) {
         return CompletableFuture.failedFuture(
-            WalErrors.ioFailed(pchannel, "creating its folder", e));
+            WalErrors.ioFailed(pchannel, "creating its directory", e));
       }
     }
     return writer.open(term, openOptions);
@@ -95,17 +105,15 @@ public final class EmbeddedWal implements WalBackend {
     return writer;
   }
 
-  /// Salts needn't be secret, only differ from file to file: a record that is found where it
-  /// doesn't belong, in another file's reused blocks or within a payload, then fails its checksum.
-  private java.util.function.IntSupplier salts(int number) {
+  /// Returns a source of checksum salts. Salts need not be secret, only differ between files, so
+  /// that a stale record in a reused disk block, or one embedded in a payload, fails its checksum.
+  private IntSupplier salts(int number) {
     Clock clock = threads.clock();
-    return () -> {
-      long mixed = (clock.wallMs() * 31 + number) * 0x9E3779B97F4A7C15L ^ clock.nanoTime();
-      return (int) (mixed >>> 32) | 1;
-    };
+    Rng rng = new Rng(clock.wallMs() ^ clock.nanoTime()).split("wal/salt/" + number);
+    return () -> (int) rng.nextLong() | 1;
   }
 
-  /// File name of a PChannel: bytes outside `[A-Za-z0-9._-]` as `%hh`, a leading dot too.
+  /// Percent-encodes a leading dot and all bytes outside `[A-Za-z0-9._-]` in the PChannel's name.
   static String directoryName(PChannel pchannel) {
     StringBuilder name = new StringBuilder();
     for (byte b : pchannel.name().getBytes(StandardCharsets.UTF_8)) {

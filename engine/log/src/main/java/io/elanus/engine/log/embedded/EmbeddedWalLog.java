@@ -9,9 +9,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// One term's hold on a [GroupCommitWriter].
+/// The handle through which one term accesses a [GroupCommitWriter].
 ///
-/// Thread-safe: `state` only moves away from open.
+/// Thread-safe: `state` never returns to `OPEN`.
 final class EmbeddedWalLog implements WalLog {
   private enum State {
     OPEN,

@@ -1,16 +1,15 @@
 package io.elanus.engine.log.embedded;
 
-/// Sizes of an [EmbeddedWal].
-///
-/// - `segmentBytes`: a log file is followed by a new one when it has this size; truncation removes
-///   whole files.
-/// - `groupBytes`: the most that one fsync covers.
-/// - `maxQueuedBytes`: payload that may wait in one log; more is refused.
-/// - `maxRecordBytes`: largest payload of one record.
-/// - `unsafeNoFsync`: answers appends before they are on the disk. A power cut then loses
-///   acknowledged records, and may leave a log that refuses to open. For throw-away databases only.
+/// Size limits and durability mode of an [EmbeddedWal].
 ///
 /// Immutable.
+///
+/// @param segmentBytes the size at which a segment is rolled; truncation deletes whole segments
+/// @param groupBytes the maximum bytes per fsync, unless a single append is larger
+/// @param maxQueuedBytes the maximum bytes queued per log; further appends are rejected
+/// @param maxRecordBytes the maximum payload size of a record
+/// @param unsafeNoFsync whether to acknowledge appends without fsync. A power failure can then lose
+///   acknowledged records or corrupt the log, so use it only for disposable databases.
 public record EmbeddedWalOptions(
     long segmentBytes,
     int groupBytes,

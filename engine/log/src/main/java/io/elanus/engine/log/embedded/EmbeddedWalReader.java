@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Follows the segments of a [SegmentedLog] from record to record, up to their durable ends.
+/// Reads the durable records of a [SegmentedLog] sequentially and verifies their checksums.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class EmbeddedWalReader implements WalReader {
   private static final int MIN_CHUNK_BYTES = 64 << 10;
 
@@ -70,7 +70,7 @@ final class EmbeddedWalReader implements WalReader {
       if (closed || current == null || handle == null) {
         throw WalErrors.closed(log.pchannel());
       }
-      boolean active = !current.isClosed(); // Read before the end: an end read later is final.
+      boolean active = !current.isClosed(); // Read first: a closed segment's end is final.
       long end = current.durableEnd();
       if (offset < end) {
         chunkBytes = readChunk(current, handle, end, chunkBytes, records);
@@ -85,7 +85,7 @@ final class EmbeddedWalReader implements WalReader {
     long expected = sequence;
     Map.Entry<Long, LogSegment> next = log.segments().higherEntry(current.base());
     if (next == null) {
-      return false; // The writer is just about to publish it.
+      return false; // The writer is about to publish the next segment.
     }
     if (next.getKey() != expected) {
       if (log.firstBase() > expected) {
@@ -96,14 +96,15 @@ final class EmbeddedWalReader implements WalReader {
           offset,
           "the segment ends before record "
               + expected
-              + ", the next one begins with "
+              + ", but the next segment starts at "
               + next.getKey());
     }
     openSegment(next.getValue());
     return true;
   }
 
-  /// Parses one chunk; answers the size for the next one.
+  /// Parses one chunk into `records` and returns the size of the next chunk, which is larger if a
+  /// record did not fit.
   private int readChunk(
       LogSegment current, FileHandle handle, long end, int bytes, List<WalRecord> records) {
     byte[] chunk = new byte[(int) Math.min(bytes, end - offset)];
@@ -150,8 +151,7 @@ final class EmbeddedWalReader implements WalReader {
   }
 
   private DbException corruptRecord(LogSegment current, long fileOffset) {
-    return WalErrors.corrupt(
-        log.pathOf(current), fileOffset, "record " + sequence + " isn't intact");
+    return WalErrors.corrupt(log.pathOf(current), fileOffset, "record " + sequence + " is corrupt");
   }
 
   @Override

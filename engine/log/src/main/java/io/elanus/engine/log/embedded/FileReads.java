@@ -4,15 +4,17 @@ import io.elanus.base.fs.FileHandle;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
+/// Positional reads that continue after a short read.
+///
 /// Thread-safe: stateless.
 final class FileReads {
-  /// The JDK reads into a heap buffer through a direct one of the same size, which the thread
-  /// keeps.
+  /// Bounds the direct buffer that the JDK allocates, and caches per thread, to read into a heap
+  /// buffer.
   private static final int MAX_READ_BYTES = 256 << 10;
 
   private FileReads() {}
 
-  /// Fills `target` as far as the file goes; answers the count.
+  /// Reads until `target` is full or the file ends, and returns the number of bytes read.
   static int readFully(FileHandle file, ByteBuffer target, long position) throws IOException {
     int start = target.position();
     int limit = target.limit();

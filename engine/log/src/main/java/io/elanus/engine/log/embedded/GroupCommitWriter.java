@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One log of an [EmbeddedWal]: a queue, and a writer that takes what waits, writes it as one group
-/// with one fsync, and answers in order.
+/// Serializes the operations on one log of an [EmbeddedWal]. Queued appends are written as a group
+/// with a single fsync and complete in submission order.
 ///
-/// Thread-safe: the queue is guarded by `queueLock`; files belong to the writer loop.
+/// Thread-safe: `queueLock` guards the queue; the files are confined to the writer loop.
 final class GroupCommitWriter {
   private static final Logger log = LoggerFactory.getLogger(GroupCommitWriter.class);
 
-  /// Something queued for the writer.
+  /// An operation queued for the writer loop.
   private sealed interface Work {
     void fail(DbException error);
   }
@@ -184,7 +184,7 @@ final class GroupCommitWriter {
     return control.future();
   }
 
-  /// True when the writer has to be woken.
+  /// Queues `work` and returns whether the caller must schedule the writer.
   @GuardedBy("queueLock")
   private boolean enqueue(Work work) {
     queue.add(work);
@@ -285,15 +285,16 @@ final class GroupCommitWriter {
     try {
       requireOpen().refreshMark();
     } catch (IOException e) {
-      // The records are durable all the same; only less is known about them until the next mark.
+      // The records are durable regardless; only loss detection lags until the next mark is
+      // written.
       log.atWarn()
           .addKeyValue("pchannel", deps.pchannel())
           .setCause(e)
-          .log("durable mark not written");
+          .log("failed to write the durable mark");
     }
   }
 
-  /// Waits for what is queued, then closes the files.
+  /// Drains the queue, then closes the files.
   void close() {
     ControlTask<Boolean> last = new ControlTask<>(this::closeFiles, new CompletableFuture<>());
     boolean wake;
@@ -310,7 +311,7 @@ final class GroupCommitWriter {
     CompletableFuture<Boolean> done = last.future();
     writer.close();
     if (done.isCompletedExceptionally()) {
-      log.atWarn().addKeyValue("pchannel", deps.pchannel()).log("log not closed cleanly");
+      log.atWarn().addKeyValue("pchannel", deps.pchannel()).log("failed to close the log cleanly");
     }
   }
 

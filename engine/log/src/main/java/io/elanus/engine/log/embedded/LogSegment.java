@@ -3,11 +3,12 @@ package io.elanus.engine.log.embedded;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/// One file of a log and what is known of it.
+/// The in-memory state of one segment file: its header, durable length and sparse offset index.
 ///
-/// Thread-safe: the writer raises `durableEnd` and then `closed`; readers only read them.
+/// Thread-safe: the writer updates `durableEnd` before `closed`, and readers modify only the
+/// concurrent index.
 final class LogSegment {
-  /// Distance of index points.
+  /// Minimum distance between index entries.
   private static final long INDEX_STEP_BYTES = 256 << 10;
 
   private static final int NAME_DIGITS = 20;
@@ -29,7 +30,7 @@ final class LogSegment {
     return "0".repeat(NAME_DIGITS - digits.length()) + digits + SUFFIX;
   }
 
-  /// The base in a file's name; -1 when it isn't a segment's name.
+  /// Parses the base sequence from a file name, or returns -1 if it is not a segment name.
   static long baseOf(String name) {
     if (name.length() != NAME_DIGITS + SUFFIX.length() || !name.endsWith(SUFFIX)) {
       return -1;
@@ -43,7 +44,7 @@ final class LogSegment {
     try {
       return Long.parseLong(name.substring(0, NAME_DIGITS));
     } catch (NumberFormatException e) {
-      return -1; // More than a long holds: not ours.
+      return -1; // Overflows a long, so it is not a segment name.
     }
   }
 
@@ -59,12 +60,12 @@ final class LogSegment {
     return header.base();
   }
 
-  /// Bytes of the file that hold durable records.
+  /// Returns the file offset after the last durable record.
   long durableEnd() {
     return durableEnd;
   }
 
-  /// True when nothing will be added any more.
+  /// Returns whether the log has rolled past this segment.
   boolean isClosed() {
     return closed;
   }
@@ -77,7 +78,7 @@ final class LogSegment {
     closed = true;
   }
 
-  /// Remembers where the record `sequence` begins, if it is far enough from the last point.
+  /// Adds an index entry for the record unless it is close to the preceding entry.
   void maybeIndex(long sequence, long offset) {
     Map.Entry<Long, Long> last = index.floorEntry(sequence);
     if (last == null || offset - last.getValue() >= INDEX_STEP_BYTES) {
@@ -85,7 +86,8 @@ final class LogSegment {
     }
   }
 
-  /// The nearest known record at or before `sequence`: its sequence and offset.
+  /// Returns the sequence and offset of the nearest indexed record at or before `sequence`, or else
+  /// of the first record.
   Map.Entry<Long, Long> floor(long sequence) {
     Map.Entry<Long, Long> found = index.floorEntry(sequence);
     return found == null ? index.firstEntry() : found;

@@ -9,23 +9,23 @@ import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// Beginning of a segment file, version 1, little endian:
+/// The header of a segment file. Version 1, little-endian:
 ///
-/// | bytes | what |
+/// | Bytes | Content |
 /// | --- | --- |
 /// | 0..7 | `ELANUSWL` |
 /// | 8..11 | version, 1 |
-/// | 12..15 | length h of this header |
-/// | 16..23 | base: sequence of the file's first record |
-/// | 24..31 | base of the segment before this one, -1 when this is the log's first |
-/// | 32..39 | size of the segment file before this one, 0 when this is the log's first |
-/// | 40..43 | salt of the record checksums |
-/// | 44..47 | length of the PChannel's name in UTF-8 |
-/// | 48.. | the name |
-/// | h-4..h-1 | CRC32C of everything before |
+/// | 12..15 | header length h |
+/// | 16..23 | base: the sequence of the first record |
+/// | 24..31 | base of the previous segment, or -1 |
+/// | 32..39 | file size of the previous segment, or 0 |
+/// | 40..43 | salt for record checksums |
+/// | 44..47 | length of the PChannel name in bytes |
+/// | 48..h-5 | PChannel name in UTF-8 |
+/// | h-4..h-1 | CRC32C of the preceding bytes |
 ///
-/// Bytes 0..15 and the checksum keep their places in every version, so that a newer one is told
-/// from damage.
+/// Bytes 0..15 and the trailing checksum are the same in every version, so a newer format can be
+/// distinguished from corruption.
 ///
 /// Immutable.
 record LogSegmentHeader(
@@ -50,8 +50,8 @@ record LogSegmentHeader(
     return out.putInt((int) crc.getValue()).flip();
   }
 
-  /// The header of `file`; null when it isn't whole or its checksum is wrong. OPERATION_UNSUPPORTED
-  /// when a newer version wrote it; `name` is the file's in that error.
+  /// Reads the header of `file`, or returns null if it is incomplete or corrupt. Throws
+  /// OPERATION_UNSUPPORTED, citing `name`, if a newer version wrote it.
   static @Nullable LogSegmentHeader read(FileHandle file, String name) throws IOException {
     byte[] bytes = new byte[(int) Math.min(MAX_BYTES, file.size())];
     int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(bytes), 0);

@@ -4,21 +4,21 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
-/// A record in a segment file, version 1, little endian:
+/// Encodes and verifies the framing of a record in a segment file. Version 1, little-endian:
 ///
-/// | bytes | what |
+/// | Bytes | Content |
 /// | --- | --- |
 /// | 0..3 | payload length n |
-/// | 4..7 | CRC32C of this header, with the segment's salt in this place, and the payload |
-/// | 8..15 | sequence = message id |
-/// | 16..19 | group index g: how many records before this one were written under the same fsync |
+/// | 4..7 | CRC32C of header and payload, computed with the segment's salt in this field |
+/// | 8..15 | sequence, which is the message id |
+/// | 16..19 | index g of the record within its fsync group |
 /// | 20..23 | 0 |
-/// | 24..24+n-1 | payload |
+/// | 24..23+n | payload |
 ///
-/// A group is written only after the one before it is durable, so a valid record proves that every
+/// A group is written only after the previous group is durable, so a valid record proves that every
 /// sequence below `sequence - g` was durable.
 ///
-/// Confined to the caller.
+/// Thread-safe: stateless.
 final class RecordFrame {
   static final int HEADER_BYTES = 24;
 
@@ -28,7 +28,7 @@ final class RecordFrame {
     return HEADER_BYTES + (long) payload.remaining();
   }
 
-  /// Writes the header of `payload` to `target`; neither payload's position moves.
+  /// Appends the header for `payload` to `target` without changing the payload's position.
   static void putHeader(
       ByteBuffer target, int salt, long sequence, int groupIndex, ByteBuffer payload, CRC32C crc) {
     int offset = target.position();
@@ -52,12 +52,13 @@ final class RecordFrame {
     return in.getLong(offset + 8);
   }
 
-  /// First sequence of the group that the frame at `offset` was written in.
+  /// Returns the first sequence of the fsync group that contains the frame at `offset`.
   static long groupStart(ByteBuffer in, int offset) {
     return in.getLong(offset + 8) - Integer.toUnsignedLong(in.getInt(offset + 16));
   }
 
-  /// Whether the frame at `offset`, whose header and payload lie within `bytes`, is intact.
+  /// Returns whether the frame at `offset`, which must be fully contained in `bytes`, has a valid
+  /// checksum and reserved field.
   static boolean isIntact(byte[] bytes, int offset, int salt, CRC32C crc) {
     ByteBuffer in = littleEndian(bytes);
     int length = in.getInt(offset);

@@ -6,15 +6,15 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/// Reads the last segment of a log after a restart and decides where it ends.
+/// Finds the end of the valid records in the newest segment during recovery.
 ///
-/// The first record that isn't intact is a torn tail, unless something proves that it was durable:
-/// a sequence that the caller or the mark knows to be durable, or a later intact record of another
-/// fsync group. Then it is damage.
+/// The first invalid record is treated as a torn tail unless there is evidence that it was durable,
+/// in which case the log is corrupt. The evidence is the caller's high-water mark, the durable
+/// mark, or a valid record of a later fsync group.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RecoveryScan {
-  /// Where the intact records end, and the sequence that would come next.
+  /// The file offset and the sequence that follow the last valid record.
   record End(long offset, long nextSequence) {}
 
   private static final int CHUNK_BYTES = 1 << 20;
@@ -32,7 +32,8 @@ final class RecoveryScan {
     this.maxRecordBytes = maxRecordBytes;
   }
 
-  /// `lastDurable` is the last sequence known to be durable.
+  /// Scans the segment. Throws DATA_INTEGRITY if it ends before sequence `lastDurable` or is
+  /// otherwise corrupt.
   End run(long lastDurable) throws IOException {
     long size = file.size();
     End end = scan(size);
@@ -40,11 +41,10 @@ final class RecoveryScan {
       throw WalErrors.corrupt(
           name,
           end.offset(),
-          (end.offset() == size ? "the file ends before" : "there is no intact record where")
+          (end.offset() == size ? "the file ends before" : "corrupt")
               + " record "
               + end.nextSequence()
-              + (end.offset() == size ? "" : " has to be")
-              + ", records up to "
+              + ", but records up to "
               + lastDurable
               + " were durable");
     }
@@ -95,7 +95,7 @@ final class RecoveryScan {
     return RecordFrame.HEADER_BYTES + (long) RecordFrame.length(in, 0);
   }
 
-  /// Looks for an intact record of a later fsync group behind the end.
+  /// Fails if a valid record of a later fsync group follows `end`.
   private void checkNoLaterGroup(End end, long size) throws IOException {
     byte[] rest = new byte[Math.toIntExact(size - end.offset())];
     int bytesRead = FileReads.readFully(file, ByteBuffer.wrap(rest), end.offset());
@@ -116,7 +116,7 @@ final class RecoveryScan {
             end.offset(),
             "record "
                 + end.nextSequence()
-                + " isn't intact although record "
+                + " is corrupt although record "
                 + sequence
                 + " proves that it was durable");
       }

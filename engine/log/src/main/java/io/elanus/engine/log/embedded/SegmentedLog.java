@@ -18,11 +18,12 @@ import java.util.function.IntSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/// The files of one log: recovery, appending, rolling, truncation. What is readable is published
-/// through the segments' ends and [#lastSequence].
+/// The segment files and durable mark of one PChannel's log. Implements recovery, appending,
+/// rolling and truncation. Records become visible to readers through [LogSegment#durableEnd] and
+/// [#lastSequence].
 ///
-/// Confined to the log's writer, but for [#segments], [#lastSequence] and [#openForRead], which
-/// readers use from any thread.
+/// Confined to the log's writer, except for [#segments], [#lastSequence] and [#openForRead], which
+/// readers call from any thread.
 final class SegmentedLog {
   private static final int BUFFER_BYTES = 256 << 10;
 
@@ -50,13 +51,15 @@ final class SegmentedLog {
     this.activeFile = activeFile;
   }
 
-  /// What is needed to open a log.
+  /// The dependencies of a log; `salts` supplies the checksum salt of each new segment.
   record Deps(
       PChannel pchannel, FileDirectory directory, EmbeddedWalOptions options, IntSupplier salts) {}
 
-  /// Opens or creates the log; `highWater` is the last sequence that the caller knows to be
-  /// durable. DATA_INTEGRITY when an answered record is lost, OPERATION_UNSUPPORTED when a newer
-  /// version wrote a segment; both name the file.
+  /// Recovers the log, or creates it if the directory has none.
+  ///
+  /// @param highWater the last sequence that the caller knows to be durable, or -1
+  /// @throws DbException DATA_INTEGRITY if an acknowledged record is lost, OPERATION_UNSUPPORTED if
+  ///   a newer version wrote a segment; both messages name the file
   static SegmentedLog open(Deps deps, long highWater) throws IOException {
     List<String> names = deps.directory.listFiles();
     TreeSet<Long> bases = new TreeSet<>();
@@ -73,7 +76,9 @@ final class SegmentedLog {
       mark = DurableMark.create(deps.directory);
     } else {
       throw WalErrors.corrupt(
-          deps.directory.pathOf(DurableMark.NAME), 0, "the file is missing beside log segments");
+          deps.directory.pathOf(DurableMark.NAME),
+          0,
+          "the file is missing although log segments exist");
     }
     try {
       return recover(deps, mark, bases, highWater);
@@ -92,20 +97,20 @@ final class SegmentedLog {
       throw WalErrors.corrupt(
           deps.directory.pathOf(DurableMark.NAME), 0, "neither slot has a valid checksum");
     }
-    // The crash came before the mark was synced for the first time: there was no log yet.
+    // The process crashed before the mark was first synced, so no log existed yet.
     deps.directory.delete(DurableMark.NAME);
     return DurableMark.create(deps.directory);
   }
 
   private static SegmentedLog recover(
       Deps deps, DurableMark mark, SortedSet<Long> bases, long highWater) throws IOException {
-    // A process that was killed may have left a mark and names that a power cut would still take
-    // away, and with a name everything that is written to its file from now on.
+    // A killed process may have left the mark and directory entries unsynced. Losing an entry in a
+    // power failure would also lose every record appended to its file from now on.
     mark.force();
     deps.directory.sync();
     DurableMark.State state = mark.state();
     while (!bases.isEmpty() && bases.first() < state.firstBase()) {
-      deps.directory.delete(LogSegment.nameOf(bases.removeFirst())); // An interrupted truncation.
+      deps.directory.delete(LogSegment.nameOf(bases.removeFirst())); // Finish the truncation.
     }
     dropUnfinishedRoll(deps, state, bases);
     if (bases.isEmpty()) {
@@ -125,8 +130,8 @@ final class SegmentedLog {
         deps.directory.pathOf(LogSegment.nameOf(base)), 0, "the segment file is missing");
   }
 
-  /// A segment whose header isn't whole was being created when the process ended, if nothing in it
-  /// can have been durable.
+  /// Deletes the newest segment if a crash interrupted its creation: its header is incomplete and
+  /// none of its records can have been durable.
   private static void dropUnfinishedRoll(Deps deps, DurableMark.State state, SortedSet<Long> bases)
       throws IOException {
     if (bases.isEmpty() || bases.last() <= state.lastDurable()) {
@@ -205,7 +210,7 @@ final class SegmentedLog {
     String name = deps.directory.pathOf(LogSegment.nameOf(base));
     LogSegmentHeader header = LogSegmentHeader.read(file, name);
     if (header == null) {
-      throw WalErrors.corrupt(name, 0, "the segment header isn't intact");
+      throw WalErrors.corrupt(name, 0, "the segment header is corrupt");
     }
     if (header.base() != base || !header.pchannel().equals(deps.pchannel.name())) {
       throw WalErrors.corrupt(
@@ -214,7 +219,8 @@ final class SegmentedLog {
     return new LogSegment(header, header.bytes());
   }
 
-  /// Each header names the file before it and its size, which shows a lost file and a lost end.
+  /// Verifies the predecessor's base and size recorded in the header, which detects missing and
+  /// truncated files.
   private static void checkPredecessor(
       Deps deps,
       ConcurrentSkipListMap<Long, LogSegment> before,
@@ -233,7 +239,7 @@ final class SegmentedLog {
           Math.min(previousSize, segment.header().previousBytes()),
           "the file has "
               + previousSize
-              + " bytes, the next segment saw "
+              + " bytes, but the next segment's header expects "
               + segment.header().previousBytes());
     }
   }
@@ -247,14 +253,14 @@ final class SegmentedLog {
     if (end.offset() < activeFile.size()) {
       activeFile.truncate(end.offset());
     }
-    activeFile.force(); // The header and whole records of an unanswered append are durable now.
+    activeFile.force(); // Also persists intact records of an unacknowledged append.
     long last = end.nextSequence() - 1;
     active.advance(end.offset());
     lastSequence = last;
     mark.write(last, state.firstBase(), state.term());
   }
 
-  /// Answers the highest term that opened this log.
+  /// Returns the highest term that has opened this log.
   long term() {
     return mark.state().term();
   }
@@ -290,8 +296,8 @@ final class SegmentedLog {
     return directory.pathOf(segment.name());
   }
 
-  /// Appends `records` as one fsync group; answers the sequence of the first. When it throws, none
-  /// of them is in the log, and the log can be appended to again as soon as the disk lets it.
+  /// Appends `records` with a single fsync and returns the sequence of the first. On failure none
+  /// of them is in the log, and later appends succeed once the disk recovers.
   long append(List<ByteBuffer> records) throws IOException {
     if (needsRepair) {
       repair();
@@ -316,7 +322,7 @@ final class SegmentedLog {
       publish(records, start, end, firstSequence);
     } catch (IOException | RuntimeException e) {
       needsRepair = true;
-      needsRoll |= written; // After a failed sync the file's cached pages can't be trusted.
+      needsRoll |= written; // After a failed fsync the file's cached pages are unreliable.
       repairQuietly(e);
       throw e;
     }
@@ -334,7 +340,7 @@ final class SegmentedLog {
     lastSequence = sequence - 1;
   }
 
-  /// Writes what is durable into the mark, without sync.
+  /// Records the last durable sequence in the mark without syncing it.
   void refreshMark() throws IOException {
     mark.write(lastSequence, mark.state().firstBase(), mark.state().term());
   }
@@ -359,7 +365,8 @@ final class SegmentedLog {
     return flush(out, offset);
   }
 
-  /// Small payloads are gathered in `out`; a large off-heap one is written from where it is.
+  /// Buffers `payload` in `out`, or writes it directly if it is large and off-heap. Returns the
+  /// file offset at which the content of `out` belongs.
   private long copy(ByteBuffer payload, ByteBuffer out, long at) throws IOException {
     long offset = at;
     if (payload.isDirect() && payload.remaining() > out.remaining()) {
@@ -394,11 +401,11 @@ final class SegmentedLog {
     try {
       repair();
     } catch (IOException | RuntimeException e) {
-      cause.addSuppressed(e); // Tried again before the next append.
+      cause.addSuppressed(e); // Retried before the next append.
     }
   }
 
-  /// Removes what a failed append left behind the durable end.
+  /// Truncates the bytes that a failed append left after the durable end.
   private void repair() throws IOException {
     activeFile.truncate(active.durableEnd());
     activeFile.force();
@@ -407,7 +414,7 @@ final class SegmentedLog {
 
   private void roll() throws IOException {
     if (options.unsafeNoFsync()) {
-      activeFile.force(); // Only the newest segment is at risk.
+      activeFile.force(); // Limits data loss to the newest segment.
     }
     refreshMark();
     mark.force();
@@ -429,7 +436,7 @@ final class SegmentedLog {
     needsRoll = false;
   }
 
-  /// An empty segment whose file isn't trusted is rewritten under the same name.
+  /// Rewrites an empty segment in place, since a new segment would have the same name.
   private void replaceEmptyActive() throws IOException {
     activeFile.truncate(0);
     activeFile.write(active.header().encode(), 0);
@@ -450,7 +457,7 @@ final class SegmentedLog {
     }
   }
 
-  /// Deletes the segments that hold only records below `before`.
+  /// Deletes the segments whose records all precede sequence `before`.
   void truncate(long before) throws IOException {
     long first = segments.firstKey();
     for (Map.Entry<Long, LogSegment> segment : segments.entrySet()) {
@@ -461,7 +468,7 @@ final class SegmentedLog {
     if (first == segments.firstKey()) {
       return;
     }
-    // The mark comes first: a segment that is missing without it would count as damage.
+    // Persist the mark first; otherwise recovery would report the deleted segments as missing.
     mark.write(lastSequence, first, mark.state().term());
     mark.force();
     for (LogSegment obsolete : List.copyOf(segments.headMap(first).values())) {

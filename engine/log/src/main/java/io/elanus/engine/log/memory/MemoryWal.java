@@ -15,10 +15,10 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// A [io.elanus.engine.log.WalBackend] on the heap, for tests and throw-away databases: records
-/// live until they are truncated or the backend is gone. Futures complete before the call returns.
+/// A heap-based [WalBackend] for tests and disposable databases. All returned futures are already
+/// complete.
 ///
-/// Thread-safe: each log is guarded by its own `lock`.
+/// Thread-safe: each log has its own lock.
 public final class MemoryWal implements WalBackend {
   private final Object lock = new Object();
 
@@ -129,7 +129,7 @@ public final class MemoryWal implements WalBackend {
       }
     }
 
-    /// Position that reading may begin with; fails when it is truncated.
+    /// Resolves the start position of a reader, failing if it has been truncated.
     long startOf(MessageId from) {
       synchronized (lock) {
         if (from.isNone()) {

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// The embedded log on a disk that fills up, fails, loses, tears and flips.
+/// Tests the embedded WAL against crashes, I/O errors, torn writes and corruption.
 class EmbeddedWalFaultTest {
   private static final PChannel CHANNEL = new PChannel("p");
   private static final String FIRST = "p/00000000000000000000.wal";
@@ -101,13 +101,13 @@ class EmbeddedWalFaultTest {
     assertThat(readAll(log(2))).containsExactly("a", "b", "c");
   }
 
-  /// What the process was doing when it ended: nothing of it goes on.
+  /// Aborts the current operation like a process kill. As an `Error`, it bypasses the cleanup code.
   private static final class SimulatedKill extends Error {
     private static final long serialVersionUID = 1;
   }
 
-  /// Appends to two segments and collects what is answered. True when the process ended before its
-  /// change number `changes` of the disk, false when it needed fewer.
+  /// Appends records to two segments and collects the acknowledged ones, killing the writer after
+  /// `changes` disk operations. Returns false if it finished first.
   private boolean appendUntilKilled(int changes, long term, List<String> acknowledged) {
     int[] left = {changes};
     disk.beforeChange(() -> {
@@ -130,8 +130,8 @@ class EmbeddedWalFaultTest {
     }
   }
 
-  /// What a killed process had written and named, but not synced, is there at the restart and is
-  /// built on: the power cut must not take it away.
+  /// Recovery builds on files that a killed process left unsynced, so it must make them durable
+  /// before a later power failure.
   @Test
   void acknowledgedRecordsSurviveKillThenPowerLoss() {
     boolean killed = true;
@@ -184,10 +184,9 @@ class EmbeddedWalFaultTest {
     byte[] content = disk.content(FIRST);
     appendDurably(log, "this one is torn");
     byte[] longer = disk.content(FIRST);
-    byte[] mark = disk.content(MARK);
     for (int size = content.length + 1; size < longer.length; size++) {
       disk.setContent(FIRST, java.util.Arrays.copyOf(longer, size));
-      rewindMark(mark, 1);
+      rewindMark(1);
 
       crash(Crash.PROCESS);
 
@@ -198,8 +197,8 @@ class EmbeddedWalFaultTest {
     }
   }
 
-  /// Puts the mark back to `durable`, as if the later slots had never reached the disk.
-  private void rewindMark(byte[] ignored, long durable) {
+  /// Resets the mark to sequence `durable`, as if later slots had never reached the disk.
+  private void rewindMark(long durable) {
     java.nio.ByteBuffer slots =
         java.nio.ByteBuffer.allocate(4096 + 48).order(java.nio.ByteOrder.LITTLE_ENDIAN);
     slots.put(0, "ELANMARK".getBytes(StandardCharsets.US_ASCII));
@@ -208,7 +207,6 @@ class EmbeddedWalFaultTest {
     crc.update(slots.array(), 0, 44);
     slots.putInt(44, (int) crc.getValue());
     disk.setContent(MARK, slots.array());
-    assertThat(ignored).isNotEmpty();
   }
 
   @Test
@@ -239,7 +237,7 @@ class EmbeddedWalFaultTest {
     appendDurably(log, "c");
     for (int index = offset; index < offset + 25; index++) {
       disk.flipBit(FIRST, index, index % 8);
-      rewindMark(disk.content(MARK), 0);
+      rewindMark(0);
       crash(Crash.PROCESS);
 
       assertCorrupt(FIRST);
@@ -255,14 +253,14 @@ class EmbeddedWalFaultTest {
     int offset = disk.content(FIRST).length;
     appendDurably(log, "b", "c");
     disk.flipBit(FIRST, offset + 24, 0);
-    rewindMark(disk.content(MARK), 0);
+    rewindMark(0);
 
     crash(Crash.PROCESS);
 
     assertThat(readAll(log(1))).containsExactly("a");
   }
 
-  /// Puts another format version into a segment's header, with the checksum that fits.
+  /// Rewrites the format version in a segment header and updates the checksum.
   private void setVersion(String file, int version) {
     byte[] content = disk.content(file);
     java.nio.ByteBuffer header =
@@ -348,7 +346,7 @@ class EmbeddedWalFaultTest {
     int length = disk.content(FIRST).length;
     MessageId last = appendDurably(log, "b");
     disk.truncate(FIRST, length);
-    rewindMark(disk.content(MARK), 0);
+    rewindMark(0);
     crash(Crash.PROCESS);
 
     var opening = wal.open(CHANNEL, 2, new WalOpenOptions(last));
@@ -437,7 +435,6 @@ class EmbeddedWalFaultTest {
       throw new AssertionError(e);
     }
     disk.setContent(path, content);
-    disk.subdirectory("p");
   }
 
   @Test

@@ -19,9 +19,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Random histories of appends, disk faults, truncations and crashes: no answered record is lost,
-/// none that was refused is there while the log is open, what is there is in order, and a crash is
-/// never taken for damage.
+/// Runs random histories of appends, disk faults, truncations and crashes. Verifies that no
+/// acknowledged record is lost, records stay in order, and a crash is never reported as corruption.
 class EmbeddedWalProperties {
   private static final PChannel CHANNEL = new PChannel("p");
 
@@ -139,7 +138,7 @@ class EmbeddedWalProperties {
         return;
       }
       Crash[] kinds = Crash.values();
-      // What the interrupted writer left half-written is on the disk, then the machine goes.
+      // Leave a partial write on the disk before the crash.
       disk.limitFreeSpace(rng.nextInt(2000));
       List<InFlight> more = Seeds.oneIn(rng, 2) ? submit(1) : List.of();
       disk.failTruncates(1);
@@ -177,7 +176,7 @@ class EmbeddedWalProperties {
       acknowledged
           .tailMap(truncatedBefore)
           .forEach((id, bytes) -> assertThat(found.get(id)).as("record %s", id).isEqualTo(bytes));
-      // Whole records of an unanswered append that a crash left are part of the log from then on.
+      // Unacknowledged records that survived a crash must be retained from now on.
       found.forEach(acknowledged::putIfAbsent);
     }
   }

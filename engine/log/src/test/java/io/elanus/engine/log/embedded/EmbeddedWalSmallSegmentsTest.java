@@ -4,7 +4,7 @@ import io.elanus.engine.log.PersistentWalBackendContract;
 import io.elanus.engine.log.WalBackend;
 import io.elanus.testkit.FaultyDirectory;
 
-/// The contract with segments of a few records, on the faulty disk at its best behaviour.
+/// Runs the WAL contract on a fault-free simulated disk, with segments that roll every few records.
 class EmbeddedWalSmallSegmentsTest extends PersistentWalBackendContract {
   private final FaultyDirectory files = new FaultyDirectory();
 

@@ -5,7 +5,7 @@ import io.elanus.engine.log.WalBackend;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The contract on a real disk with ordinary segments.
+/// Runs the WAL contract on the local file system with default options.
 class EmbeddedWalTest extends PersistentWalBackendContract {
   @TempDir Path directory;
 

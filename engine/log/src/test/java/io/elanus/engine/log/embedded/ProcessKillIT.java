@@ -23,7 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A process that appends and stores is killed; what it was told to be durable is there.
+/// Kills a process that writes to the WAL and the metadata store, and verifies that its
+/// acknowledged writes survive.
 @Timeout(120)
 @Tag("full")
 class ProcessKillIT {
@@ -31,8 +32,7 @@ class ProcessKillIT {
 
   @TempDir Path directory;
 
-  /// The process that is killed: prints the number of each append and transaction that was
-  /// answered.
+  /// The child process. Prints each iteration number once both of its writes are acknowledged.
   static final class Writer {
     private Writer() {}
 
@@ -73,7 +73,7 @@ class ProcessKillIT {
       for (String line = out.readLine(); line != null; line = out.readLine()) {
         acknowledged = Integer.parseInt(line);
         if (acknowledged == killAfter) {
-          // By its handle: the process object would close the stream with the last answers.
+          // Process.destroyForcibly would also close the stream and lose the last lines.
           process.toHandle().destroyForcibly();
         }
       }

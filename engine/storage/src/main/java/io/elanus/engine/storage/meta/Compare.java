@@ -1,24 +1,26 @@
 package io.elanus.engine.storage.meta;
 
-/// A condition of a [Txn] on one key, read at the state before the transaction.
+/// A condition on one key that guards a [Txn]. It is evaluated against the state before the
+/// transaction.
 ///
 /// Immutable.
 public sealed interface Compare {
+  /// Returns the key that the condition tests.
   String key();
 
-  /// The key doesn't exist.
+  /// Holds if the key does not exist.
   record Absent(String key) implements Compare {}
 
-  /// The key exists.
+  /// Holds if the key exists.
   record Exists(String key) implements Compare {}
 
-  /// The key exists and was changed last by the transaction with this revision.
+  /// Holds if the key exists and was last modified at `revision`.
   record ModRevision(String key, long revision) implements Compare {}
 
-  /// The key exists and was created by the transaction with this revision: the fence of an elected
-  /// leader, whose writes compare its election key.
+  /// Holds if the key exists and was created at `revision`. An elected leader can fence its writes
+  /// by applying this to its election key.
   record CreateRevision(String key, long revision) implements Compare {}
 
-  /// The key exists and holds exactly these bytes.
+  /// Holds if the key exists and its value equals `value`.
   record Value(String key, byte[] value) implements Compare {}
 }

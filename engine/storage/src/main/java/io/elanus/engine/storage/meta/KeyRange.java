@@ -2,33 +2,37 @@ package io.elanus.engine.storage.meta;
 
 import org.jspecify.annotations.Nullable;
 
-/// Half-open range of keys in UTF-8 byte order; `to` null means up to the last key.
+/// A range of keys in UTF-8 byte order.
 ///
 /// Immutable.
+///
+/// @param from the inclusive lower bound
+/// @param to the exclusive upper bound, or null if unbounded
 public record KeyRange(String from, @Nullable String to) {
-  /// Every key.
+  /// The range of all keys.
   public static final KeyRange ALL = new KeyRange("", null);
 
-  /// Exactly `key`.
+  /// Returns the range that contains only `key`.
   public static KeyRange single(String key) {
     return new KeyRange(key, key + '\0');
   }
 
-  /// Keys that start with `prefix`; all keys when it is empty.
+  /// Returns the range of keys starting with `prefix`; an empty prefix matches all keys.
   public static KeyRange prefix(String prefix) {
     return new KeyRange(prefix, MetaStoreKeys.prefixEnd(prefix));
   }
 
+  /// Returns the range from `from`, inclusive, to `to`, exclusive.
   public static KeyRange between(String from, String to) {
     return new KeyRange(from, to);
   }
 
-  /// What is left of this range behind `key`: the next page after a page that ended with `key`.
+  /// Returns the part of this range after `key`. Pass the last key of a page to read the next page.
   public KeyRange after(String key) {
     return new KeyRange(key + '\0', to);
   }
 
-  /// Whether no key but `from` can lie in it.
+  /// Returns whether `from` is the only possible key in this range.
   public boolean isSingle() {
     return to != null
         && to.length() == from.length() + 1

@@ -2,11 +2,14 @@ package io.elanus.engine.storage.meta;
 
 import java.util.Arrays;
 
-/// A key as stored: its value, the store revision of the transaction that created it, the one that
-/// changed it last, and the lease it dies with ([LeaseId#NONE] when it has none). Nobody may write
-/// to `value`.
+/// An entry of the [MetaStore].
 ///
 /// Immutable.
+///
+/// @param value the stored bytes, which must not be modified
+/// @param createRevision the store revision at which the key was created
+/// @param modRevision the store revision at which the key was last modified
+/// @param lease the lease whose expiry deletes the key, or [LeaseId#NONE]
 public record KeyValue(
     String key, byte[] value, long createRevision, long modRevision, LeaseId lease) {
 

@@ -1,6 +1,6 @@
 package io.elanus.engine.storage.meta;
 
-/// Id of a lease; [#NONE] on keys that belong to no lease.
+/// Identifies a lease granted by [MetaStore#grantLease]. Keys without a lease carry [#NONE].
 ///
 /// Immutable.
 public record LeaseId(long value) implements Comparable<LeaseId> {

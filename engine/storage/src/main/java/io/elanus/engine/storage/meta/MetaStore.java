@@ -5,48 +5,95 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// SPI of the metadata store: ordered keys with compare-and-set transactions.
+/// The service provider interface of the metadata store: an ordered key-value map with conditional
+/// transactions, watches and leases, modeled on etcd's v3 API.
 ///
-/// Reads see every transaction whose future has completed (linearizable). A future may complete on
-/// a thread of the store: continuations must not block, and hand over to their own loop.
+/// Keys are strings of 1 to 4,096 characters, ordered by their UTF-8 bytes; values are opaque
+/// bytes. The store has a single *revision* that increases as transactions modify it, and each
+/// entry records the revisions of its creation and last modification. Reads are linearizable: they
+/// observe every transaction whose future has completed.
 ///
-/// Errors: IO_FAILED when the disk or the connection failed; the embedded engine then refuses every
-/// further write until it is opened again, because it can't know what the disk holds.
-/// SERVICE_UNAVAILABLE after close, TOO_MANY_REQUESTS when too many transactions are waiting,
-/// PARAMETER_INVALID for malformed keys, IO_KEY_NOT_FOUND for unknown leases.
+/// ```java
+/// KeyValue current = store.get(key).join().orElseThrow();
+/// Txn txn = Txn.builder().ifModRevision(key, current.modRevision()).put(key, value).build();
+/// boolean updated = store.txn(txn).join().succeeded();
+/// ```
 ///
-/// Thread-safe: callable from any thread.
+/// Futures fail with a [io.elanus.base.error.DbException]. In addition to the codes listed per
+/// method:
+///
+/// - IO_FAILED: the disk or the connection failed. After a failed write, the embedded store rejects
+///   all writes until it is reopened, because its on-disk state is unknown.
+/// - SERVICE_UNAVAILABLE: the store is closed.
+/// - PARAMETER_INVALID: a key is malformed.
+///
+/// Implementations must pass `MetaStoreContract`, and `PersistentMetaStoreContract` if they are
+/// durable.
+///
+/// Thread-safe. Futures may complete on a store thread or before the call returns, so continuations
+/// must not block and should switch to their own event loop.
 public interface MetaStore extends AutoCloseable {
-  /// The entry of `key`, if it exists.
+  /// Reads a single key.
+  ///
+  /// @return the entry, or an empty optional if the key does not exist
   CompletableFuture<Optional<KeyValue>> get(String key);
 
-  /// At most `limit` entries of `range` in key order, all read at one revision.
+  /// Reads a range of keys from a consistent snapshot. Use [KeyRange#after] to read further pages,
+  /// each of which has its own snapshot.
+  ///
+  /// @param limit the maximum number of entries; must be positive
+  /// @return the entries in key order, with the revision of the snapshot
   CompletableFuture<RangeResult> range(KeyRange range, int limit);
 
-  /// Every entry of `range`.
+  /// Reads all entries of `range`, in key order, from a consistent snapshot.
   default CompletableFuture<RangeResult> range(KeyRange range) {
     return range(range, Integer.MAX_VALUE);
   }
 
-  /// Evaluates and applies `txn` atomically; completes when it is durable. Transactions are applied
-  /// in the order of the calls of one thread.
+  /// Atomically evaluates the conditions of `txn` and, if all hold, applies its operations.
+  /// Transactions submitted by one thread are applied in call order, so they can be pipelined.
+  ///
+  /// The future fails with:
+  ///
+  /// - TOO_MANY_REQUESTS if too many transactions are queued;
+  /// - IO_KEY_NOT_FOUND if a put refers to an expired or unknown lease;
+  /// - PARAMETER_TOO_LARGE if the transaction exceeds etcd's limits (see [Txn]);
+  /// - IO_FAILED if the outcome is unknown. The transaction may have been applied, but it never
+  ///   takes effect after a later transaction submitted to this instance.
+  ///
+  /// @return the outcome, once the changes are durable. A condition that does not hold is not an
+  ///   error; see [TxnResult#succeeded].
   CompletableFuture<TxnResult> txn(Txn txn);
 
-  /// Delivers every change under `prefix` from now on.
+  /// Subscribes to all future changes of the keys under a prefix. See [Watch] for how to combine
+  /// this with an initial read.
+  ///
+  /// @param prefix the key prefix; empty to watch all keys
+  /// @param executor a serial executor, typically the caller's event loop
+  /// @param listener receives the changes on `executor`, in revision order
+  /// @return the established watch, which the caller must close
   CompletableFuture<Watch> watch(String prefix, Executor executor, WatchListener listener);
 
-  /// A lease that ends `ttl` after its last keepalive; the keys attached to it are then deleted.
-  /// Engines inside a process end all leases with that process: keys with a lease that are found
-  /// when the store is opened are deleted.
+  /// Creates a lease. Keys written with it are deleted when it expires or is revoked. The leases of
+  /// an embedded store also end with the process: their keys are deleted when the store is next
+  /// opened.
+  ///
+  /// @param ttl the time to live, measured from the grant or the last [#keepAlive]; etcd rounds it
+  ///   up to whole seconds and enforces a minimum
+  /// @return the lease id; fails with PARAMETER_INVALID unless `ttl` is positive
   CompletableFuture<LeaseId> grantLease(Duration ttl);
 
-  /// Starts the lease's time anew; fails with IO_KEY_NOT_FOUND when it has ended.
+  /// Renews a lease once, resetting its time to live.
+  ///
+  /// @return a future that fails with IO_KEY_NOT_FOUND if the lease has expired or was revoked
   CompletableFuture<Void> keepAlive(LeaseId lease);
 
-  /// Ends the lease now and deletes its keys; no error when it has ended before.
+  /// Revokes a lease. Idempotent: an expired or unknown lease is not an error.
+  ///
+  /// @return a future that completes when the lease's keys have been deleted
   CompletableFuture<Void> revokeLease(LeaseId lease);
 
-  /// Waits for accepted transactions, then refuses all use. Idempotent.
+  /// Blocks until accepted transactions have completed, then releases the store. Idempotent.
   @Override
   void close();
 }

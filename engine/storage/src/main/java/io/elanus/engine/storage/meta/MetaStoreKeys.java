@@ -3,16 +3,17 @@ package io.elanus.engine.storage.meta;
 import io.elanus.base.error.DbException;
 import org.jspecify.annotations.Nullable;
 
-/// Order and validity of keys. The order is that of the UTF-8 bytes, which differs from
-/// [String#compareTo] for characters outside the basic plane.
+/// Orders and validates metadata keys. Keys sort by their UTF-8 bytes, which differs from
+/// [String#compareTo] for supplementary characters.
 ///
 /// Thread-safe: stateless.
 public final class MetaStoreKeys {
-  /// Longest key in chars; a limit so that a broken caller is found early.
+  /// Maximum key length in UTF-16 code units; a sanity limit that exposes faulty callers early.
   static final int MAX_CHARS = 4096;
 
   private MetaStoreKeys() {}
 
+  /// Compares two keys in UTF-8 byte order without encoding them.
   public static int compare(String a, String b) {
     int common = Math.min(a.length(), b.length());
     for (int i = 0; i < common; i++) {
@@ -25,12 +26,13 @@ public final class MetaStoreKeys {
     return a.length() - b.length();
   }
 
-  /// Surrogates stand for code points above every other char, so they move behind U+FFFF.
+  /// Sorts surrogates after U+FFFF, since they encode higher code points.
   private static int byteOrder(char c) {
     return Character.isSurrogate(c) ? c + 0x10000 : c;
   }
 
-  /// The smallest key greater than every key with `prefix`; null when there is none.
+  /// Returns the smallest key greater than all keys starting with `prefix`, or null if there is
+  /// none.
   static @Nullable String prefixEnd(String prefix) {
     int end = prefix.length();
     while (end > 0) {
@@ -45,7 +47,8 @@ public final class MetaStoreKeys {
     return null;
   }
 
-  /// Refuses keys that are empty, too long or not encodable in UTF-8 (PARAMETER_INVALID).
+  /// Returns `key`, or throws PARAMETER_INVALID if it is empty, too long or has an unpaired
+  /// surrogate.
   public static String validate(String key) {
     if (key.isEmpty() || key.length() > MAX_CHARS) {
       throw DbException.invalid(

@@ -1,8 +1,11 @@
 package io.elanus.engine.storage.meta;
 
-/// Sets `key` to `value`, attached to `lease` (or to none). The caller hands the array over.
+/// A [Txn] operation that creates or replaces an entry.
 ///
 /// Immutable.
+///
+/// @param value the bytes to store; not copied, so the caller must not modify them afterwards
+/// @param lease the lease to attach the key to, or [LeaseId#NONE]
 public record Put(String key, byte[] value, LeaseId lease) {
   public Put {
     MetaStoreKeys.validate(key);

@@ -2,9 +2,13 @@ package io.elanus.engine.storage.meta;
 
 import java.util.List;
 
-/// Keys in order, read at one `revision` of the store; `more` tells that the limit cut the list.
+/// The result of a range read.
 ///
 /// Immutable.
+///
+/// @param entries the entries in key order
+/// @param revision the store revision at which they were read
+/// @param more whether the range has further entries beyond the limit
 public record RangeResult(List<KeyValue> entries, long revision, boolean more) {
   public RangeResult {
     entries = List.copyOf(entries);

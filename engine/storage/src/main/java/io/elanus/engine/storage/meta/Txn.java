@@ -4,9 +4,12 @@ import io.elanus.base.error.DbException;
 import java.util.ArrayList;
 import java.util.List;
 
-/// An atomic change: if every compare holds, all deletes and puts happen under one revision,
-/// otherwise nothing does. A key may be named once among puts and deletes (PARAMETER_INVALID
-/// otherwise), as in etcd, which also limits a transaction to 128 operations by default.
+/// A conditional transaction on the [MetaStore]. If all `compares` hold, the puts and deletes are
+/// applied atomically at one revision; otherwise nothing changes.
+///
+/// As in etcd, a key cannot be put twice, or both put and deleted; the constructor throws
+/// PARAMETER_INVALID. To work on etcd with its default limits, a transaction must not exceed 127
+/// puts and deletes, 63 conditions or 1.5 MB.
 ///
 /// Immutable.
 public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) {
@@ -41,19 +44,20 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
     return new Builder();
   }
 
-  /// An unconditional put.
+  /// Returns a transaction that sets `key` unconditionally.
   public static Txn put(String key, byte[] value) {
     return builder().put(key, value).build();
   }
 
-  /// An unconditional delete.
+  /// Returns a transaction that deletes `key` unconditionally.
   public static Txn delete(String key) {
     return builder().delete(key).build();
   }
 
-  /// Collects the parts of a transaction.
+  /// Builds a transaction. Each `if` method adds the [Compare] of the same name; the order of calls
+  /// is irrelevant.
   ///
-  /// Confined to the caller.
+  /// Not thread-safe.
   public static final class Builder {
     private final List<Compare> compares = new ArrayList<>();
     private final List<Put> puts = new ArrayList<>();
@@ -111,7 +115,7 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
       return this;
     }
 
-    /// True while nothing would be changed.
+    /// Returns whether no put or delete has been added.
     public boolean isEmpty() {
       return puts.isEmpty() && deletes.isEmpty();
     }

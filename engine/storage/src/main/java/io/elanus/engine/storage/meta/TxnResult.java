@@ -1,7 +1,10 @@
 package io.elanus.engine.storage.meta;
 
-/// Outcome of a [Txn]. `succeeded` is false when a compare didn't hold. `revision` is the store's
-/// revision right after it: that of the changes when it changed something.
+/// The outcome of a [Txn].
 ///
 /// Immutable.
+///
+/// @param succeeded whether all conditions held
+/// @param revision the store revision after the transaction, which is the revision of its changes
+///   if it made any
 public record TxnResult(boolean succeeded, long revision) {}

@@ -1,14 +1,17 @@
 package io.elanus.engine.storage.meta;
 
-/// A running watch. To follow a prefix without a gap: watch first, then read the range, then skip
-/// events whose revision isn't above the one that the range was read at.
+/// A subscription created by [MetaStore#watch].
+///
+/// To mirror a prefix without missing a change, establish the watch first, then read the range, and
+/// ignore events at or below [RangeResult#revision].
 ///
 /// Thread-safe.
 public interface Watch extends AutoCloseable {
-  /// Store revision when the watch began: every later change is delivered.
+  /// Returns the store revision at which the watch was established. All later changes are
+  /// delivered.
   long startRevision();
 
-  /// Ends the watch; an event that is being delivered may still arrive. Idempotent.
+  /// Cancels the watch. A delivery in progress may still reach the listener. Idempotent.
   @Override
   void close();
 }

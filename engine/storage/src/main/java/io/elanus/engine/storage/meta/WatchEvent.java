@@ -1,15 +1,16 @@
 package io.elanus.engine.storage.meta;
 
-/// One change of one key.
+/// A change to one key, as delivered to a [WatchListener].
 ///
 /// Immutable.
 public sealed interface WatchEvent {
+  /// Returns the key that changed.
   String key();
 
-  /// Store revision of the transaction that made the change.
+  /// Returns the store revision of the change.
   long revision();
 
-  /// The key was set.
+  /// The key was created or overwritten.
   record Updated(KeyValue entry) implements WatchEvent {
     @Override
     public String key() {
@@ -22,6 +23,6 @@ public sealed interface WatchEvent {
     }
   }
 
-  /// The key was removed, by a transaction or because its lease ended.
+  /// The key was deleted by a transaction, or by the expiry or revocation of its lease.
   record Deleted(String key, long revision) implements WatchEvent {}
 }

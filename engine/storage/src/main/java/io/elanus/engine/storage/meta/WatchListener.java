@@ -2,13 +2,16 @@ package io.elanus.engine.storage.meta;
 
 import java.util.List;
 
-/// Receives changes in order of revision. Called on the executor given with the watch, one call at
-/// a time.
+/// Receives the events of a [Watch]. Calls run sequentially on the executor passed to
+/// [MetaStore#watch].
 public interface WatchListener {
-  /// Changes in order of revision and key; those of one transaction are never split.
+  /// Handles the next changes.
+  ///
+  /// @param events a non-empty list in revision order; the events of one transaction are never
+  ///   split across calls
   void onEvents(List<WatchEvent> events);
 
-  /// Events were lost (the listener fell too far behind, or the connection broke): nothing more
-  /// will be delivered; the caller has to watch and read anew.
+  /// Signals that events were lost because the listener fell too far behind or the watch could not
+  /// be resumed. No further calls follow; create a new watch and read the range again.
   void onLost(Throwable reason);
 }

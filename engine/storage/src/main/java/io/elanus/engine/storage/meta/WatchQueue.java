@@ -9,12 +9,13 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/// What waits for one [WatchListener]: events in order, handed over on its executor, one call at a
-/// time. A listener that falls too far behind is told that it lost some.
+/// A bounded event queue for one [WatchListener], for use by [MetaStore] implementations. It
+/// delivers events in order on the listener's executor and calls [WatchListener#onLost] on
+/// overflow.
 ///
-/// Thread-safe: guarded by `lock`; the listener is called outside of it.
+/// Thread-safe: guarded by `lock`, which is never held while the listener runs.
 public final class WatchQueue implements AutoCloseable {
-  /// Events that may wait before the listener is told that it lost some.
+  /// Maximum number of undelivered events before the watch fails.
   static final int MAX_PENDING = 65_536;
 
   private final Executor executor;
@@ -38,14 +39,17 @@ public final class WatchQueue implements AutoCloseable {
     this.listener = listener;
   }
 
-  /// Adds the events of whole transactions; true when [#schedule] has to be called.
+  /// Queues the events of complete transactions without running the listener, so the caller may
+  /// hold a lock.
+  ///
+  /// @return whether the caller must call [#schedule]
   public boolean add(List<WatchEvent> events) {
     synchronized (lock) {
       if (closed) {
         return false;
       }
       if (failure != null) {
-        return markScheduled(); // The listener may not have heard of it yet.
+        return markScheduled(); // The failure may not have been delivered yet.
       }
       if (pending.size() + events.size() > MAX_PENDING && !pending.isEmpty()) {
         pending.clear();
@@ -67,14 +71,14 @@ public final class WatchQueue implements AutoCloseable {
     return needsScheduling;
   }
 
-  /// Adds the events of whole transactions and has them delivered.
+  /// Queues the events of complete transactions and schedules their delivery.
   public void offer(List<WatchEvent> events) {
     if (add(events)) {
       schedule();
     }
   }
 
-  /// Nothing more will come: tells the listener, instead of what still waits.
+  /// Discards the pending events and reports the watch as lost.
   public void fail(DbException reason) {
     boolean needsScheduling;
     synchronized (lock) {
@@ -90,11 +94,12 @@ public final class WatchQueue implements AutoCloseable {
     }
   }
 
+  /// Submits a delivery task to the listener's executor.
   public void schedule() {
     try {
       executor.execute(this::deliver);
     } catch (RejectedExecutionException e) {
-      // The listener's mailbox is full or closed: what waits is tried again with the next event.
+      // The executor is full or closed. The next event triggers another attempt.
       synchronized (lock) {
         scheduled = false;
       }
@@ -121,7 +126,7 @@ public final class WatchQueue implements AutoCloseable {
     }
   }
 
-  /// Drops what waits; a delivery under way may still end.
+  /// Discards the pending events. A delivery in progress may still complete.
   @Override
   public void close() {
     synchronized (lock) {

@@ -1,13 +1,14 @@
-/// Metadata store: an ordered map of text keys with compare-and-set transactions, watches and
-/// leases.
+/// The service provider interface of the metadata store: an ordered key-value map with conditional
+/// transactions, watches and leases.
 ///
-/// Start with [MetaStore], then [Txn]. Every key has the revision of its last change, the store has
-/// one revision that grows by one with each transaction that changed something. The model is
-/// etcd's, so that an adapter for it needs no translation; the embedded engine is
-/// [io.elanus.engine.storage.meta.embedded.RocksMetaStore],
-/// [io.elanus.engine.storage.meta.embedded.MemoryMetaStore] keeps nothing.
+/// Start with [MetaStore] and [Txn]. The data model is etcd's, so the etcd adapter maps it
+/// directly. In-process implementations are in the subpackage `embedded`.
 ///
-/// Invariant: a mutation's future completes only after the change is on disk (engines with a disk).
+/// Invariants:
+///
+/// - Reads are linearizable, and the store revision never decreases.
+/// - In a persistent store, a mutation is acknowledged only after it is durable.
+/// - A watch delivers every change in revision order or reports that it was lost.
 @NullMarked
 package io.elanus.engine.storage.meta;
 

@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.WritableByteChannel;
 
-/// A channel lent to an [ObjectWriter]: writes whole buffers, and closing it leaves the file open,
-/// which still has to be synced.
+/// Wraps the channel passed to an [ObjectWriter]. It writes each buffer completely and ignores
+/// `close`, because the store still has to sync or map the file.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class CloseShieldChannel implements WritableByteChannel {
   private final WritableByteChannel file;
 

@@ -28,21 +28,21 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 
-/// Objects as files below a folder. A put writes a temporary file in `.tmp` ([TempFiles]), syncs
-/// it, moves it into place and syncs the directory. `putIfAbsent` links the temporary file, which
-/// fails when the name exists, so the file system has to support hard links. Empty folders are
-/// removed with their last object.
+/// An [ObjectStore] that keeps each object as a file under a root directory.
 ///
-/// Several processes may use a folder. Thread-safe: the file system arbitrates between objects, a
-/// lock between this process's puts and the removal of their folders; a folder that another process
-/// removes is made again.
+/// A put writes and syncs a file in `.tmp` (see [TempFiles]), renames it and syncs the target
+/// directory. `putIfAbsent` creates a hard link instead, which fails if the name exists, so the
+/// file system must support hard links. A directory is removed with its last object.
+///
+/// Thread-safe, and several processes may share the root. A lock keeps this process from removing a
+/// directory during a put; if another process removes it, the put recreates it.
 public final class LocalObjectStore implements ObjectStore {
   private static final int CHUNK_BYTES = 256 << 10;
 
-  /// Of placing an object in a new folder that other processes keep removing.
+  /// Attempts to publish an object while other processes keep removing its directory.
   private static final int MAX_ATTEMPTS = 10;
 
-  /// Makes the names in a folder durable.
+  /// Makes the entries of a directory durable. Replaced in tests.
   @FunctionalInterface
   interface DirectorySync {
     void force(Path directory) throws IOException;
@@ -53,7 +53,7 @@ public final class LocalObjectStore implements ObjectStore {
   private final DirectorySync sync;
   private final ReadWriteLock directoryLock = new ReentrantReadWriteLock();
 
-  /// Opens or creates the store in `root`.
+  /// Opens the store in `root`, creating the directory if necessary. Throws IO_FAILED on failure.
   public LocalObjectStore(Path root) {
     this(root, LocalObjectStore::syncDirectory);
   }
@@ -66,7 +66,7 @@ public final class LocalObjectStore implements ObjectStore {
       createDirectories(directory);
       this.temp = TempFiles.open(directory);
     } catch (IOException e) {
-      throw ioFailed("can't open object store in " + root, e);
+      throw ioFailed("cannot open object store in " + root, e);
     }
   }
 
@@ -78,7 +78,7 @@ public final class LocalObjectStore implements ObjectStore {
     try {
       return root.resolve(ObjectKeys.validate(key));
     } catch (InvalidPathException e) {
-      throw DbException.invalid("object key can't be a file name here: " + e.getReason());
+      throw DbException.invalid("object key is not a valid file name: " + e.getReason());
     }
   }
 
@@ -112,8 +112,8 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  /// Large heap buffers are written in pieces: each write copies into a temporary off-heap buffer
-  /// of its size, which the JDK keeps for the thread.
+  /// Writes in chunks to bound the direct buffer that the JDK allocates, and caches per thread, to
+  /// write a heap buffer.
   private static void writeChunks(java.nio.channels.WritableByteChannel out, ByteBuffer content)
       throws IOException {
     ByteBuffer rest = content.duplicate();
@@ -146,7 +146,8 @@ public final class LocalObjectStore implements ObjectStore {
     void publishTo(Path target) throws IOException;
   }
 
-  /// Puts a file at its name and makes the name durable; false when the name was taken.
+  /// Gives a file its final name and syncs the directory. Returns false if the name exists and
+  /// `publisher` does not overwrite.
   private boolean publish(String key, Path target, Publisher publisher) {
     Path directory = parentOf(target);
     try {
@@ -166,8 +167,8 @@ public final class LocalObjectStore implements ObjectStore {
     }
   }
 
-  /// False when the folder is missing, or holds nothing: then a process may have made it and been
-  /// killed before its name was durable. No delete removes it meanwhile.
+  /// Returns false if the directory is missing or empty. An empty directory may have been created
+  /// by a process that was killed before syncing its parent.
   private boolean tryPublishInExistingDirectory(Path directory, Path target, Publisher publisher)
       throws IOException {
     directoryLock.readLock().lock();
@@ -178,7 +179,7 @@ public final class LocalObjectStore implements ObjectStore {
       publisher.publishTo(target);
       return true;
     } catch (NoSuchFileException e) {
-      return false; // Another process removed the folder.
+      return false; // Another process removed the directory.
     } finally {
       directoryLock.readLock().unlock();
     }
@@ -236,14 +237,14 @@ public final class LocalObjectStore implements ObjectStore {
     return false;
   }
 
-  /// Creates what is missing of `directory` and makes each new name durable in its parent, also
-  /// that of the last folder that was there: a process may have been killed before it did. Under
-  /// the write lock, or an object could be acknowledged in a folder whose own name is not durable
-  /// yet.
+  /// Creates `directory` and its missing ancestors and syncs their parents. The parent of the
+  /// deepest existing directory is synced too, in case its creator was killed first. Puts call this
+  /// under the write lock, so that no object is acknowledged in a directory that is not yet
+  /// durable.
   private void createDirectories(Path directory) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (Files.isDirectory(directory)) {
-      // In a parent that can't be read it was made by somebody else.
+      // An unreadable parent means that another user created the directory.
       if (parent != null && Files.isReadable(parent)) {
         sync.force(parent);
       }
@@ -258,7 +259,7 @@ public final class LocalObjectStore implements ObjectStore {
       if (!Files.isDirectory(directory)) {
         throw e;
       }
-      // Another process was faster.
+      // Another process created it concurrently.
     }
     if (parent != null) {
       sync.force(parent);
@@ -303,7 +304,8 @@ public final class LocalObjectStore implements ObjectStore {
         channel -> {
           long size = channel.size();
           if (size > Integer.MAX_VALUE - 8) {
-            throw DbException.invalid("object " + key + " of " + size + " bytes exceeds an array");
+            throw DbException.invalid(
+                "object " + key + " of " + size + " bytes is too large for an array");
           }
           byte[] bytes = new byte[(int) size];
           readFully(key, channel, 0, MemorySegment.ofArray(bytes));
@@ -375,7 +377,7 @@ public final class LocalObjectStore implements ObjectStore {
     return found;
   }
 
-  /// Collects the files below a folder whose key starts with the prefix.
+  /// Collects the files whose keys start with a prefix.
   private final class Lister extends SimpleFileVisitor<Path> {
     private final String prefix;
     private final List<ObjectStat> found;
@@ -410,7 +412,7 @@ public final class LocalObjectStore implements ObjectStore {
     @Override
     public FileVisitResult visitFileFailed(Path file, IOException e) throws IOException {
       if (e instanceof NoSuchFileException) {
-        return FileVisitResult.CONTINUE; // Deleted while we walked.
+        return FileVisitResult.CONTINUE; // Deleted during the traversal.
       }
       throw e;
     }
@@ -471,7 +473,7 @@ public final class LocalObjectStore implements ObjectStore {
     try {
       sync.force(directory);
     } catch (NoSuchFileException e) {
-      // Another delete removed it meanwhile and has made that durable further up.
+      // A concurrent delete removed the directory and syncs its ancestor instead.
       return;
     }
   }

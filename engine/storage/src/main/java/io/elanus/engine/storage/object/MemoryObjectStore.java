@@ -17,7 +17,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// An [ObjectStore] on the heap, for tests and throw-away databases.
+/// A heap-based [ObjectStore] for tests and disposable databases.
 ///
 /// Thread-safe: guarded by `lock`.
 public final class MemoryObjectStore implements ObjectStore {

@@ -4,9 +4,12 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.nio.charset.StandardCharsets;
 
-/// Rules for object keys: `/`-separated names, none of them empty, `.` or `..`, of at most 255
-/// bytes each, without control characters and backslashes; the first name isn't `.tmp`. A key is an
-/// object or a folder of objects, never both.
+/// Validates object keys and creates the exceptions shared by [ObjectStore] implementations.
+///
+/// A key has at most 1,024 bytes in UTF-8 and consists of `/`-separated components. Each component
+/// has 1 to 255 bytes, is neither `.` nor `..`, and contains no control character or backslash. The
+/// first component must not be `.tmp`. A key must not denote both an object and a directory of
+/// other objects.
 ///
 /// Thread-safe: stateless.
 public final class ObjectKeys {
@@ -16,7 +19,7 @@ public final class ObjectKeys {
 
   private ObjectKeys() {}
 
-  /// `key` when it keeps the rules, PARAMETER_INVALID otherwise.
+  /// Returns `key`, or throws PARAMETER_INVALID if it is malformed.
   public static String validate(String key) {
     if (key.isEmpty() || key.getBytes(StandardCharsets.UTF_8).length > MAX_BYTES) {
       throw DbException.invalid("object key must have 1 to " + MAX_BYTES + " bytes");
@@ -26,17 +29,18 @@ public final class ObjectKeys {
       checkName(key, name);
     }
     if (names[0].equals(TEMP_DIRECTORY)) {
-      throw DbException.invalid("object key " + key + " lies in the reserved folder .tmp");
+      throw DbException.invalid("object key " + key + " is in the reserved directory .tmp");
     }
     return key;
   }
 
   private static void checkName(String key, String name) {
     if (name.isEmpty() || name.equals(".") || name.equals("..")) {
-      throw DbException.invalid("object key " + key + " has an empty, . or .. name");
+      throw DbException.invalid("object key " + key + " has an empty, . or .. component");
     }
     if (name.getBytes(StandardCharsets.UTF_8).length > MAX_NAME_BYTES) {
-      throw DbException.invalid("object key has a name above " + MAX_NAME_BYTES + " bytes");
+      throw DbException.invalid(
+          "object key has a component longer than " + MAX_NAME_BYTES + " bytes");
     }
     for (int i = 0; i < name.length(); i++) {
       char c = name.charAt(i);
@@ -46,7 +50,8 @@ public final class ObjectKeys {
     }
   }
 
-  /// `prefix` when it can be the beginning of a key (the empty one is every key's).
+  /// Returns `prefix` if it is empty or a valid key with an optional trailing slash; otherwise
+  /// throws PARAMETER_INVALID.
   public static String validatePrefix(String prefix) {
     if (!prefix.isEmpty()) {
       validate(prefix.endsWith("/") ? prefix.substring(0, prefix.length() - 1) : prefix);
@@ -54,18 +59,21 @@ public final class ObjectKeys {
     return prefix;
   }
 
+  /// Returns IO_KEY_NOT_FOUND for a missing object.
   public static DbException notFound(String key) {
     return DbException.withFields(ErrorCode.IO_KEY_NOT_FOUND, "key", key);
   }
 
+  /// Returns IO_UNEXPECTED_EOF for a byte range outside an object.
   public static DbException beyondEnd(String key, long offset, long length, long sizeBytes) {
     return DbException.described(
         ErrorCode.IO_UNEXPECTED_EOF,
-        "object " + key + " has " + sizeBytes + " bytes, asked for " + length + " at " + offset);
+        "object " + key + " has " + sizeBytes + " bytes, requested " + length + " at " + offset);
   }
 
+  /// Returns PARAMETER_INVALID for a key that would be both an object and a directory.
   public static DbException directoryConflict(String key) {
     return DbException.invalid(
-        "object key " + key + " is a folder of objects, or lies below an object");
+        "object key " + key + " is a directory or is nested under an object");
   }
 }

@@ -1,6 +1,6 @@
 package io.elanus.engine.storage.object;
 
-/// Key and size of a stored object.
+/// The key and size of an object, as returned by [ObjectStore#list].
 ///
 /// Immutable.
 public record ObjectStat(String key, long sizeBytes) {}

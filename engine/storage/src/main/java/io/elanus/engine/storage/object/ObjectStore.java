@@ -6,56 +6,100 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// SPI of the object store. Calls block: run them on a blocking executor, never on a loop.
+/// The service provider interface of the object store, which holds segments, indexes and delta logs
+/// as byte sequences under `/`-separated keys.
 ///
-/// Errors: IO_KEY_NOT_FOUND for a missing object, IO_UNEXPECTED_EOF for a range beyond its end,
-/// IO_FAILED when the disk or the service failed (nothing is stored then), PARAMETER_INVALID for
-/// keys against the rules of [ObjectKeys].
+/// Writes are atomic: readers see the complete old object or the complete new one. Once a write
+/// returns, it is durable and visible to all reads and listings.
 ///
-/// Thread-safe: callable from any thread.
+/// Methods throw [io.elanus.base.error.DbException]. In addition to the codes listed per method:
+///
+/// - IO_FAILED: the disk or the remote service failed. A failed write never leaves a partial
+///   object.
+/// - PARAMETER_INVALID: the key violates the rules of [ObjectKeys].
+///
+/// Implementations must pass `ObjectStoreContract`, and `PersistentObjectStoreContract` if they are
+/// durable.
+///
+/// Thread-safe. Calls block on I/O, so they must not run on a non-blocking event loop.
 public interface ObjectStore extends AutoCloseable {
-  /// Stores the remaining bytes of `content` under `key`, replacing what was there. Readers see the
-  /// old object or the new one, never a mixture. The buffer's position isn't moved.
+  /// Creates or replaces an object.
+  ///
+  /// @param content a buffer whose remaining bytes are stored; its position is left unchanged
   void put(String key, ByteBuffer content);
 
+  /// Creates or replaces an object with all bytes of `content`.
   default void put(String key, byte[] content) {
     put(key, ByteBuffer.wrap(content));
   }
 
-  /// The same for content that is produced piece by piece.
+  /// Creates or replaces an object from streamed content, which need not fit in memory.
+  ///
+  /// @param writer invoked once, on the calling thread. If it throws, the store is unchanged; an
+  ///   `IOException` becomes IO_FAILED and an unchecked exception propagates.
   void put(String key, ObjectWriter writer);
 
-  /// Stores `content` unless `key` exists; true when it was stored. Of concurrent callers exactly
-  /// one wins.
+  /// Atomically creates an object unless the key exists. Exactly one of several concurrent creators
+  /// succeeds.
+  ///
+  /// @param content a buffer whose remaining bytes are stored; its position is left unchanged
+  /// @return true if the object was created, false if it already existed
   boolean putIfAbsent(String key, ByteBuffer content);
 
+  /// Equivalent to [#putIfAbsent(String, ByteBuffer)] with all bytes of `content`.
   default boolean putIfAbsent(String key, byte[] content) {
     return putIfAbsent(key, ByteBuffer.wrap(content));
   }
 
-  /// The whole object, which has to fit an array.
+  /// Reads an entire object, which must be smaller than 2 GiB.
+  ///
+  /// @return a new array that the caller owns
+  /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist
   byte[] get(String key);
 
-  /// `length` bytes from `offset`; all of them or an error.
+  /// Reads part of an object.
+  ///
+  /// @param offset the zero-based byte offset
+  /// @return a new array of exactly `length` bytes
+  /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist,
+  ///   IO_UNEXPECTED_EOF if the range is out of bounds
   byte[] getRange(String key, long offset, int length);
 
-  /// Fills `target` with the object's bytes from `offset` on; all of it or an error.
+  /// Reads part of an object into caller-provided memory.
+  ///
+  /// @param offset the zero-based byte offset in the object
+  /// @param target a heap or native segment, which is filled completely; its content is undefined
+  ///   after a failure
+  /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist,
+  ///   IO_UNEXPECTED_EOF if the range is out of bounds
   void readInto(String key, long offset, MemorySegment target);
 
-  /// The object's bytes, read-only, valid until `arena` is closed, also when the object is deleted
-  /// or replaced meanwhile. A copy unless [#mapsInPlace].
+  /// Maps an entire object into off-heap memory. The object is copied first unless [#mapsInPlace]
+  /// is true.
+  ///
+  /// @param arena controls the lifetime of the mapping
+  /// @return a read-only segment that stays valid until `arena` is closed, even if the object is
+  ///   deleted or replaced
+  /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist
   MemorySegment map(String key, Arena arena);
 
-  /// Whether [#map] maps files instead of copying.
+  /// Returns whether [#map] maps the stored file directly rather than a copy.
   boolean mapsInPlace();
 
-  /// Objects whose key starts with `prefix` (not necessarily at a `/`), ordered by key.
+  /// Lists objects recursively. The listing is not a snapshot with respect to concurrent writes.
+  ///
+  /// @param prefix a string prefix, which need not end at a `/`; empty to list all objects
+  /// @return the matching objects, sorted by key
   List<ObjectStat> list(String prefix);
 
-  /// Removes the object; true when it was there.
+  /// Deletes an object if it exists.
+  ///
+  /// @return whether the object existed
   boolean delete(String key);
 
-  /// Removes every object whose key starts with `prefix`; answers how many.
+  /// Deletes all objects whose keys start with `prefix`. Not atomic, but safe to retry.
+  ///
+  /// @return the number of objects deleted
   default int deleteAll(String prefix) {
     int deleted = 0;
     for (ObjectStat stat : list(prefix)) {
@@ -66,14 +110,15 @@ public interface ObjectStore extends AutoCloseable {
     return deleted;
   }
 
-  /// Size in bytes; empty when there is no such object.
+  /// Returns the size of an object in bytes, or an empty optional if it does not exist.
   OptionalLong size(String key);
 
+  /// Returns whether an object exists. A directory of objects is not itself an object.
   default boolean exists(String key) {
     return size(key).isPresent();
   }
 
-  /// Idempotent.
+  /// Releases the store's connections and locks. Existing mappings remain valid. Idempotent.
   @Override
   void close();
 }

@@ -3,9 +3,11 @@ package io.elanus.engine.storage.object;
 import java.io.IOException;
 import java.nio.channels.WritableByteChannel;
 
-/// Produces the bytes of a large object. When it throws, nothing is stored.
+/// Streams the content of an object to [ObjectStore#put(String, ObjectWriter)].
 @FunctionalInterface
 public interface ObjectWriter {
-  /// Writes the whole object to `out`, in order; doesn't close it.
+  /// Writes the entire object sequentially. If this method throws, nothing is stored.
+  ///
+  /// @param out the destination, which is valid only during the call and must not be closed
   void writeTo(WritableByteChannel out) throws IOException;
 }

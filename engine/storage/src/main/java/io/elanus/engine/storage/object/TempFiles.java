@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Temporary files in a folder that several processes may share. Each opener is an owner with a
-/// name of its own: it holds a file lock on `<owner>.lock`, and its files are `<owner>.<number>`.
-/// Whoever opens the folder next removes the files of owners that hold no lock any more, which a
-/// killed process leaves.
+/// Allocates temporary files in a directory that several processes may share.
+///
+/// Each instance has a unique owner name, holds a file lock on `<owner>.lock` and names its files
+/// `<owner>.<number>`. Opening the directory deletes the files of owners that no longer hold their
+/// lock, such as killed processes.
 ///
 /// Thread-safe.
 public final class TempFiles implements AutoCloseable {
@@ -32,9 +33,9 @@ public final class TempFiles implements AutoCloseable {
 
   private static final ReentrantLock ownersLock = new ReentrantLock();
 
-  /// Owners in this process. Their locks must not even be tried: closing any channel of a file
-  /// frees the process's lock on it.
-  @GuardedBy("owning")
+  /// The owners in this process. Their lock files must not be probed: under POSIX, closing any
+  /// descriptor of a file releases the process's lock on it.
+  @GuardedBy("ownersLock")
   private static final Set<String> owners = new HashSet<>();
 
   private final Path directory;
@@ -48,7 +49,9 @@ public final class TempFiles implements AutoCloseable {
     this.lock = lock;
   }
 
-  /// Becomes an owner in `directory`, which exists and holds nothing but temporary files.
+  /// Deletes orphaned files and registers a new owner.
+  ///
+  /// @param directory an existing directory that contains only temporary files
   public static TempFiles open(Path directory) throws IOException {
     ownersLock.lock();
     try {
@@ -61,7 +64,7 @@ public final class TempFiles implements AutoCloseable {
           owners.add(owner);
           return new TempFiles(directory, owner, lock);
         }
-        // Another process took the new file for a left-over.
+        // Another process treated the new lock file as an orphan; retry.
       }
     } finally {
       ownersLock.unlock();
@@ -74,7 +77,7 @@ public final class TempFiles implements AutoCloseable {
     return dot < 0 ? name : name.substring(0, dot);
   }
 
-  /// Null when another process has the lock, or the file is gone.
+  /// Returns the locked channel, or null if another process holds the lock or the file was deleted.
   private static @Nullable FileChannel tryLock(Path file) throws IOException {
     FileChannel channel;
     try {
@@ -93,7 +96,7 @@ public final class TempFiles implements AutoCloseable {
     }
   }
 
-  @GuardedBy("owning")
+  @GuardedBy("ownersLock")
   private static void deleteOrphans(Path directory) throws IOException {
     Map<String, List<Path>> byOwner;
     try (Stream<Path> files = Files.list(directory)) {
@@ -112,22 +115,22 @@ public final class TempFiles implements AutoCloseable {
     }
   }
 
-  /// A name that no file has.
+  /// Returns an unused path without creating the file.
   public Path next() {
     return directory.resolve(owner + "." + counter.incrementAndGet());
   }
 
-  /// Removes a file that may not be there.
+  /// Deletes `file` if it exists. Failures are logged, not thrown.
   public static void discard(Path file) {
     try {
       Files.deleteIfExists(file);
     } catch (IOException e) {
-      // Nothing depends on it: it is removed when the folder is opened after this process's end.
-      log.atWarn().addKeyValue("file", file).setCause(e).log("temporary file not deleted");
+      // Harmless: the file is deleted as an orphan after this process exits.
+      log.atWarn().addKeyValue("file", file).setCause(e).log("failed to delete a temporary file");
     }
   }
 
-  /// Gives the name up; files that are still there are nobody's then.
+  /// Releases the owner's lock. Its remaining files become orphans.
   @Override
   public void close() {
     ownersLock.lock();
@@ -136,7 +139,10 @@ public final class TempFiles implements AutoCloseable {
       lock.close();
       owners.remove(owner);
     } catch (IOException e) {
-      log.atWarn().addKeyValue("owner", owner).setCause(e).log("lock of temporary files not freed");
+      log.atWarn()
+          .addKeyValue("owner", owner)
+          .setCause(e)
+          .log("failed to release the temporary file lock");
     } finally {
       ownersLock.unlock();
     }

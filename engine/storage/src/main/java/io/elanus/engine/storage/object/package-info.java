@@ -1,8 +1,10 @@
-/// Object store: immutable byte sequences under `/`-separated keys, written atomically.
+/// The object store, which holds immutable byte sequences under `/`-separated keys.
 ///
-/// Start with [ObjectStore]; engines are [LocalObjectStore] (files in a folder) and
-/// [MemoryObjectStore]. Invariant: an object is there whole or not at all, and is durable once its
-/// put has returned (engines with a disk).
+/// [ObjectStore] is the service provider interface. It is implemented by [LocalObjectStore],
+/// [MemoryObjectStore] and the S3 adapter.
+///
+/// Invariants: an object is visible completely or not at all, and in a persistent store it is
+/// durable once its put returns.
 @NullMarked
 package io.elanus.engine.storage.object;
 

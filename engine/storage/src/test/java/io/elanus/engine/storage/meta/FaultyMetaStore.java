@@ -11,10 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// A [MetaStore] in front of another one whose transactions can be refused, held back or cut off
-/// after they were applied. It takes no larger ones than etcd does.
+/// A [MetaStore] decorator that can delay transactions or fail them before or after applying them.
+/// It also enforces etcd's transaction size limits.
 ///
-/// Thread-safe: guarded by `lock`; held transactions run on the thread that releases them.
+/// Thread-safe: guarded by `lock`. Held transactions run on the thread that releases them.
 public final class FaultyMetaStore implements MetaStore {
   private static final int MAX_OPERATIONS = 127;
   private static final int MAX_BYTES = 3 << 19;
@@ -47,7 +47,7 @@ public final class FaultyMetaStore implements MetaStore {
     this.store = store;
   }
 
-  /// The next `count` transactions fail with `error` and change nothing.
+  /// Fails the next `count` transactions with `error` without applying them.
   public void failNext(int count, DbException error) {
     synchronized (lock) {
       failures = count;
@@ -56,7 +56,7 @@ public final class FaultyMetaStore implements MetaStore {
     }
   }
 
-  /// The next `count` transactions are applied, but answered with `error`: the unknown outcome.
+  /// Applies the next `count` transactions but fails them with `error`, simulating a lost response.
   public void failNextAfterApply(int count, DbException error) {
     synchronized (lock) {
       failures = count;
@@ -65,14 +65,14 @@ public final class FaultyMetaStore implements MetaStore {
     }
   }
 
-  /// Transactions wait until [#release].
+  /// Holds back transactions until [#release].
   public void hold() {
     synchronized (lock) {
       holding = true;
     }
   }
 
-  /// Applies what waits, in order, and holds nothing back from then on.
+  /// Applies the held transactions in order and stops holding.
   public void release() {
     List<Runnable> due;
     synchronized (lock) {
@@ -83,14 +83,14 @@ public final class FaultyMetaStore implements MetaStore {
     due.forEach(Runnable::run);
   }
 
-  /// Transactions asked for so far.
+  /// Returns the number of transactions submitted.
   public int txnCount() {
     synchronized (lock) {
       return txns;
     }
   }
 
-  /// Ranges read so far.
+  /// Returns the number of range reads.
   public int rangeCount() {
     synchronized (lock) {
       return ranges;

@@ -8,6 +8,7 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.engine.storage.meta.embedded.MemoryMetaStore;
 import org.junit.jupiter.api.Test;
 
+/// Tests fault injection, and that the decorator otherwise satisfies the store contract.
 class FaultyMetaStoreTest extends MetaStoreContract {
   private final DbException failure = DbException.of(ErrorCode.IO_FAILED, "injected");
   private final FaultyMetaStore meta =

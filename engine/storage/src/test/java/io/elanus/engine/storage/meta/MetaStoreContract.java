@@ -19,13 +19,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [MetaStore] has to do. Extend it, answer [#open]; engines with threads of their own
-/// override [#await], [#settle] and [#passTime].
+/// The contract tests for every [MetaStore]. Subclasses implement [#open]; stores that use real
+/// threads also override [#await], [#settle] and [#advanceTime].
 public abstract class MetaStoreContract {
-  /// Ends the key that tells that a watch has delivered everything before it.
+  /// The suffix of a key whose event proves that a watch has delivered all earlier changes.
   private static final String SENTINEL = "\uFFFD mark";
 
-  /// A remote store is asked so often, a moment apart, for what it has to bring about by itself.
+  /// Maximum number of polls for an asynchronous effect, such as lease expiry.
   private static final int MAX_POLLS = 10_000;
 
   protected final TestThreads threads = new TestThreads();
@@ -36,12 +36,12 @@ public abstract class MetaStoreContract {
   /// Opens the store under test.
   protected abstract MetaStore open();
 
-  /// Whether nothing but the tests' own transactions raises the revision.
+  /// Returns whether only the test's own transactions advance the revision.
   protected boolean hasExclusiveRevisions() {
     return true;
   }
 
-  /// How long the tests' leases live.
+  /// Returns the time to live of the test's leases.
   protected Duration leaseTtl() {
     return Duration.ofSeconds(10);
   }
@@ -50,12 +50,12 @@ public abstract class MetaStoreContract {
     return threads.await(future);
   }
 
-  /// Lets `time` pass for the store's leases, and what is due happen.
+  /// Advances the store's lease clock by `time` and runs due tasks.
   protected void advanceTime(Duration time) {
     threads.advance(time);
   }
 
-  /// Lets a moment pass: watches deliver what they have, what is due happens.
+  /// Gives pending watch deliveries and due tasks a chance to run.
   protected void settle() {
     threads.pump();
   }
@@ -63,12 +63,12 @@ public abstract class MetaStoreContract {
   private void awaitUntil(BooleanSupplier condition) {
     settle();
     for (int i = 0; !condition.getAsBoolean(); i++) {
-      assertThat(i).as("patience").isLessThan(MAX_POLLS);
+      assertThat(i).as("poll count").isLessThan(MAX_POLLS);
       settle();
     }
   }
 
-  /// Waits until `listener`, a watch of `prefix`, has been told of everything up to now.
+  /// Waits until `listener`, which watches `prefix`, has received all changes so far.
   private void settle(String prefix, RecordingListener listener) {
     listener.sawSentinel = false;
     put(prefix + SENTINEL, "");
@@ -86,7 +86,7 @@ public abstract class MetaStoreContract {
     store.close();
   }
 
-  /// Bytes of a text.
+  /// Encodes `text` in UTF-8.
   protected static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
@@ -112,7 +112,7 @@ public abstract class MetaStoreContract {
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.code()).isEqualTo(code));
   }
 
-  /// Collects what a watch delivers.
+  /// Records watch events, except for sentinel keys.
   protected static final class RecordingListener implements WatchListener {
     public final List<WatchEvent> events = new ArrayList<>();
     public final List<Throwable> losses = new ArrayList<>();

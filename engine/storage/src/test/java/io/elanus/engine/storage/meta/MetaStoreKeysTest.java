@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
+/// Tests key order and prefix ranges with random keys around the surrogate boundaries.
 class MetaStoreKeysTest {
   private static String randomKey(SplittableRandom random) {
     StringBuilder key = new StringBuilder();

@@ -10,6 +10,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
+/// Tests delivery when the listener's executor rejects a task.
 class WatchQueueTest {
   @Test
   void retriesRejectedLossNotificationOnNextEvent() {

@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Which names of a [LocalObjectStore] are durable when a put answers.
+/// Tests which directories a [LocalObjectStore] syncs before a put returns.
 class DirectorySyncTest {
   @TempDir Path directory = Path.of("unset");
 

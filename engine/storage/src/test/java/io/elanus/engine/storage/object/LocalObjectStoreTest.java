@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Runs the store contract and tests the cleanup of temporary files and empty directories.
 class LocalObjectStoreTest extends PersistentObjectStoreContract {
   @TempDir Path directory;
 

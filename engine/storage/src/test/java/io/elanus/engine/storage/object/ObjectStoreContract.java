@@ -24,7 +24,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// What every [ObjectStore] has to do. Extend it and answer [#open].
+/// The contract tests for every [ObjectStore]. Subclasses implement [#open].
 public abstract class ObjectStoreContract {
   /// The store under test.
   protected ObjectStore store;
@@ -42,7 +42,7 @@ public abstract class ObjectStoreContract {
     store.close();
   }
 
-  /// Bytes of a text.
+  /// Encodes `text` in UTF-8.
   protected static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.UTF_8);
   }
@@ -261,7 +261,7 @@ public abstract class ObjectStoreContract {
     assertThat(keys("")).isEmpty();
   }
 
-  /// For stores whose keys form directories, unlike those of S3.
+  /// An additional check for stores with real directories; it does not apply to S3.
   protected final void assertKeyIsNeverBothObjectAndDirectory() {
     store.put("a/b", bytes("1"));
 

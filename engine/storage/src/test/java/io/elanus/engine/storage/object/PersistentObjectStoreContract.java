@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/// The contract of every `ObjectStore` that still has its data when it is closed and opened again.
+/// Extends the contract for object stores that retain their data when reopened.
 public abstract class PersistentObjectStoreContract extends ObjectStoreContract {
   @Test
   void objectsSurviveReopen() {

@@ -11,12 +11,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Two processes store objects in one folder.
+/// Tests two processes that share the directory of a [LocalObjectStore].
 @Timeout(120)
 class SharedDirectoryIT {
   @TempDir Path directory;
 
-  /// The other process: stores an object, and says when it has written half of it.
+  /// The child process. Writes half an object, signals on stdout, and finishes when stdin closes.
   static final class Writer {
     private Writer() {}
 

@@ -8,19 +8,20 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// Remembers the entries that were written or asked for last: a transaction mostly compares and
-/// changes what one before it wrote, and each look-up in the engine below costs a native call.
+/// A write-through LRU cache for an [EntryStore]. Transactions mostly touch recently written keys,
+/// and each RocksDB lookup costs a JNI call. The cache is never stale because all writes pass
+/// through it.
 ///
-/// Holds whatever the engine holds, because every change passes through here. Confined to the
-/// committer.
+/// Confined to the commit thread.
 final class CachingEntryStore implements EntryStore {
-  /// Enough for the tombstones of the broadcaster, which are deleted some thousands later.
+  /// Large enough to retain the broadcaster's tombstones, which are deleted thousands of writes
+  /// later.
   static final long MAX_BYTES = 8 << 20;
 
-  /// A larger value would push out many small ones.
+  /// Larger values are not cached because they would evict many small ones.
   private static final int MAX_VALUE_BYTES = 16 << 10;
 
-  /// Objects and table around an entry.
+  /// Estimated size of an entry's object headers and map node.
   private static final long ENTRY_OVERHEAD_BYTES = 200;
 
   private final EntryStore delegate;

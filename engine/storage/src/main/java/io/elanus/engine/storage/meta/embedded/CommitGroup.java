@@ -21,12 +21,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// The state that one commit group builds up: the stored entries with the changes of the group's
-/// earlier transactions on top, so that each transaction's compares see those before it.
+/// The uncommitted changes of one group commit, layered over the stored entries so that each
+/// transaction observes its predecessors in the group.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class CommitGroup {
-  /// The new state of a key; `entry` is null when the key is deleted.
+  /// The new state of a key; a null `entry` denotes deletion.
   record Change(@Nullable KeyValue entry) {}
 
   private final EntryStore base;
@@ -58,7 +58,7 @@ final class CommitGroup {
     return change == null ? base.get(key) : change.entry();
   }
 
-  /// Applies `txn` or nothing of it; throws when it names a lease that has ended.
+  /// Applies `txn` atomically. Throws IO_KEY_NOT_FOUND if it refers to an unknown lease.
   TxnResult apply(Txn txn) {
     for (Compare compare : txn.compares()) {
       if (!evaluate(compare)) {
@@ -85,7 +85,7 @@ final class CommitGroup {
     return new TxnResult(true, revision);
   }
 
-  /// Deletes the keys attached to `lease` and ends it.
+  /// Removes `lease` and deletes its keys.
   TxnResult revoke(LeaseId lease) {
     List<String> keys = leases.remove(lease);
     if (!keys.isEmpty()) {

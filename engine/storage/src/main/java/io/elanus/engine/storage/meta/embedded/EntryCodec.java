@@ -8,16 +8,18 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/// Stored form of keys and entries. Key: `k` + UTF-8 bytes of the key. `l` + key is an empty mark
-/// that the key was put with a lease (it may be stale); `m/…` keys are the store's own numbers.
-/// Value, little endian:
+/// Encodes metadata entries as RocksDB keys and values.
 ///
-/// | bytes | what |
+/// An entry's key is `k` followed by the user key in UTF-8. The prefix `l` denotes an empty,
+/// possibly stale marker that the key was written with a lease, and `m/` the store's revision and
+/// format version. An entry's value is little-endian:
+///
+/// | Bytes | Content |
 /// | --- | --- |
 /// | 0..7 | create revision |
 /// | 8..15 | mod revision |
-/// | 16..23 | lease id, 0 for none |
-/// | 24.. | the value |
+/// | 16..23 | lease id, or 0 |
+/// | 24.. | user value |
 ///
 /// Thread-safe: stateless.
 final class EntryCodec {
@@ -50,7 +52,7 @@ final class EntryCodec {
     return stored;
   }
 
-  /// First stored key behind every user key.
+  /// Returns the exclusive upper bound of all encoded user keys.
   static byte[] userKeysEnd() {
     return new byte[] {USER_KEY_PREFIX + 1};
   }

@@ -6,13 +6,14 @@ import java.util.List;
 import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
-/// What a [TxnCommitter] keeps its entries in.
+/// The key-value storage beneath a [TxnCommitter].
 interface EntryStore {
+  /// Returns the entry for `key`, or null if there is none.
   @Nullable KeyValue get(String key);
 
-  /// Entries of `range` in key order, at most `limit`.
+  /// Returns at most `limit` entries of `range` in key order.
   List<KeyValue> range(KeyRange range, int limit);
 
-  /// Makes all changes and the revision durable, at once or not at all.
+  /// Atomically persists `changes` and the new store revision.
   void write(SortedMap<String, CommitGroup.Change> changes, long revision);
 }

@@ -3,9 +3,8 @@ package io.elanus.engine.storage.meta.embedded;
 import io.elanus.base.error.DbException;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
-/// Turns calls that are answered at once into futures.
+/// Wraps the result or [DbException] of a synchronous call in a completed future.
 ///
 /// Thread-safe: stateless.
 final class ImmediateFutures {
@@ -15,7 +14,7 @@ final class ImmediateFutures {
     try {
       return CompletableFuture.completedFuture(call.get());
     } catch (DbException e) {
-      return failed(e);
+      return CompletableFuture.failedFuture(e);
     }
   }
 
@@ -23,17 +22,8 @@ final class ImmediateFutures {
     try {
       call.run();
     } catch (DbException e) {
-      return failed(e);
+      return CompletableFuture.failedFuture(e);
     }
-    return done();
-  }
-
-  private static CompletableFuture<Void> done() {
-    CompletableFuture<@Nullable Void> done = CompletableFuture.completedFuture(null);
-    return done.thenAccept(_ -> {});
-  }
-
-  static <T> CompletableFuture<T> failed(DbException error) {
-    return CompletableFuture.failedFuture(error);
+    return CompletableFuture.completedFuture(null);
   }
 }

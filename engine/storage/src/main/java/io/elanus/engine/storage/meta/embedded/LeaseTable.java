@@ -15,7 +15,8 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The leases of an in-process store. They live in memory only: they end with the process.
+/// Tracks the leases of an embedded store and their keys. Leases are not persisted and end with the
+/// process.
 ///
 /// Thread-safe: guarded by `lock`.
 final class LeaseTable implements AutoCloseable {
@@ -33,8 +34,8 @@ final class LeaseTable implements AutoCloseable {
   @GuardedBy("lock")
   private boolean closed;
 
-  /// `onExpired` is told of a lease whose time has passed, on the timer's thread; it must revoke
-  /// it.
+  /// Creates an empty table. `onExpired` runs on the timer thread and must revoke the expired
+  /// lease.
   LeaseTable(Clock clock, Timers timers, Consumer<LeaseId> onExpired) {
     this.clock = clock;
     this.timers = timers;
@@ -127,7 +128,7 @@ final class LeaseTable implements AutoCloseable {
     }
   }
 
-  /// Removes the lease; answers the keys that were attached to it.
+  /// Removes the lease and returns the keys that were attached to it.
   List<String> remove(LeaseId id) {
     synchronized (lock) {
       Grant grant = grants.remove(id);

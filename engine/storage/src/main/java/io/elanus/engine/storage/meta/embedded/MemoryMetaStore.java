@@ -25,8 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// A [io.elanus.engine.storage.meta.MetaStore] that keeps nothing beyond its own life; for tests
-/// and throw-away databases. Futures complete before the call returns.
+/// A heap-based [MetaStore] for tests and disposable databases. All returned futures are already
+/// complete.
 ///
 /// Thread-safe: guarded by `lock`.
 public final class MemoryMetaStore implements MetaStore {
@@ -43,13 +43,13 @@ public final class MemoryMetaStore implements MetaStore {
   @GuardedBy("lock")
   private boolean closed;
 
-  /// `clock` and `timers` drive the leases.
+  /// Creates an empty store that uses `clock` and `timers` to expire leases.
   public MemoryMetaStore(Clock clock, Timers timers) {
     this.leases = new LeaseTable(clock, timers, this::revokeLease);
     this.committer = new TxnCommitter(new MapEntryStore(), leases, watches, 0);
   }
 
-  /// Entries in the map; called by the core, always under `lock`.
+  /// Adapts the entry map for the committer. Always called with `lock` held.
   @SuppressWarnings("GuardedBy")
   private final class MapEntryStore implements EntryStore {
     @Override
@@ -122,7 +122,7 @@ public final class MemoryMetaStore implements MetaStore {
     List<Runnable> completions;
     synchronized (lock) {
       if (closed) {
-        return ImmediateFutures.failed(
+        return CompletableFuture.failedFuture(
             DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
       }
       completions = committer.commit(List.of(op));

@@ -8,18 +8,20 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 
-/// The file `revision.mark` beside the database: the revision that it must at least hold, so that a
-/// write-ahead log that lost its end is noticed. Two slots, at 0 and 4096, written in turn after
-/// each synced group, themselves without sync; the valid one with the higher generation counts:
+/// The file `revision.mark`, which records the minimum revision of the database so that a truncated
+/// RocksDB WAL is detected.
 ///
-/// | bytes | what |
+/// Two slots, at offsets 0 and 4096, are written alternately after each group commit, without
+/// fsync. The valid slot with the higher generation wins. Each slot is little-endian:
+///
+/// | Bytes | Content |
 /// | --- | --- |
 /// | 0..7 | `ELANREVM` |
-/// | 8..15 | generation, little endian |
-/// | 16..23 | revision, little endian |
+/// | 8..15 | generation |
+/// | 16..23 | revision |
 /// | 24..27 | CRC32C of bytes 0..23 |
 ///
-/// Confined to the committer.
+/// Confined to the commit thread.
 final class RevisionMark implements AutoCloseable {
   static final String NAME = "revision.mark";
 
@@ -66,7 +68,7 @@ final class RevisionMark implements AutoCloseable {
     }
   }
 
-  /// Revision that was known to be durable; 0 when nothing says so.
+  /// Returns the last revision known to be durable, or 0 if no slot is valid.
   long revision() {
     return revision;
   }

@@ -36,10 +36,10 @@ import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The RocksDB side of [RocksMetaStore]: options, reads, one synced write a group.
+/// Stores the entries of a [RocksMetaStore] in RocksDB, with one synced write batch per group
+/// commit.
 ///
-/// Thread-safe: `guard` keeps reads away from a database that is being closed, which would crash
-/// the process.
+/// Thread-safe: `closeLock` excludes calls while the database closes, which would crash the JVM.
 final class RocksEntryStore implements EntryStore, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RocksEntryStore.class);
   private static final int MAX_UNFLUSHED_LOGS = 16;
@@ -92,10 +92,10 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     ErrorCode code = message.contains("orruption") ? ErrorCode.DATA_INTEGRITY : ErrorCode.IO_FAILED;
     String advice =
         code == ErrorCode.DATA_INTEGRITY
-            ? "; restore the folder from a backup"
-            : "; is another process using it, is it readable, is there room?";
+            ? "; restore the directory from a backup"
+            : "; check for another process using it, its permissions and free disk space";
     return DbException.described(
-            code, "can't open metadata in " + directory + ": " + message + advice)
+            code, "cannot open metadata in " + directory + ": " + message + advice)
         .causedBy(cause);
   }
 
@@ -117,7 +117,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
               + found
               + " but revision "
               + atLeast
-              + " was durable: a log file is damaged; restore the folder from a backup");
+              + " was durable: a log file is corrupt; restore the directory from a backup");
     }
   }
 
@@ -145,10 +145,11 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
         .setMaxTotalWalSize(4L * sizes.memtableBytes())
         .setTargetFileSizeBase(8 << 20)
         .setMaxBytesForLevelBase(32 << 20)
-        // Replay ends at the first record that isn't intact; whether that is a loss tells the mark.
+        // Replay stops at the first invalid record; the revision mark reveals whether data was
+        // lost.
         .setWalRecoveryMode(WALRecoveryMode.PointInTimeRecovery)
         .setAvoidFlushDuringShutdown(true)
-        // Opening is fastest when old logs are only replayed, but they mustn't pile up.
+        // Skipping the flush speeds up opening, but old logs must not accumulate.
         .setAvoidFlushDuringRecovery(logs < MAX_UNFLUSHED_LOGS)
         .setSkipStatsUpdateOnDbOpen(true)
         .setStatsDumpPeriodSec(0)
@@ -175,7 +176,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
               + directory
               + " has format version "
               + format
-              + ", which never was; restore the folder from a backup");
+              + ", which is invalid; restore the directory from a backup");
     }
   }
 
@@ -223,7 +224,7 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     });
   }
 
-  /// Entries and the revision they were read at, from one snapshot.
+  /// Reads the entries and the store revision from the same snapshot.
   RangeResult rangeAtRevision(KeyRange range, int limit) {
     return withOpenDb(() -> {
       try (Snapshot snapshot = db.getSnapshot();
@@ -283,13 +284,16 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     try {
       mark.write(revision);
     } catch (IOException e) {
-      // The entries are durable all the same; only their loss wouldn't be noticed.
-      log.atWarn().addKeyValue("folder", directory).setCause(e).log("revision mark not written");
+      // The entries are durable regardless; only loss detection is weakened.
+      log.atWarn()
+          .addKeyValue("directory", directory)
+          .setCause(e)
+          .log("failed to write the revision mark");
     }
   }
 
-  /// Leases end with the process that granted them: deletes the keys that still name one. Marks may
-  /// be left from keys that were changed since, so each entry is looked at.
+  /// Deletes the keys that are attached to leases of a previous process. Each entry is checked
+  /// because a marker is stale if its key was overwritten.
   void dropLeasedKeys() {
     TreeMap<String, CommitGroup.Change> deletes = new TreeMap<>(MetaStoreKeys::compare);
     List<byte[]> markers = leaseMarkers();
@@ -348,7 +352,10 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
     try {
       mark.close();
     } catch (IOException e) {
-      log.atWarn().addKeyValue("folder", directory).setCause(e).log("revision mark not closed");
+      log.atWarn()
+          .addKeyValue("directory", directory)
+          .setCause(e)
+          .log("failed to close the revision mark");
     }
   }
 }

@@ -18,19 +18,18 @@ import org.rocksdb.util.Environment;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Loads RocksDB's native library. RocksDB itself unpacks it into the temporary folder at every
-/// start, which takes longer than everything else that opening a store does; here it is unpacked
-/// once into the store's folder and loaded from there. Where that isn't possible RocksDB's own way
-/// is taken.
+/// Loads RocksDB's native library from a cached copy in the store's directory. By default RocksDB
+/// extracts the library on every start, which dominates the time to open a store. That default is
+/// the fallback if the cache is unusable.
 ///
-/// Thread-safe: [#load] is serialised.
+/// Thread-safe.
 final class RocksLibrary {
   private static final Logger log = LoggerFactory.getLogger(RocksLibrary.class);
   private static boolean loaded;
 
   private RocksLibrary() {}
 
-  /// Has to come before any org.rocksdb object is made, or the native library isn't there.
+  /// Loads the library once per process. Must be called before any RocksDB object is created.
   static synchronized void load(Path cache) {
     if (loaded) {
       return;
@@ -42,16 +41,16 @@ final class RocksLibrary {
         loaded = true;
         return;
       } catch (UnsatisfiedLinkError e) {
-        // For example a file system that forbids execution.
-        log.atDebug().setCause(e).log("native library not usable from the store's folder");
+        // For example, the file system is mounted noexec.
+        log.atDebug().setCause(e).log("cannot load the cached native library");
       }
     }
     RocksDB.loadLibrary();
     loaded = true;
   }
 
-  /// The folder that holds the library of this very version, filled if need be; null when it can't
-  /// be.
+  /// Extracts the library unless this exact build is cached. Returns its directory, or null on
+  /// failure.
   private static @Nullable Path ensureUnpacked(Path cache) {
     String resource = Environment.getJniLibraryFileName("rocksdb");
     URL url = RocksDB.class.getClassLoader().getResource(resource);
@@ -68,14 +67,14 @@ final class RocksLibrary {
         return null;
       }
       Path directory = cache.resolve(Long.toHexString(entry.getCrc()));
-      // The name that RocksDB.loadLibrary(paths) looks for.
+      // RocksDB.loadLibrary(paths) expects this file name.
       Path library = directory.resolve(Environment.getJniLibraryFileName("rocksdbjni"));
       if (!Files.isRegularFile(library) || Files.size(library) != entry.getSize()) {
         unpack(connection, library);
       }
       return directory;
     } catch (IOException e) {
-      log.atDebug().setCause(e).log("native library not unpacked into the store's folder");
+      log.atDebug().setCause(e).log("cannot cache the native library");
       return null;
     }
   }
@@ -93,7 +92,7 @@ final class RocksLibrary {
       }
       Files.move(temp, library, StandardCopyOption.ATOMIC_MOVE);
     } finally {
-      Files.deleteIfExists(temp); // On a full disk the half of it would be in the way.
+      Files.deleteIfExists(temp); // Do not leave a partial file on a full disk.
     }
   }
 }

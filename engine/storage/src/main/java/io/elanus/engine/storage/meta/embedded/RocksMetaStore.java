@@ -24,15 +24,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
-/// The embedded [io.elanus.engine.storage.meta.MetaStore]: RocksDB in one folder. A committer takes
-/// all transactions that wait, evaluates their compares in order and writes them as one batch with
-/// one fsync, so concurrent callers share it. Reads come from RocksDB's memory or files.
+/// An embedded [MetaStore] on RocksDB. A commit thread evaluates queued transactions in order and
+/// writes them as one batch, so concurrent callers share an fsync. Reads run on the calling thread.
 ///
-/// The folder holds the database (`rocks`), [RevisionMark] and the unpacked native library
-/// (`native`, which may be deleted). One process may use a folder (RocksDB locks it). Values are
-/// read whole; keep them below a few megabytes.
+/// The directory contains the database (`rocks`), the revision mark and the cached native library
+/// (`native`, which is safe to delete). RocksDB locks it against other processes. Values are read
+/// in full and should not exceed a few megabytes.
 ///
-/// Thread-safe: the queue is guarded by `queueLock`, everything else belongs to the committer.
+/// Thread-safe: `queueLock` guards the queue; writes are confined to the commit thread.
 public final class RocksMetaStore implements MetaStore {
   private static final int MAX_GROUP = 1024;
 
@@ -62,12 +61,14 @@ public final class RocksMetaStore implements MetaStore {
     this.txnCommitter =
         new TxnCommitter(
             new CachingEntryStore(entries, CachingEntryStore.MAX_BYTES), leases, watches, revision);
-    // A thread of its own: a native call would hold on to the carrier of a virtual one.
+    // Use a platform thread: native calls would pin a virtual thread's carrier.
     this.commitThread = threads.pool("meta/committer", 1, 16);
   }
 
-  /// Opens or creates the store in `directory`. IO_FAILED when it can't be opened, DATA_INTEGRITY
-  /// when its files are damaged, OPERATION_UNSUPPORTED when a newer version wrote it.
+  /// Opens the store in `directory`, creating it if necessary.
+  ///
+  /// @throws DbException DATA_INTEGRITY if its files are corrupt, OPERATION_UNSUPPORTED if a newer
+  ///   version wrote them, IO_FAILED on any other failure
   public static RocksMetaStore open(Path directory, Threads threads, RocksOptions options) {
     RocksEntryStore entries = RocksEntryStore.open(directory, options);
     try {
@@ -79,6 +80,7 @@ public final class RocksMetaStore implements MetaStore {
     }
   }
 
+  /// Opens or creates the store with [RocksOptions#DEFAULT].
   public static RocksMetaStore open(Path directory, Threads threads) {
     return open(directory, threads, RocksOptions.DEFAULT);
   }
@@ -101,11 +103,11 @@ public final class RocksMetaStore implements MetaStore {
   private CompletableFuture<TxnResult> submit(TxnCommitter.Op op, int bound) {
     synchronized (queueLock) {
       if (closed) {
-        return ImmediateFutures.failed(
+        return CompletableFuture.failedFuture(
             DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "metadata store is closed"));
       }
       if (queue.size() >= bound) {
-        return ImmediateFutures.failed(
+        return CompletableFuture.failedFuture(
             DbException.of(ErrorCode.TOO_MANY_REQUESTS, "metadata transactions"));
       }
       queue.add(op);
@@ -172,7 +174,7 @@ public final class RocksMetaStore implements MetaStore {
 
   @Override
   public CompletableFuture<Void> revokeLease(LeaseId lease) {
-    // Not refused when the queue is full: nobody would end the lease otherwise.
+    // Bypass the queue limit, because the revocation of an expired lease is not retried.
     TxnCommitter.Op op = new TxnCommitter.RevokeOp(lease, new CompletableFuture<>());
     return submit(op, Integer.MAX_VALUE).thenAccept(_ -> {});
   }

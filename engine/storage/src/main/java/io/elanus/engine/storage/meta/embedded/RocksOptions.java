@@ -1,7 +1,7 @@
 package io.elanus.engine.storage.meta.embedded;
 
-/// Sizes of a [RocksMetaStore]; the defaults suit a metadata store of up to some hundred megabytes
-/// in a small process.
+/// Resource limits of a [RocksMetaStore]. The defaults suit a small process with up to a few
+/// hundred megabytes of metadata.
 ///
 /// Immutable.
 public record RocksOptions(

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Evaluates queued operations in order, writes them as one group, publishes the events, answers.
-/// Shared by the engines that live inside the process.
+/// Group commit for the embedded stores: evaluates operations in order, persists their changes with
+/// one write and publishes the watch events.
 ///
-/// Confined to the caller: one commit at a time.
+/// Not thread-safe: callers must serialize commits.
 final class TxnCommitter {
-  /// A queued mutation with the future that answers its caller.
+  /// A queued mutation and its caller's future.
   sealed interface Op {
     CompletableFuture<TxnResult> future();
   }
@@ -37,13 +37,14 @@ final class TxnCommitter {
     this.revision = revision;
   }
 
-  /// Revision of the last durable change.
+  /// Returns the revision of the last durable change.
   long revision() {
     return revision;
   }
 
-  /// Applies `ops` with one durable write. Answers what completes their futures, to be run when no
-  /// lock is held; events have been handed to the watches by then.
+  /// Applies `ops` with one durable write and queues their watch events.
+  ///
+  /// @return tasks that complete the operations' futures; run them without holding a lock
   List<Runnable> commit(List<Op> ops) {
     List<Runnable> completions = new ArrayList<>(ops.size());
     DbException stopped = fatalError;
@@ -77,21 +78,21 @@ final class TxnCommitter {
       return () -> op.future().complete(result);
     } catch (DbException e) {
       if (e.code() != ErrorCode.IO_KEY_NOT_FOUND) {
-        throw e; // The store itself failed: nothing of the group may be written.
+        throw e; // A storage failure aborts the whole group.
       }
       return () -> op.future().completeExceptionally(e);
     }
   }
 
-  /// After a failed write nobody knows what the disk holds, so nothing more is accepted: an answer
-  /// based on the old state could contradict what the next open finds.
+  /// Rejects this and all later commits. The on-disk state is unknown after a failed write, so a
+  /// response based on the old state could contradict the next recovery.
   private List<Runnable> failPermanently(List<Op> ops, RuntimeException cause) {
     DbException failure =
         DbException.described(
                 ErrorCode.IO_FAILED,
                 "metadata store stopped after a failed write ("
                     + cause.getMessage()
-                    + "); make room or repair the disk, then restart")
+                    + "); free disk space or repair the disk, then restart")
             .causedBy(cause);
     fatalError = failure;
     List<Runnable> completions = new ArrayList<>(ops.size());

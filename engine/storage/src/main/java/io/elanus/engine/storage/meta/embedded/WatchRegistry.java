@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/// The watches of an in-process store.
+/// Dispatches the committed changes of an embedded store to its watches.
 ///
-/// Thread-safe: guarded by `lock`; listeners run on their executors, never under it.
+/// Thread-safe: guarded by `lock`, which is never held while a listener runs.
 final class WatchRegistry {
   private final Object lock = new Object();
 
@@ -36,7 +36,7 @@ final class WatchRegistry {
     }
   }
 
-  /// Hands the events of whole transactions to the followers; `revision` is the last one's.
+  /// Queues the events of complete transactions, up to `revision`, for the matching watches.
   void publish(List<WatchEvent> events, long revision) {
     List<Watcher> woken = new ArrayList<>();
     synchronized (lock) {
@@ -56,7 +56,7 @@ final class WatchRegistry {
     woken.forEach(watcher -> watcher.queue.schedule());
   }
 
-  /// One watch.
+  /// A registered watch.
   private final class Watcher implements Watch {
     private final KeyRange range;
     private final WatchQueue queue;

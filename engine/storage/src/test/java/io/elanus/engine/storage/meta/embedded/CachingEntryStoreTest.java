@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests cache hits, eviction and coherence with the underlying store.
 class CachingEntryStoreTest {
   private static final class CountingStore implements EntryStore {
     final TreeMap<String, KeyValue> entries = new TreeMap<>();

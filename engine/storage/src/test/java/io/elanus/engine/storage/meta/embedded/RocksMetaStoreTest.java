@@ -34,6 +34,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
+/// Runs the store contract and tests recovery, corruption detection and concurrent updates.
 class RocksMetaStoreTest extends PersistentMetaStoreContract {
   @TempDir Path directory;
 

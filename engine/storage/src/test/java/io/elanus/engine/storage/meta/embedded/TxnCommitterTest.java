@@ -20,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests group commit and the handling of a failed write.
 class TxnCommitterTest {
   private static final class FailingStore implements EntryStore {
     final TreeMap<String, KeyValue> entries = new TreeMap<>();
