@@ -65,7 +65,7 @@ final class AppendAdmission {
       smallAppends.force(bytes);
       return sequencer.append(context, request).whenComplete((_, _) -> smallAppends.shrink(bytes));
     }
-    // An append from another process is in no request's reservation here.
+    // An append from a remote proxy is not covered by a local request's reservation.
     Reservation received = memory.budget().pool(MemoryUse.REQUESTS).open("a received append");
     if (context.memory().equals(Reservation.UNTRACKED) && !received.tryGrow(bytes)) {
       return CompletableFuture.failedFuture(rateLimited(request));
@@ -99,7 +99,7 @@ final class AppendAdmission {
     return tail.backlogBytes(request.vchannel()) > memory.maxBacklogBytes();
   }
 
-  /// One waiting append. Its polls run one after another.
+  /// An append that is waiting for admission. Its polls never overlap.
   private final class Waiter {
     final CompletableFuture<MemoryGate.Permit> admitted = new CompletableFuture<>();
     private final CallContext context;
@@ -112,7 +112,7 @@ final class AppendAdmission {
       this.context = context;
       this.request = request;
       this.bytes = bytes;
-      // The rest of the time is for the error to reach the client.
+      // Reserve a tenth of the remaining time for the error to reach the client.
       Duration maxWait =
           context.deadline().remaining(threads.clock()).dividedBy(10).multipliedBy(9);
       this.waitDeadline =

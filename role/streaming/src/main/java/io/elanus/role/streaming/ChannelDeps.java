@@ -10,7 +10,7 @@ import io.elanus.role.streaming.shard.GrowingBudget;
 import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.tail.TailMetrics;
 
-/// What the channels of a node share.
+/// The node-wide dependencies that all [OwnedChannel]s share.
 ///
 /// Immutable.
 record ChannelDeps(
@@ -35,8 +35,8 @@ record ChannelDeps(
             new SequencerMetrics(process.metrics())),
         new FlusherDeps.Services(
             process.threads(),
-            // Sorting and analyzing on virtual threads would keep the log writers from their
-            // carriers.
+            // Platform threads: sorting and text analysis on virtual threads would starve the log
+            // writers of carriers.
             process
                 .threads()
                 .pool("streaming/flush", WalMemory.MAX_CONCURRENT_IO, WalMemory.MAX_CONCURRENT_IO),

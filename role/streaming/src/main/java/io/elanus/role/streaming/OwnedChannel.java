@@ -22,10 +22,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Everything of one PChannel that is open on this node: recovered in this order: become owner in
-/// the MetaStore, read the checkpoint, open (and so fence) the log, replay what lies behind it.
+/// The components of a PChannel that is open on this node. Opening claims ownership in the metadata
+/// store, reads the checkpoint, opens the log, which fences the previous owner, and replays the
+/// records after the checkpoint.
 ///
-/// Thread-safe: fields are final; `close` runs once.
+/// Thread-safe.
 final class OwnedChannel {
   private static final Logger LOG = LoggerFactory.getLogger(OwnedChannel.class);
 
@@ -135,7 +136,8 @@ final class OwnedChannel {
     return tail;
   }
 
-  /// Stops taking appends, answers those in flight, stores the state, ends the log. Idempotent.
+  /// Rejects new appends, completes those in flight, persists the state and closes the log.
+  /// Idempotent.
   CompletableFuture<Void> close(String reason) {
     if (closing.compareAndSet(false, true)) {
       DbException error =

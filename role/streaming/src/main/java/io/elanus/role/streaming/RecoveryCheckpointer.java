@@ -16,10 +16,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Stores a PChannel's state now and then, and lets the log forget what neither the state, nor the
-/// flusher, nor a reader needs any more. The order matters: high-water mark, state, truncation.
+/// Periodically persists a PChannel's state and truncates the prefix of the log that recovery, the
+/// flusher and the readers no longer need. The steps must run in this order: persist the high-water
+/// mark, persist the state, truncate.
 ///
-/// Owned by: its loop.
+/// Confined to its own event loop.
 final class RecoveryCheckpointer {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryCheckpointer.class);
 
@@ -35,7 +36,7 @@ final class RecoveryCheckpointer {
   private MessageId truncatedBefore = MessageId.NONE;
   private @Nullable CompletableFuture<Void> running;
 
-  /// What a checkpoint concerns.
+  /// The channel components that take part in a checkpoint.
   record Deps(
       WalLog log,
       PChannelSequencer sequencer,
@@ -43,8 +44,10 @@ final class RecoveryCheckpointer {
       Flusher flusher,
       RecoveryStore persist) {}
 
-  /// `storedPosition` is that of the state that was recovered from; `isStored` says that nothing
-  /// was added to it since.
+  /// Starts the checkpoint timer.
+  ///
+  /// @param storedPosition the position of the snapshot from which the channel was recovered
+  /// @param isStored whether that snapshot is current, because recovery replayed nothing
   RecoveryCheckpointer(
       Deps deps,
       MessageId storedPosition,
@@ -69,7 +72,7 @@ final class RecoveryCheckpointer {
     }
   }
 
-  /// One checkpoint; never fails, a failure is logged and made up for by the next one.
+  /// Takes a checkpoint. The future never fails: errors are logged and the next checkpoint retries.
   CompletableFuture<Void> checkpoint() {
     return sequencer
         .stateSince(persistedVersion)
@@ -119,7 +122,7 @@ final class RecoveryCheckpointer {
     return a.isAfter(b) ? b : a;
   }
 
-  /// Stops, after one last checkpoint; completes when that is done or has failed.
+  /// Stops the timer and attempts a final checkpoint, after which the future completes.
   CompletableFuture<Void> close() {
     timer.cancel();
     CompletableFuture<Void> last = new CompletableFuture<>();

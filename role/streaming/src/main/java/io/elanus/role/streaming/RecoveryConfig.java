@@ -3,7 +3,7 @@ package io.elanus.role.streaming;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// How often the state of a PChannel is stored.
+/// Settings for the recovery checkpoints of a PChannel.
 ///
 /// Immutable.
 public record RecoveryConfig(
@@ -11,5 +11,7 @@ public record RecoveryConfig(
             value = "streaming.walRecovery.persistInterval",
             unit = "s",
             defaultValue = "10s",
-            doc = "How often the state of a changed PChannel is stored and its log shortened.")
+            doc =
+                "Interval at which a PChannel's state is persisted, if it changed, and its"
+                    + " WAL is truncated.")
         Duration persistInterval) {}

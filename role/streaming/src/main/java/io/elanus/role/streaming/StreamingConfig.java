@@ -8,7 +8,7 @@ import io.elanus.role.streaming.shard.SealConfig;
 import io.elanus.role.streaming.tail.TailConfig;
 import java.util.List;
 
-/// Settings of a StreamingNode, one record a component.
+/// The settings of a [StreamingNode], grouped by component.
 ///
 /// Immutable.
 public record StreamingConfig(
@@ -17,7 +17,7 @@ public record StreamingConfig(
     TailConfig tail,
     FlushConfig flush,
     RecoveryConfig recovery) {
-  /// The records whose keys these are, for the reference page and the check of unknown keys.
+  /// The setting records, used to generate the reference page and to detect unknown keys.
   public static final List<Class<? extends Record>> RECORDS =
       List.of(
           SequencerConfig.class,
@@ -26,6 +26,7 @@ public record StreamingConfig(
           FlushConfig.class,
           RecoveryConfig.class);
 
+  /// Parses the streaming settings. Throws PARAMETER_INVALID for an invalid value.
   public static StreamingConfig bind(Settings settings) {
     return new StreamingConfig(
         ConfigBinder.bind(SequencerConfig.class, settings),

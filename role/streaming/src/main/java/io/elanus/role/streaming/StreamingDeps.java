@@ -12,20 +12,20 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.TsoService;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/// What a StreamingNode is made of.
+/// The dependencies of a [StreamingNode]. The node does not close them.
 ///
 /// Immutable.
 public record StreamingDeps(
     Engines engines, Coordinator coordinator, Process process, StreamingConfig config) {
-  /// Where its data lies.
+  /// The storage backends.
   public record Engines(WalBackend wal, MetaStore meta, ObjectStore objects) {}
 
-  /// Services of the coordinator that it calls.
+  /// The coordinator services that the node calls.
   public record Coordinator(
       TsoService tso, DataCoordService dataCoord, BroadcastService broadcasts) {}
 
-  /// What it runs on.
-  @SuppressWarnings("AvoidCommonTypeNames") // Always written with the outer name.
+  /// The runtime facilities of the hosting process.
+  @SuppressWarnings("AvoidCommonTypeNames") // Always qualified with the outer class name.
   public record Process(
       Threads threads, Rng rng, FaultHandler faults, MeterRegistry metrics, MemoryBudget memory) {}
 }

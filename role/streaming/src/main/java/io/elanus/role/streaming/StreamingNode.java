@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The StreamingNode role: the PChannels that this process owns, their appends and their readers.
+/// The StreamingNode role. Opens the PChannels that the coordinator assigns to this process and
+/// serves their appends, transactions and subscriptions.
 ///
-/// Thread-safe: opening and closing is guarded by `lock`; the rest goes to the channel's own loop.
+/// Thread-safe: `lock` guards opening and closing; other calls are delegated to the channel.
 public final class StreamingNode implements StreamingService, TxnService, WalTail, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StreamingNode.class);
   private static final long CLOSE_WAIT_S = 10;
@@ -44,7 +45,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   private final ChannelDeps channelDeps;
   private final Object lock = new Object();
 
-  /// The channel of each PChannel that serves; read without the lock.
+  /// The channels that have finished recovery and accept requests. Read without the lock.
   private final ConcurrentHashMap<PChannel, OwnedChannel> serving = new ConcurrentHashMap<>();
 
   @GuardedBy("lock")
@@ -53,7 +54,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   @GuardedBy("lock")
   private boolean closed;
 
-  /// A PChannel at the highest term asked for here.
+  /// An open or opening PChannel at the highest term that this node was assigned.
   private record Slot(long term, CompletableFuture<OwnedChannel> channel) {}
 
   public StreamingNode(StreamingDeps deps) {
@@ -106,7 +107,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
       LOG.atWarn()
           .addKeyValue("pchannel", pchannel)
           .addKeyValue("term", request.term())
-          .log("PChannel can't be opened: {}", String.valueOf(cause));
+          .log("failed to open PChannel: {}", String.valueOf(cause));
       opening.completeExceptionally(
           cause == null ? notAvailable(pchannel, "opening failed") : cause);
       return;
@@ -120,23 +121,23 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
       }
     }
     if (!stillAssigned) {
-      channel.close("it is not wanted any more");
-      opening.completeExceptionally(notAvailable(pchannel, "it was closed while it opened"));
+      channel.close("it is no longer assigned to this node");
+      opening.completeExceptionally(notAvailable(pchannel, "it was closed while opening"));
       return;
     }
     channel.sequencer().closed().thenAccept(reason -> onChannelClosed(request, channel, reason));
     opening.complete(channel);
   }
 
-  /// The channel ended on its own account, or was closed: frees what it held.
+  /// Releases a channel whose sequencer has stopped, on request or after a failure.
   private void onChannelClosed(OpenChannel request, OwnedChannel channel, Throwable reason) {
     serving.remove(request.pchannel(), channel);
     LOG.atInfo()
         .addKeyValue("pchannel", request.pchannel())
         .addKeyValue("term", request.term())
-        .log("PChannel is not served any more: {}", String.valueOf(reason.getMessage()));
+        .log("PChannel is no longer served: {}", String.valueOf(reason.getMessage()));
     channel
-        .close("it ended")
+        .close("its sequencer stopped")
         .whenComplete((_, _) -> {
           synchronized (lock) {
             removeSlot(request.pchannel(), request.term());
@@ -173,7 +174,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
         return CompletableFuture.completedFuture(Done.INSTANCE);
       }
     }
-    return closeSlot(slot, "the coordinator asked for it")
+    return closeSlot(slot, "requested by the coordinator")
         .thenApply(_ -> {
           synchronized (lock) {
             removeSlot(request.pchannel(), slot.term());
@@ -277,7 +278,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     return cursor;
   }
 
-  /// Hands units over as messages.
+  /// Adapts a message listener to the units that a cursor delivers.
   private record FlatteningListener(Listener listener) implements UnitListener {
     @Override
     public void onUnits(List<WalUnit> units, HybridTs tick, MessageId position) {
@@ -306,14 +307,14 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
     }
   }
 
-  // ---- the node
+  // ---- Lifecycle
 
   private static DbException notAvailable(PChannel pchannel, String reason) {
     return DbException.described(ErrorCode.CHANNEL_NOT_AVAILABLE, pchannel + ": " + reason)
         .asRetriable();
   }
 
-  /// Closes every channel and waits for it. Idempotent.
+  /// Closes all channels and waits up to ten seconds for them. Idempotent.
   @Override
   public void close() {
     List<Slot> open;

@@ -1,12 +1,15 @@
-/// The StreamingNode: owns PChannels, gives every write its place in their WALs, delivers what is
-/// durable, and moves it to the object store.
+/// The StreamingNode role, which orders writes into the WALs of its PChannels, delivers durable
+/// messages to readers and flushes them to the object store.
 ///
-/// Reading order: [StreamingNode] (the services), `pchannel` (the write path), `shard`, `txn` and
-/// `timetick` (what it decides), `tail` (delivery), `flush` (to the object store), `recovery` (what
-/// survives a crash). Protocols: docs/internals/timetick.md, docs/internals/recovery.md.
+/// [StreamingNode] is the entry point. The write path is in `pchannel`, supported by `shard`, `txn`
+/// and `timetick`; `tail` serves readers, `flush` writes segments and `recovery` restores a
+/// channel. See docs/internals/timetick.md and docs/internals/recovery.md for the protocols.
 ///
-/// Invariants: one writer a PChannel and term; the state of a PChannel is the fold of its log; the
-/// log keeps whatever is not yet in the object store.
+/// Invariants:
+///
+/// - A PChannel has one writer per term.
+/// - The state of a PChannel equals the result of replaying its log.
+/// - The log retains all data that is not yet in the object store.
 @NullMarked
 package io.elanus.role.streaming;
 

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests the ordering, batching, validation and failure handling of appends.
 final class AppendTest {
   private final StreamingHarness harness = new StreamingHarness();
 

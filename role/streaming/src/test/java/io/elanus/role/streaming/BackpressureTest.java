@@ -18,6 +18,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests the admission of writes when memory is short or the flusher lags.
 final class BackpressureTest {
   private static final int ROWS = 10_000;
 

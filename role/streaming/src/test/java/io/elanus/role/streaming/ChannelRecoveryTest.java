@@ -35,6 +35,7 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
+/// Tests the recovery of a PChannel from its checkpoint and log (rule W-10).
 final class ChannelRecoveryTest {
   private static List<byte[]> records(MemoryWal wal, long term) {
     WalLog log = wal.open(PCHANNEL, term, WalOpenOptions.DEFAULT).join();
@@ -125,7 +126,7 @@ final class ChannelRecoveryTest {
             "record " + last, PCHANNEL.name(), "format version 3", "reads up to 2");
   }
 
-  /// For every crash point: the stored state plus the rest of the log is the fold of the whole log.
+  /// At every crash point, a snapshot plus the remaining log must equal a replay of the whole log.
   @Test
   void recoveryEqualsTheReplayOfThePrefix() {
     Seeds.forEach(
@@ -160,8 +161,8 @@ final class ChannelRecoveryTest {
     return last.header().txnId() == 0 || last.body() instanceof Message.CommitTxn;
   }
 
-  /// A log that is cut anywhere, a transaction's middle included, shows whole transactions only,
-  /// and takes new ones.
+  /// Truncates the log after each record in turn. Only complete transactions are visible, and
+  /// appends still succeed.
   @Test
   void partialTransactionIsNeverVisible() {
     MemoryWal wal = new MemoryWal();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Appends with a precondition, and the locks that guarantee their progress.
+/// Tests appends with a precondition and the key locks that guarantee their progress (rule W-13).
 final class ConditionalAppendTest {
   private static final Duration LEASE = Duration.ofSeconds(2);
 

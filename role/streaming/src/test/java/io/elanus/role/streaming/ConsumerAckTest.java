@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Broadcasts with AckSyncUp, as the consumer of the channel acknowledges them (rule B-13).
+/// Tests the flusher's acknowledgment of AckSyncUp broadcasts (rule B-13).
 class ConsumerAckTest {
   private static final VChannel CONTROL = PCHANNEL.controlChannel();
 
@@ -77,7 +77,7 @@ class ConsumerAckTest {
       harness.createCollection(1);
       harness.coord.acknowledges = false;
       AppendResult truncated = harness.appendOne(truncate(5, vchannel(1), 1));
-      harness.threads.advance(Duration.ofMinutes(1)); // The log is cut meanwhile.
+      harness.threads.advance(Duration.ofMinutes(1)); // Lets log truncation run.
       HybridTs stored = harness.coord.checkpoint(vchannel(1)).truncatedTo();
       assertThat(stored).isEqualTo(truncated.timeTick());
       harness.coord.acknowledges = true;

@@ -22,17 +22,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Keeps what is reported; refuses everything for channels that it doesn't know.
+/// An in-memory coordinator that records flush reports and rejects those for unknown channels.
 ///
 /// Thread-safe: methods are synchronized.
-final class FakeDataCoord implements DataCoordService, BroadcastService {
+public final class FakeDataCoord implements DataCoordService, BroadcastService {
   final TreeMap<VChannel, CollectionMeta> collections = new TreeMap<>();
   final TreeMap<SegmentId, SegmentMeta> segments = new TreeMap<>();
   final TreeMap<Long, DeltaLogMeta> deltas = new TreeMap<>();
   final TreeMap<VChannel, ChannelCheckpoint> checkpoints = new TreeMap<>();
   final List<SegmentId> flushReports = new ArrayList<>();
 
-  /// Copies of broadcasts that were acknowledged.
+  /// The acknowledged broadcast copies.
   final List<WalMessage> acks = new ArrayList<>();
 
   boolean acknowledges = true;
@@ -40,7 +40,7 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
   private final Set<String> lostPaths = new HashSet<>();
   private int reportsToLose;
 
-  synchronized void add(CollectionMeta collection) {
+  public synchronized void add(CollectionMeta collection) {
     collection.vchannels().forEach(vchannel -> collections.put(vchannel, collection));
   }
 
@@ -48,12 +48,12 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
     collection.vchannels().forEach(collections::remove);
   }
 
-  /// A segment that must have been reported.
+  /// Returns a segment, failing if it was not reported.
   synchronized SegmentMeta segment(SegmentId segment) {
     return Objects.requireNonNull(segments.get(segment), "segment is not stored");
   }
 
-  /// A checkpoint that must have been reported.
+  /// Returns the latest checkpoint, failing if none was reported.
   synchronized ChannelCheckpoint checkpoint(VChannel vchannel) {
     return Objects.requireNonNull(checkpoints.get(vchannel), "no checkpoint");
   }
@@ -62,12 +62,12 @@ final class FakeDataCoord implements DataCoordService, BroadcastService {
     return segments.containsKey(segment);
   }
 
-  /// The next `count` reports fail with a retriable error.
-  synchronized void failNext(int count) {
+  /// Fails the next `count` calls with a retriable error.
+  public synchronized void failNext(int count) {
     failures = count;
   }
 
-  /// The files of the next `count` reports are gone, and stay so.
+  /// Treats the files of the next `count` reports as garbage-collected.
   synchronized void loseNext(int count) {
     reportsToLose = count;
   }

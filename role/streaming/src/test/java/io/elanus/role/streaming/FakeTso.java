@@ -12,10 +12,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A timestamp oracle in memory; answers at once unless held.
+/// An in-memory timestamp oracle that responds synchronously unless it is held.
 ///
 /// Thread-safe: methods are synchronized.
-final class FakeTso implements TsoService {
+public final class FakeTso implements TsoService {
   private final Clock clock;
   private final TreeMap<PChannel, Long> terms = new TreeMap<>();
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
@@ -26,25 +26,25 @@ final class FakeTso implements TsoService {
   private int timestampCalls;
   private int backwards;
 
-  FakeTso(Clock clock) {
+  public FakeTso(Clock clock) {
     this.clock = clock;
   }
 
-  /// Never grants an id that `other` has granted.
+  /// Continues the id sequence of `other`.
   synchronized void idsAfter(FakeTso other) {
     lastId = other.lastId;
   }
 
-  /// Ids are granted from `first` on.
+  /// Starts the id sequence at `first`.
   synchronized void idsFrom(long first) {
     lastId = first - 1;
   }
 
-  synchronized void hold() {
+  public synchronized void hold() {
     holding = true;
   }
 
-  void release() {
+  public void release() {
     while (true) {
       Runnable next;
       synchronized (this) {
@@ -62,12 +62,12 @@ final class FakeTso implements TsoService {
     failure = error;
   }
 
-  /// The next grant begins this much too early: a broken oracle.
+  /// Moves the next grant back by `ticks`, simulating a faulty oracle.
   synchronized void stepBack(int ticks) {
     backwards = ticks;
   }
 
-  synchronized void raiseTerm(PChannel pchannel, long term) {
+  public synchronized void raiseTerm(PChannel pchannel, long term) {
     terms.merge(pchannel, term, Math::max);
   }
 

@@ -40,8 +40,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests sealing, flushing and checkpoints through a whole node, including crashes and storage
+/// failures.
 final class FlusherTest {
-  /// An object store whose puts fail while it is told so.
+  /// An object store whose puts fail while `full` is set.
   static final class FullDisk implements ObjectStore {
     private final MemoryObjectStore store = new MemoryObjectStore();
     boolean full;
@@ -188,7 +190,7 @@ final class FlusherTest {
       harness.appendOne(insert(2, 1, 2));
       harness.appendOne(delete(2, 7));
 
-      // The control channel's copy stands for the whole PChannel.
+      // The control channel's copy applies to the whole PChannel.
       AppendResult flush =
           harness.appendOne(WalMessage.of(PCHANNEL.controlChannel(), new Message.FlushAll()));
       harness.threads.pump();
@@ -268,7 +270,7 @@ final class FlusherTest {
       harness.appendOne(insert(1, 1, 3));
       harness.threads.advance(Duration.ofSeconds(61));
       AppendResult last = harness.appendOne(insert(1, 4, 3));
-      harness.threads.advance(Duration.ofSeconds(15)); // The state is stored: opening reads no log.
+      harness.threads.advance(Duration.ofSeconds(15)); // Recovery now needs no replay.
       DbException unreadable = DbException.of(ErrorCode.IO_FAILED, "too many files").asRetriable();
 
       harness.log.failNextRead(unreadable);
@@ -519,7 +521,8 @@ final class FlusherTest {
     }
   }
 
-  /// Rows and deletes of a random history of flushes, crashes and full disks are stored, rows once.
+  /// Runs random histories and checks that each row is flushed exactly once and each delete at
+  /// least once.
   @Test
   void everyRowIsStoredOnceThroughCrashesAndFullDisks() {
     Seeds.forEach(

@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// Clients' writes whose append a proxy tries again because it doesn't know what became of it.
+/// Tests the deduplication of writes that a proxy retries after an unknown outcome (rule W-12).
 final class IdempotentWriteTest {
   private static final WriteHeader FIRST = new WriteHeader(7, 1, 1);
 

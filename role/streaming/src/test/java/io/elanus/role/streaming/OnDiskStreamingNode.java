@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// A StreamingNode on real threads over embedded engines in a folder.
+/// Runs a [StreamingNode] on real threads, over embedded stores in a directory.
 final class OnDiskStreamingNode implements AutoCloseable {
   static final CallContext CONTEXT = CallContext.background("test");
 

@@ -9,9 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Collects what a subscription delivers and checks what every reader may rely on: ticks don't
-/// fall, no message comes at or below a tick that was delivered before, and none of a kind that
-/// isn't delivered.
+/// Records the messages of a subscription and asserts the delivery guarantees: ticks never
+/// decrease, no message arrives at or below a delivered tick, and control messages are filtered
+/// out.
 final class RecordingReader implements WalTail.Listener {
   final List<WalMessage> messages = new ArrayList<>();
   HybridTs tick = HybridTs.ZERO;
@@ -25,7 +25,7 @@ final class RecordingReader implements WalTail.Listener {
     for (WalMessage message : batch.messages()) {
       if (!message.timeTick().isAfter(tick)) {
         throw new AssertionError(
-            "message at " + message.timeTick() + " behind delivered tick " + tick);
+            "message at " + message.timeTick() + " follows delivered tick " + tick);
       }
       if (message.timeTick().isAfter(batch.tick())) {
         throw new AssertionError("message at " + message.timeTick() + " above " + batch.tick());
@@ -36,12 +36,12 @@ final class RecordingReader implements WalTail.Listener {
         default -> {}
       }
       if (!messages.isEmpty() && messages.getLast().timeTick().isAfter(message.timeTick())) {
-        throw new AssertionError("ticks fall");
+        throw new AssertionError("message ticks decreased");
       }
       messages.add(message);
     }
     if (tick.isAfter(batch.tick())) {
-      throw new AssertionError("tick falls from " + tick + " to " + batch.tick());
+      throw new AssertionError("tick decreased from " + tick + " to " + batch.tick());
     }
     tick = batch.tick();
     position = batch.position();
@@ -52,7 +52,7 @@ final class RecordingReader implements WalTail.Listener {
     closed = reason;
   }
 
-  /// Keys of all inserts, in order.
+  /// Returns the primary keys of all inserts in delivery order.
   List<Long> insertedKeys() {
     List<Long> keys = new ArrayList<>();
     for (WalMessage message : messages) {

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// A channel that copies another cluster, and one that no longer does.
+/// Tests appends to a secondary cluster's channel, before and after its promotion.
 final class ReplicatedAppendTest {
   private static final Cluster OTHER = cluster("other", new PChannel("other-rootcoord-dml_0"));
   private static final Cluster OWN = cluster("by-dev", PCHANNEL);
@@ -59,11 +59,11 @@ final class ReplicatedAppendTest {
     harness.appendOne(alter(SECONDARY));
 
     assertRejected(insert(1, 100, 1), "not primary");
-    assertRejected(replicated(insert(1, 100, 1), "third", 5), "does not copy cluster third");
+    assertRejected(replicated(insert(1, 100, 1), "third", 5), "does not replicate cluster third");
     harness.appendOne(replicated(insert(1, 1, 1), "other", 5));
     harness.appendOne(replicated(insert(1, 2, 1), "other", 7));
-    assertRejected(replicated(insert(1, 2, 1), "other", 7), "copied already");
-    assertRejected(replicated(insert(1, 3, 1), "other", 6), "copied already");
+    assertRejected(replicated(insert(1, 2, 1), "other", 7), "already replicated");
+    assertRejected(replicated(insert(1, 3, 1), "other", 6), "already replicated");
 
     assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L, 2L);
   }
@@ -77,7 +77,7 @@ final class ReplicatedAppendTest {
     harness.crash();
 
     assertRejected(insert(1, 100, 1), "not primary");
-    assertRejected(replicated(insert(1, 1, 1), "other", 5), "copied already");
+    assertRejected(replicated(insert(1, 1, 1), "other", 5), "already replicated");
     harness.appendOne(replicated(insert(1, 2, 1), "other", 6));
   }
 
@@ -89,8 +89,8 @@ final class ReplicatedAppendTest {
 
     harness.appendOne(alter(STANDALONE));
 
-    assertRejected(replicated(insert(1, 2, 1), "other", 6), "does not copy cluster other");
-    assertRejected(replicated(alter(SECONDARY), "other", 7), "does not copy cluster other");
+    assertRejected(replicated(insert(1, 2, 1), "other", 6), "does not replicate cluster other");
+    assertRejected(replicated(alter(SECONDARY), "other", 7), "does not replicate cluster other");
     harness.appendOne(insert(1, 3, 1));
     assertThat(harness.readAll(1).insertedKeys()).containsExactly(1L, 3L);
   }

@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests the size and backward compatibility of persisted channel snapshots.
 class StoredStateTest {
-  /// What etcd takes as one request.
+  /// etcd's request size limit in bytes.
   private static final int ETCD_LIMIT = 1_500_000;
 
   private final TestThreads threads = new TestThreads();

@@ -24,11 +24,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests concurrent writers and channel opening with real threads and files.
 @Timeout(120)
 final class StreamingConcurrencyTest {
   @TempDir Path directory;
 
-  /// A reader that tells when it has seen a tick.
+  /// A reader that signals when it reaches a target tick.
   private static final class TickAwaiter implements WalTail.Listener {
     final RecordingReader reader = new RecordingReader();
     final CountDownLatch reached = new CountDownLatch(1);

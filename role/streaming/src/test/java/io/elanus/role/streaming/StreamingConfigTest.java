@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/// Tests the defaults and parsing of the streaming settings.
 final class StreamingConfigTest {
   @Test
   void documentedKeysHaveTheirDocumentedDefaults() {

@@ -25,8 +25,8 @@ import io.elanus.wire.meta.PartitionMeta;
 import java.util.List;
 import java.util.Map;
 
-/// Collections and messages for tests.
-final class StreamingFixtures {
+/// Builds collections and WAL messages for tests.
+public final class StreamingFixtures {
   static final PChannel PCHANNEL = new PChannel("by-dev-rootcoord-dml_0");
   static final PartitionId PARTITION = new PartitionId(11);
   static final PartitionId OTHER_PARTITION = new PartitionId(12);
@@ -36,11 +36,11 @@ final class StreamingFixtures {
 
   private StreamingFixtures() {}
 
-  static VChannel vchannel(long collection) {
+  public static VChannel vchannel(long collection) {
     return VChannel.of(PCHANNEL, new CollectionId(collection), 0);
   }
 
-  static CollectionMeta collection(long id) {
+  public static CollectionMeta collection(long id) {
     return collection(id, 1);
   }
 
@@ -122,12 +122,12 @@ final class StreamingFixtures {
                     new BroadcastId(id), List.of(message.vchannel()), List.of(), ackSyncUp)));
   }
 
-  /// The message as part of a proxy's write.
+  /// Returns `message` tagged as part of a proxy's write.
   static WalMessage write(WriteHeader write, WalMessage message) {
     return message.withHeader(message.header().withWrite(write));
   }
 
-  /// The copy of a truncation for `vchannel`.
+  /// Returns the copy of a TruncateCollection broadcast for `vchannel`.
   static WalMessage truncate(long id, VChannel vchannel, long collection) {
     return broadcast(
         id, WalMessage.of(vchannel, new Message.TruncateCollection(new CollectionId(collection))));

@@ -31,8 +31,8 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A StreamingNode on pumped threads over engines that outlive it: `crash` leaves everything as it
-/// is and starts another node with the next term.
+/// Runs a [StreamingNode] on deterministic threads, over in-memory stores that survive simulated
+/// crashes.
 final class StreamingHarness implements AutoCloseable {
   static final CallContext CONTEXT = CallContext.background("test");
 
@@ -105,7 +105,7 @@ final class StreamingHarness implements AutoCloseable {
     return this;
   }
 
-  /// The process is gone; another one opens the channel.
+  /// Abandons the node without closing it and opens the channel on a new node at the next term.
   void crash() {
     threads = threads();
     FakeTso before = tso;
@@ -145,14 +145,14 @@ final class StreamingHarness implements AutoCloseable {
     return reader;
   }
 
-  /// A reader that has seen everything up to now.
+  /// Returns a reader that has consumed the collection up to the current time.
   RecordingReader readAll(long collection) {
     RecordingReader reader = read(collection, MessageId.NONE);
     HybridTs now = tso.now();
     node.demandTick(StreamingFixtures.vchannel(collection), now);
     threads.pump();
     if (!reader.tick.isAtLeast(now)) {
-      throw new AssertionError("reader is at " + reader.tick + ", wanted " + now);
+      throw new AssertionError("reader is at " + reader.tick + ", expected " + now);
     }
     return reader;
   }

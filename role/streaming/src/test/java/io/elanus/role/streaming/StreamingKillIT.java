@@ -20,9 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/// A node that writes transactions of two rows, seals segments now and then and stores its state
-/// all the time is killed again and again: every acknowledged transaction is there, whole, exactly
-/// once.
+/// Repeatedly kills a node that writes two-row transactions, seals segments and checkpoints
+/// frequently. Every acknowledged transaction must survive completely and exactly once.
 @Timeout(300)
 @Tag("full")
 final class StreamingKillIT {
@@ -33,7 +32,7 @@ final class StreamingKillIT {
 
   @TempDir Path directory;
 
-  /// The process that is killed: prints a line for each transaction that was acknowledged.
+  /// The child process. Prints a line for each acknowledged transaction.
   static final class Writer {
     private Writer() {}
 

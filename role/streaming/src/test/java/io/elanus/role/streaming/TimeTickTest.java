@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
+/// Tests the ordering and publication of time ticks (rules W-03 to W-05).
 final class TimeTickTest {
   @Test
   void demandedTickNeedsNoAppendOrTimer() {
@@ -103,8 +104,8 @@ final class TimeTickTest {
     }
   }
 
-  /// Ids of segments are answered at once, as by an oracle in the same process: the next ticks
-  /// could be asked for, and used, while the batch that needs the ids is being formed.
+  /// An in-process oracle returns segment ids synchronously. That callback must not start a later
+  /// grant while the batch that needs the ids is still being formed.
   @Test
   void usesGrantsInOrder() {
     try (StreamingHarness harness = new StreamingHarness().open()) {
@@ -162,8 +163,8 @@ final class TimeTickTest {
     }
   }
 
-  /// One random run: requests of all kinds on three collections, answers of the log and the oracle
-  /// held back at random, the log failing at times, under a random interleaving of all loops.
+  /// Sends random requests to three collections under random interleavings, with delayed log and
+  /// oracle responses and occasional log failures.
   @Test
   void ticksRiseAndEveryAcknowledgedMessageIsDeliveredOnce() {
     Seeds.forEach("ticks", 60, TimeTickTest::randomRun);

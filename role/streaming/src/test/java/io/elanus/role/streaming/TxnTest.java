@@ -40,8 +40,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/// Transactions of several appends (rule W-07), and what a message's header promises a reader (rule
-/// W-06).
+/// Tests multi-call transactions (rule W-07) and the last confirmed position in message headers
+/// (rule W-06).
 final class TxnTest {
   private final StreamingHarness harness = new StreamingHarness();
 
@@ -278,7 +278,7 @@ final class TxnTest {
 
   private record Stored(MessageId id, WalMessage message) {}
 
-  /// Every record of the log, which is taken over for it.
+  /// Opens the log at a new term and returns all its records.
   private List<Stored> log() {
     List<Stored> stored = new ArrayList<>();
     WalLog log =

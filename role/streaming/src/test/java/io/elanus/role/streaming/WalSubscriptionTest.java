@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests subscriptions to a VChannel: start positions, filtering, catch-up and cancellation.
 final class WalSubscriptionTest {
   @Test
   void lateReaderCatchesUpFromLog() {

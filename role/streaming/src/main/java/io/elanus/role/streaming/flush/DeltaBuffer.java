@@ -9,16 +9,16 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Deletes of one VChannel that are not stored yet.
+/// Buffers the deletes of one VChannel until they are flushed to a delta log.
 ///
-/// Owned by: the flusher's loop.
+/// Confined to the flusher's event loop.
 final class DeltaBuffer {
-  /// The tick and the partition of a key.
+  /// Size of the tick and partition id stored with each key.
   private static final long ENTRY_BYTES = 16;
 
   private static final long PART_BYTES = 96;
 
-  /// Delta logs are written and read in one piece, on the heap.
+  /// Bounds a delta log, because it is written and read as a whole on the heap.
   private static final long MAX_LOG_BYTES = 4 << 20;
 
   private final List<Part> parts = new ArrayList<>();
@@ -30,7 +30,7 @@ final class DeltaBuffer {
 
   private record Part(PrimaryKeys keys, HybridTs tick, long partition) {}
 
-  /// Adds a delete whose unit begins at `from` on the log.
+  /// Adds a delete whose unit starts at log position `from`.
   void add(Message.Delete delete, HybridTs tick, MessageId from) {
     if (parts.isEmpty()) {
       firstPosition = from;
@@ -71,7 +71,7 @@ final class DeltaBuffer {
     return parts.isEmpty();
   }
 
-  /// Where the oldest delete lies; NONE when there is none.
+  /// Returns the log position of the oldest delete, or [MessageId#NONE] if the buffer is empty.
   MessageId firstPosition() {
     return firstPosition;
   }
@@ -92,7 +92,7 @@ final class DeltaBuffer {
     return bytes;
   }
 
-  /// Everything, in tick order.
+  /// Returns all deletes in tick order.
   DeltaLog toDeltaLog() {
     long[] ticks = new long[entries];
     long[] partitions = new long[entries];

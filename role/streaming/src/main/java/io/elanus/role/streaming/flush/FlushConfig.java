@@ -3,7 +3,7 @@ package io.elanus.role.streaming.flush;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// When deletes and checkpoints go to the object store.
+/// Thresholds, intervals and timeouts of the [Flusher].
 ///
 /// Immutable.
 public record FlushConfig(
@@ -11,35 +11,39 @@ public record FlushConfig(
             value = "streaming.flush.l0.maxRowNum",
             defaultValue = "500000",
             unit = "rows",
-            doc = "Deletes of a shard are stored as a delta log when there are this many.")
+            doc = "Number of buffered deletes at which a shard flushes them to a delta log.")
         int deltaMaxRows,
     @Key(
             value = "dataNode.segment.deleteBufBytes",
             defaultValue = "16777216",
             unit = "bytes",
-            doc = "Deletes of a shard are stored as a delta log when they take this much.")
+            doc = "Size of buffered deletes at which a shard flushes them to a delta log.")
         long deltaMaxBytes,
     @Key(
             value = "streaming.flush.l0.maxLifetime",
             unit = "s",
             defaultValue = "10m",
-            doc = "Deletes of a shard are stored as a delta log when the oldest is this old.")
+            doc =
+                "Age of the oldest buffered delete at which a shard flushes its deletes to a"
+                    + " delta log.")
         Duration deltaMaxAge,
     @Key(
             value = "dataNode.channel.updateChannelCheckpointInterval",
             defaultValue = "60",
             unit = "s",
-            doc = "How often the checkpoints of shards that only advance are reported.")
+            doc =
+                "Interval at which shard checkpoints are reported if they advanced without a flush.")
         Duration checkpointInterval,
     @Key(
             value = "elanus.streaming.flushRetryMax",
             unit = "s",
             defaultValue = "10s",
-            doc = "Longest pause between attempts of a flush that fails.")
+            doc = "Maximum backoff, before jitter, between retries of a failed flush.")
         Duration retryMax,
     @Key(
             value = "elanus.streaming.reportTimeout",
             unit = "s",
             defaultValue = "30s",
-            doc = "How long a report to the coordinator may take before it is tried again.")
+            doc =
+                "Timeout of a flusher's call to the coordinator, after which the call is retried.")
         Duration reportTimeout) {}

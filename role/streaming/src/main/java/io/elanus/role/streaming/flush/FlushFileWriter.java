@@ -23,8 +23,10 @@ final class FlushFileWriter {
     this.objects = objects;
   }
 
-  /// Stores the segment. `rewrites` says how often files of it were removed before they were
-  /// reported.
+  /// Writes a segment.
+  ///
+  /// @param rewrites how often its files were garbage-collected before being reported; each rewrite
+  ///   uses a new directory
   SegmentMeta write(ShardFlushState shard, SegmentBuffer buffer, int rewrites) {
     SegmentMeta.Location location =
         new SegmentMeta.Location(shard.collectionId(), buffer.partition(), shard.vchannel());
@@ -33,7 +35,7 @@ final class FlushFileWriter {
     buffer.addTo(writer);
     Invariant.check(
         writer.rows() == buffer.rows(),
-        "segment %s took %s rows, %s were found",
+        "segment %s buffered %s rows, but its writer has %s",
         buffer.id(),
         buffer.rows(),
         writer.rows());
@@ -42,7 +44,7 @@ final class FlushFileWriter {
     }
   }
 
-  /// Stores deletes as delta log `id`.
+  /// Writes the deletes as the delta log with the given id.
   DeltaLogMeta write(ShardFlushState shard, DeltaBuffer deltas, long id) {
     String path = "deltas/" + shard.collectionId() + "/" + shard.vchannel() + "/" + id;
     DeltaLog.WriteResult written = deltas.toDeltaLog().write(objects, path);

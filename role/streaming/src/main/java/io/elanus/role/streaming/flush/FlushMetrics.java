@@ -9,7 +9,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
-/// Meters of a node's flushers.
+/// The metrics shared by all flushers of a node.
 ///
 /// Thread-safe.
 public final class FlushMetrics {
@@ -22,13 +22,15 @@ public final class FlushMetrics {
 
   public FlushMetrics(MeterRegistry registry, WalMemory memory) {
     this.registry = registry;
-    this.segments = counter("milvus_streamingnode_flush_segment", "Segments stored");
-    this.rows = counter("milvus_streamingnode_flush_rows", "Rows stored");
-    this.bytes = counter("milvus_streamingnode_flush_bytes", "Bytes of segments stored");
-    this.deltas = counter("milvus_streamingnode_flush_delta", "Deletes stored in delta logs");
-    this.retries = counter("milvus_streamingnode_flush_retry", "Attempts to store that failed");
+    this.segments = counter("milvus_streamingnode_flush_segment", "Segments flushed");
+    this.rows = counter("milvus_streamingnode_flush_rows", "Rows flushed");
+    this.bytes = counter("milvus_streamingnode_flush_bytes", "Bytes of flushed segments");
+    this.deltas = counter("milvus_streamingnode_flush_delta", "Deletes flushed to delta logs");
+    this.retries =
+        counter(
+            "milvus_streamingnode_flush_retry", "Flush operations that failed and were retried");
     Gauge.builder("milvus_wal_growing_segment_bytes", memory.bufferedRowBytes(), AtomicLong::get)
-        .description("Bytes of rows held for segments that are not stored yet")
+        .description("Bytes of buffered rows in unflushed segments")
         .register(registry);
   }
 
@@ -38,7 +40,7 @@ public final class FlushMetrics {
 
   Meter registerGauge(PChannel pchannel, Supplier<Number> tickMs) {
     return Gauge.builder("milvus_wal_flusher_time_tick", tickMs)
-        .description("Physical milliseconds of the last tick that the flusher has seen")
+        .description("Physical time in milliseconds of the last tick that the flusher consumed")
         .tag("channel_name", pchannel.name())
         .register(registry);
   }

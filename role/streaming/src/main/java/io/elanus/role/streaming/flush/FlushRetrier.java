@@ -4,29 +4,36 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
+import io.elanus.base.loop.Threads;
 import io.elanus.base.random.Rng;
+import io.elanus.base.time.Clock;
+import io.elanus.base.time.Deadline;
 import io.elanus.base.time.ExponentialBackoff;
 import io.elanus.base.time.Timers;
+import io.elanus.wire.service.CallContext;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Repeats something that may fail, on one loop, with growing pauses, until it succeeds, fails for
-/// good or [#stop] is called. The future then given up is left incomplete: nobody waits for it any
-/// more.
+/// Retries a flusher's operations with exponential backoff and jitter until they succeed or fail
+/// permanently. After [#stop], pending futures never complete.
 ///
-/// Owned by: the flusher's loop.
+/// Confined to the flusher's event loop. Futures complete on that loop, so their continuations can
+/// access the flusher's state.
 final class FlushRetrier {
   private static final Logger LOG = LoggerFactory.getLogger(FlushRetrier.class);
-  private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
+  private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);
 
   private final String name;
   private final Loop loop;
   private final Timers timers;
+  private final Clock clock;
+  private final Duration callTimeout;
   private final Rng rng;
   private final ExponentialBackoff backoff;
   private final FlushMetrics metrics;
@@ -34,12 +41,14 @@ final class FlushRetrier {
   private Timers.Cancellable waiting = () -> {};
 
   FlushRetrier(
-      String name, Loop loop, Timers timers, Rng rng, Duration maxPause, FlushMetrics metrics) {
+      String name, Loop loop, Threads threads, Rng rng, FlushConfig config, FlushMetrics metrics) {
     this.name = name;
     this.loop = loop;
-    this.timers = timers;
+    this.timers = threads.timers();
+    this.clock = threads.clock();
+    this.callTimeout = config.reportTimeout();
     this.rng = rng;
-    this.backoff = new ExponentialBackoff(FIRST_PAUSE, maxPause);
+    this.backoff = new ExponentialBackoff(INITIAL_BACKOFF, config.retryMax());
     this.metrics = metrics;
   }
 
@@ -48,7 +57,9 @@ final class FlushRetrier {
     waiting.cancel();
   }
 
-  /// Runs `attempt` on the loop until it succeeds, or fails with an error that is `isPermanent`.
+  /// Runs `attempt` until it succeeds or fails with an error that matches `isPermanent`.
+  ///
+  /// @param operation describes the operation in log messages
   <T> CompletableFuture<T> call(
       String operation,
       Predicate<DbException> isPermanent,
@@ -56,6 +67,17 @@ final class FlushRetrier {
     CompletableFuture<T> result = new CompletableFuture<>();
     run(new Job<>(operation, isPermanent, attempt, result), 0);
     return result;
+  }
+
+  /// Like [#call], but passes each attempt a context with a new deadline.
+  <T> CompletableFuture<T> callCoordinator(
+      String operation,
+      Predicate<DbException> isPermanent,
+      Function<CallContext, CompletableFuture<T>> attempt) {
+    return call(
+        operation,
+        isPermanent,
+        () -> attempt.apply(new CallContext(Deadline.after(clock, callTimeout), name)));
   }
 
   private record Job<T>(
@@ -100,7 +122,7 @@ final class FlushRetrier {
     LOG.atWarn()
         .addKeyValue("component", name)
         .addKeyValue("waitMs", wait.toMillis())
-        .log("{} failed and is tried again: {}", job.operation, String.valueOf(cause));
+        .log("{} failed, retrying: {}", job.operation, String.valueOf(cause));
     waiting = timers.after(wait, loop, () -> run(job, retries + 1));
   }
 
@@ -112,11 +134,11 @@ final class FlushRetrier {
     try {
       loop.execute(task);
     } catch (RejectedExecutionException e) {
-      LOG.atDebug().addKeyValue("component", name).log("closed while an attempt was under way");
+      LOG.atDebug().addKeyValue("component", name).log("closed with an attempt in flight");
     }
   }
 
-  /// The collection is gone.
+  /// Returns whether the coordinator does not know the collection or its channel.
   static boolean isCollectionMissing(DbException e) {
     return e.code() == ErrorCode.COLLECTION_NOT_FOUND || e.code() == ErrorCode.CHANNEL_NOT_FOUND;
   }

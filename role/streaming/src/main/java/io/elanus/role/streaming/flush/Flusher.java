@@ -7,16 +7,13 @@ import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
-import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Clock;
-import io.elanus.base.time.Deadline;
 import io.elanus.base.time.HybridTs;
 import io.elanus.base.time.Timers;
 import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.role.streaming.recovery.FlushPoint;
-import io.elanus.role.streaming.recovery.RecoveryStore;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.ShardState;
 import io.elanus.role.streaming.tail.ChannelTail;
@@ -28,12 +25,8 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.BroadcastService;
 import io.elanus.wire.service.BroadcastService.AckCopy;
-import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.DataCoordService;
-import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.FindChannelRecovery;
-import io.elanus.wire.service.TsoService;
-import io.elanus.wire.service.TsoService.AllocId;
 import io.micrometer.core.instrument.Meter;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -44,38 +37,39 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Moves one PChannel's rows and deletes to the object store. It takes the confirmed units one
-/// after another; a unit that makes it store something (a sealed segment, a ManualFlush, too many
-/// deletes) is finished before the next is looked at, so a failing store stops it and the data
-/// stays in the WAL.
+/// Consumes the WAL of one PChannel and flushes its rows and deletes to the object store.
 ///
-/// After a crash it starts at the smallest flush point and skips, per VChannel, what lies before
-/// that VChannel's point, segments that are stored already and deletes up to the stored tick.
+/// Messages are processed in order. One that triggers a flush (a seal, a ManualFlush, or a full
+/// delete buffer) suspends consumption until the [SegmentUploader] is done. While the object store
+/// fails, the flusher therefore stalls and the data stays in the WAL.
 ///
-/// It is the consumer that acknowledges copies of broadcasts (rule B-13): once what they ask for is
-/// done and a restart begins behind them, and before it goes on.
+/// After a crash, consumption resumes at the lowest flush point that the [FlushCheckpointer] saved.
+/// For each VChannel it skips the messages before that channel's point, as well as the segments and
+/// deletes that are already flushed.
 ///
-/// Owned by: its loop, which may block; `needed` may be called from anywhere.
+/// The flusher also acknowledges broadcasts that require a consumer's acknowledgment (rule B-13).
+/// It does so once their effect is applied and checkpointed, and before it processes the next
+/// message.
+///
+/// Confined to its own event loop, which may block; the public methods are thread-safe.
 public final class Flusher {
   private static final Logger LOG = LoggerFactory.getLogger(Flusher.class);
   private static final int MAILBOX_CAPACITY = 4096;
 
-  /// Segments stored at a time.
+  /// Maximum number of segments that are flushed concurrently.
   private static final int MAX_PARALLEL_UPLOADS = 4;
 
   private final FlushConfig config;
   private final WalLog log;
   private final ChannelTail tail;
-  private final RecoveryStore store;
+
   private final DataCoordService dataCoord;
-  private final TsoService tso;
+
   private final BroadcastService broadcasts;
   private final FaultHandler faults;
   private final WalMemory memory;
@@ -83,51 +77,45 @@ public final class Flusher {
   private final Clock clock;
   private final Timers timers;
   private final Loop loop;
-  private final Executor writers;
+
   private final String name;
   private final FlushRetrier retry;
-  private final FlushFileWriter files;
-  private volatile MessageId retentionPosition = MessageId.NONE;
-  private volatile HybridTs consumedTick;
+  private final SegmentUploader uploader;
+  private final FlushCheckpointer checkpointer;
 
-  // Everything below is touched on the loop only.
+  // The remaining fields are confined to the loop.
   private final TreeMap<VChannel, ShardFlushState> shards = new TreeMap<>();
   private final TreeSet<VChannel> recoveredShards = new TreeSet<>();
   private final MessageId recoveredEnd;
-  private final List<VChannel> dropped = new ArrayList<>();
-  private final ArrayDeque<PendingMessage> pending = new ArrayDeque<>();
 
-  /// VChannels whose flush point should be saved when what is pending has been taken.
-  private final TreeSet<VChannel> due = new TreeSet<>();
+  private final ArrayDeque<PendingMessage> pending = new ArrayDeque<>();
 
   private @Nullable TailCursor cursor;
   private Timers.Cancellable timer = () -> {};
   private @Nullable Meter gauge;
-  private MessageId next;
+
   private HybridTs pendingTick = HybridTs.ZERO;
   private MessageId pendingNext = MessageId.NONE;
-
-  /// The copy of a broadcast whose acknowledgement is not answered: the log has to keep it.
-  private @Nullable MessageId acknowledging;
 
   private long cachedBytes;
   private boolean suspended;
   private boolean timerDue;
   private boolean stopped;
 
-  /// A message, the unit that it is part of, and whether the unit ends with it.
+  /// A message awaiting processing; `last` marks the final message of its unit.
   private record PendingMessage(WalMessage message, MessageId id, WalUnit unit, boolean last) {}
 
-  /// Starts at what was stored: `points` by VChannel; VChannels of `recovered` without one are read
-  /// from their creation on.
+  /// Creates a flusher that resumes from the persisted flush points.
+  ///
+  /// @param recovered the channel state at the end of the log
+  /// @param points the flush points by VChannel; a VChannel without one is consumed from its
+  ///   creation
   public Flusher(FlusherDeps deps, ChannelState recovered, SortedMap<VChannel, FlushPoint> points) {
     FlusherDeps.Services services = deps.services();
     this.config = deps.config();
     this.log = deps.channel().log();
     this.tail = deps.channel().tail();
-    this.store = deps.channel().store();
     this.dataCoord = services.coordinator().dataCoord();
-    this.tso = services.coordinator().tso();
     this.broadcasts = services.coordinator().broadcasts();
     this.faults = services.faults();
     this.memory = services.memory().wal();
@@ -136,11 +124,10 @@ public final class Flusher {
     this.timers = services.threads().timers();
     this.name = "streaming/flusher/" + pchannel();
     this.loop = services.threads().blockingLoop(name, MAILBOX_CAPACITY);
-    this.writers = services.writers();
     this.retry =
         new FlushRetrier(
-            name, loop, timers, services.rng().split(name), config.retryMax(), metrics);
-    this.files = new FlushFileWriter(services.objects(), memory.budget());
+            name, loop, services.threads(), services.rng().split(name), config, metrics);
+    this.uploader = new SegmentUploader(services, retry, tail::isDropped);
     MessageId from = recovered.position().next();
     for (ShardState shard : recovered.shards()) {
       FlushPoint point = points.get(shard.vchannel());
@@ -151,54 +138,54 @@ public final class Flusher {
         shards.put(shard.vchannel(), ShardFlushState.recovered(point, memory));
       }
     }
-    for (VChannel vchannel : points.keySet()) {
-      if (recovered.shard(vchannel) == null) {
-        dropped.add(vchannel);
-      }
-    }
     for (MessageId copy : recovered.unacknowledgedCopies()) {
       from = min(from, isInLog(copy) ? copy : from);
     }
     this.recoveredEnd = recovered.position();
-    this.next = from;
-    this.retentionPosition = from;
-    this.consumedTick = from.isAfter(recovered.position()) ? recovered.lastTick() : HybridTs.ZERO;
+    HybridTs tick = from.isAfter(recoveredEnd) ? recovered.lastTick() : HybridTs.ZERO;
+    this.checkpointer =
+        new FlushCheckpointer(dataCoord, deps.channel().store(), retry, shards, from, tick);
+    for (VChannel vchannel : points.keySet()) {
+      if (recovered.shard(vchannel) == null) {
+        checkpointer.markDropped(vchannel);
+      }
+    }
   }
 
   private PChannel pchannel() {
     return log.pchannel();
   }
 
-  /// A copy stays in the log until it was acknowledged.
+  /// Returns whether a broadcast copy is still in the log. A truncated copy has been acknowledged.
   private boolean isInLog(MessageId copy) {
     return !log.firstId().isNone() && !log.firstId().isAfter(copy);
   }
 
-  /// Begins to read, as soon as the coordinator has said what is stored.
+  /// Fetches the flushed segments from the coordinator, then starts consuming. Does not block.
   public void start() {
     loop.execute(() -> {
-      gauge = metrics.registerGauge(pchannel(), () -> consumedTick.physicalMs());
+      gauge = metrics.registerGauge(pchannel(), () -> checkpointer.consumedTick().physicalMs());
       List<CompletableFuture<?>> fetches = new ArrayList<>();
       for (ShardFlushState shard : shards.values()) {
         if (shard.start().compareTo(tail.end()) <= 0) {
           fetches.add(fetchFlushedSegments(shard));
         }
       }
-      CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new))
-          .thenRun(() -> onLoop(this::subscribe));
+      CompletableFuture.allOf(fetches.toArray(CompletableFuture[]::new)).thenRun(this::subscribe);
     });
   }
 
   private CompletableFuture<?> fetchFlushedSegments(ShardFlushState shard) {
     return retry
-        .call(
-            "asking what of " + shard.vchannel() + " is stored",
+        .callCoordinator(
+            "fetching the flushed segments of " + shard.vchannel(),
             FlushRetrier::isCollectionMissing,
-            () -> dataCoord.channelRecovery(context(), new FindChannelRecovery(shard.vchannel())))
+            context ->
+                dataCoord.channelRecovery(context, new FindChannelRecovery(shard.vchannel())))
         .thenAccept(recovery ->
             shard.markFlushed(recovery.segments().stream().map(SegmentMeta::id).toList()))
         .exceptionally(e -> {
-          // Gone, or not in the catalog yet: nothing of it is stored.
+          // The collection is dropped or not yet in the catalog, so it has no flushed segments.
           return null;
         });
   }
@@ -207,19 +194,20 @@ public final class Flusher {
     if (stopped) {
       return;
     }
-    TailCursor opened = tail.openCursor(null, next, loop, new TailListener());
+    TailCursor opened =
+        tail.openCursor(null, checkpointer.nextPosition(), loop, new TailListener());
     cursor = opened;
     timer = timers.every(config.checkpointInterval(), loop, this::onTimer);
     opened.wake();
   }
 
-  /// The first position that is still needed after a crash.
+  /// Returns the first log position that the flusher would need after a crash.
   public MessageId retentionPosition() {
-    return retentionPosition;
+    return checkpointer.retentionPosition();
   }
 
-  /// Stops; what is not stored is done again by the next owner. Completes when nothing runs any
-  /// more.
+  /// Stops consuming and discards unflushed data, which the next owner replays from the log. The
+  /// future completes when the loop has stopped.
   public CompletableFuture<Void> close() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     loop.execute(() -> {
@@ -251,7 +239,7 @@ public final class Flusher {
     cachedBytes = 0;
   }
 
-  /// Feeds the flusher; delivers nothing while units are pending.
+  /// Queues delivered messages and pauses the cursor until they have been processed.
   private final class TailListener implements UnitListener {
     @Override
     public void onUnits(List<WalUnit> units, HybridTs tick, MessageId position) {
@@ -273,7 +261,7 @@ public final class Flusher {
     @Override
     public void onClosed(Throwable reason) {
       if (!stopped && !tail.isClosed()) {
-        faults.onFault(name, reason); // What has to be stored can't be read.
+        faults.onFault(name, reason); // Unflushed data is unreadable.
       }
     }
   }
@@ -285,9 +273,8 @@ public final class Flusher {
         break;
       }
       if (item.last()) {
-        // Before the message is taken: a point saved on its account includes it.
-        next = item.unit().last().next();
-        consumedTick = item.unit().tick();
+        // Advance first, so that a flush point saved for this message includes it.
+        checkpointer.markConsumed(item.unit());
       }
       CompletableFuture<?> work = process(item);
       if (work != null) {
@@ -298,17 +285,14 @@ public final class Flusher {
     if (suspended || stopped) {
       return;
     }
-    next = pendingNext.isAfter(next) ? pendingNext : next;
-    consumedTick = HybridTs.max(consumedTick, pendingTick);
-    refreshNeeded();
+    checkpointer.advanceTo(pendingNext, pendingTick);
     if (timerDue) {
       timerDue = false;
-      due.clear();
       suspendUntil(runPeriodicFlush());
       return;
     }
-    if (!due.isEmpty()) {
-      suspendUntil(saveDue());
+    if (checkpointer.hasDue()) {
+      suspendUntil(checkpointer.saveDue());
       return;
     }
     if (cursor != null) {
@@ -316,7 +300,7 @@ public final class Flusher {
     }
   }
 
-  /// Segments that are sealed one behind the other are stored side by side.
+  /// Starts the Flush messages that directly follow, so that their segments upload in parallel.
   private CompletableFuture<?> withConsecutiveFlushes(CompletableFuture<?> first) {
     List<CompletableFuture<?>> all = new ArrayList<>(List.of(first));
     for (PendingMessage item = pending.peek();
@@ -325,8 +309,7 @@ public final class Flusher {
             && all.size() < MAX_PARALLEL_UPLOADS;
         item = pending.peek()) {
       pending.poll();
-      next = item.unit().last().next();
-      consumedTick = item.unit().tick();
+      checkpointer.markConsumed(item.unit());
       CompletableFuture<?> work = process(item);
       if (work != null) {
         all.add(work);
@@ -361,22 +344,21 @@ public final class Flusher {
   private void suspendUntil(CompletableFuture<?> work) {
     suspended = true;
     cachedBytes = cachePending();
-    work.whenComplete((_, failure) ->
-        onLoop(() -> {
-          suspended = false;
-          uncachePending();
-          if (failure == null) {
-            processPending();
-          } else if (!stopped) {
-            onFailure(failure);
-          }
-        }));
+    work.whenComplete((_, failure) -> {
+      suspended = false;
+      uncachePending();
+      if (failure == null) {
+        processPending();
+      } else if (!stopped) {
+        onFailure(failure);
+      }
+    });
   }
 
   private void onFailure(Throwable failure) {
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
     if (cause instanceof DbException e && e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE) {
-      LOG.atWarn().addKeyValue("pchannel", pchannel()).log("flusher stops: {}", e.getMessage());
+      LOG.atWarn().addKeyValue("pchannel", pchannel()).log("flusher stopped: {}", e.getMessage());
     } else {
       faults.onFault(name, failure);
     }
@@ -386,82 +368,48 @@ public final class Flusher {
   private void onTimer() {
     timerDue = true;
     if (cursor != null) {
-      cursor.wake(); // The tail wakes it for a seal or a large amount only.
+      cursor.wake(); // The tail does not wake this cursor for small amounts of DML.
     }
     if (!suspended && pending.isEmpty()) {
       processPending();
     }
   }
 
-  /// Old deletes are stored, checkpoints that moved are reported.
+  /// Flushes delete buffers that exceed their maximum age and saves the flush points that advanced.
   private CompletableFuture<?> runPeriodicFlush() {
     CompletableFuture<?> chain = CompletableFuture.completedFuture(null);
     long oldestMs = clock.wallMs() - config.deltaMaxAge().toMillis();
     for (ShardFlushState shard : List.copyOf(shards.values())) {
       DeltaBuffer deltas = shard.deltas();
       if (!deltas.isEmpty() && deltas.firstTick().physicalMs() <= oldestMs) {
-        chain = then(chain, () -> flushDeltas(shard));
+        chain = chain.thenCompose(_ -> uploader.flushDeltas(shard));
       }
     }
-    return then(chain, () -> savePoints(List.copyOf(shards.values())));
+    return chain.thenCompose(_ -> checkpointer.saveAll());
   }
 
-  /// The points of shards that stored something, all at once.
-  private CompletableFuture<?> saveDue() {
-    List<ShardFlushState> moved = new ArrayList<>();
-    for (VChannel vchannel : due) {
-      ShardFlushState shard = shards.get(vchannel);
-      if (shard != null) {
-        moved.add(shard);
-      }
-    }
-    due.clear();
-    return savePoints(moved);
-  }
-
-  private interface Step {
-    CompletableFuture<?> run();
-  }
-
-  private CompletableFuture<?> then(CompletableFuture<?> before, Step step) {
-    return before.thenCompose(_ -> onLoopNow(step));
-  }
-
-  private CompletableFuture<?> onLoopNow(Step step) {
-    if (loop.isCurrent()) {
-      return step.run();
-    }
-    CompletableFuture<Object> result = new CompletableFuture<>();
-    onLoop(() ->
-        step.run()
-            .whenComplete((value, failure) -> {
-              if (failure != null) {
-                result.completeExceptionally(failure);
-              } else {
-                result.complete(value);
-              }
-            }));
-    return result;
-  }
-
+  /// Applies a message and acknowledges it if required. Returns the work to wait for, or null if
+  /// there is none.
   private @Nullable CompletableFuture<?> process(PendingMessage item) {
     if (!item.message().header().requiresConsumerAck()) {
-      return store(item);
+      return apply(item);
     }
-    acknowledging = item.id();
-    CompletableFuture<?> work = store(item);
-    return then(
-        work == null ? CompletableFuture.completedFuture(null) : work,
-        () ->
-            retry
-                .call(
-                    "acknowledging a " + item.message().type() + " on " + item.message().vchannel(),
-                    _ -> false,
-                    () -> broadcasts.ack(context(), new AckCopy(item.message(), item.id())))
-                .thenRun(() -> acknowledging = null));
+    // If the node crashes before the acknowledgment, the next owner must find this message.
+    checkpointer.pin(item.id());
+    CompletableFuture<?> work = apply(item);
+    return work == null ? acknowledge(item) : work.thenCompose(_ -> acknowledge(item));
   }
 
-  private @Nullable CompletableFuture<?> store(PendingMessage item) {
+  private CompletableFuture<?> acknowledge(PendingMessage item) {
+    return retry
+        .callCoordinator(
+            "acknowledging a " + item.message().type() + " on " + item.message().vchannel(),
+            _ -> false,
+            context -> broadcasts.ack(context, new AckCopy(item.message(), item.id())))
+        .thenRun(checkpointer::unpin);
+  }
+
+  private @Nullable CompletableFuture<?> apply(PendingMessage item) {
     WalMessage message = item.message();
     VChannel vchannel = message.vchannel();
     if (message.body() instanceof Message.FlushAll) {
@@ -484,17 +432,17 @@ public final class Flusher {
     if (shard == null || shard.start().isAfter(item.unit().first())) {
       return null;
     }
-    return store(shard, item);
+    return applyToShard(shard, item);
   }
 
-  /// The segments were sealed by messages before this one.
+  /// Handles FlushAll. The segments were already sealed by preceding Flush messages.
   private CompletableFuture<?> flushAllDeltas() {
-    due.addAll(shards.keySet());
+    shards.keySet().forEach(checkpointer::markDue);
     return CompletableFuture.allOf(
-        shards.values().stream().map(this::flushDeltas).toArray(CompletableFuture[]::new));
+        shards.values().stream().map(uploader::flushDeltas).toArray(CompletableFuture[]::new));
   }
 
-  private @Nullable CompletableFuture<?> store(ShardFlushState shard, PendingMessage item) {
+  private @Nullable CompletableFuture<?> applyToShard(ShardFlushState shard, PendingMessage item) {
     WalUnit unit = item.unit();
     switch (item.message().body()) {
       case Message.Insert insert -> {
@@ -509,28 +457,29 @@ public final class Flusher {
         return flushSegment(shard, flush.segmentId());
       }
       case Message.ManualFlush _ -> {
-        due.add(shard.vchannel());
-        return flushDeltas(shard);
+        checkpointer.markDue(shard.vchannel());
+        return uploader.flushDeltas(shard);
       }
       case Message.AlterCollection alter -> shard.alter(item.id(), alter.after());
       case Message.DropPartition drop -> shard.dropPartition(drop.partitionId());
       case Message.TruncateCollection _ -> {
         shard.truncate(unit.tick());
-        return savePoints(List.of(shard));
+        return checkpointer.save(List.of(shard));
       }
       case Message.DropCollection _ -> {
         shard.discard();
         tail.clearDropped(shard.vchannel());
         shards.remove(shard.vchannel());
-        dropped.add(shard.vchannel());
-        due.add(shard.vchannel());
+        checkpointer.markDropped(shard.vchannel());
+        checkpointer.markDue(shard.vchannel());
       }
       default -> {}
     }
     return null;
   }
 
-  /// Not within a unit: all its deletes have one tick, by which those that are stored are known.
+  /// Flushes only at the end of a unit: its deletes share one tick, and recovery identifies flushed
+  /// deletes by tick.
   private @Nullable CompletableFuture<?> flushDeltasIfFull(
       ShardFlushState shard, PendingMessage item) {
     boolean full =
@@ -539,7 +488,7 @@ public final class Flusher {
     if (!item.last()) {
       return null;
     }
-    return full ? flushDeltas(shard) : flushDeltasUnderMemoryPressure();
+    return full ? uploader.flushDeltas(shard) : flushDeltasUnderMemoryPressure();
   }
 
   /// Flushes the largest delete buffer if the node holds too many deletes and this channel has a
@@ -550,12 +499,12 @@ public final class Flusher {
         || shards.values().stream().mapToLong(size).sum() <= memory.maxDeleteBytes() / 16) {
       return null;
     }
-    return flushDeltas(Collections.max(shards.values(), Comparator.comparingLong(size)));
+    return uploader.flushDeltas(Collections.max(shards.values(), Comparator.comparingLong(size)));
   }
 
-  /// Completes at once, unless memory and disk are both full.
+  /// Buffers an insert. Completes immediately unless both memory and the spill disk are full.
   private CompletableFuture<?> buffer(ShardFlushState shard, Message.Insert insert, WalUnit unit) {
-    return ignoreIfDropped(
+    return uploader.ignoreIfDropped(
         shard,
         retry.call(
             "buffering rows",
@@ -566,207 +515,14 @@ public final class Flusher {
             }));
   }
 
-  // ---- storing
-
   private @Nullable CompletableFuture<?> flushSegment(ShardFlushState shard, SegmentId id) {
     SegmentBuffer buffer = shard.buffer(id);
     if (buffer == null) {
-      return null; // Stored before, or it never got a row.
+      return null; // The segment is already flushed or is empty.
     }
-    return then(
-        ignoreIfDropped(shard, store(shard, buffer, clock.nanoTime(), 0)),
-        () -> {
-          shard.release(buffer);
-          due.add(shard.vchannel());
-          return CompletableFuture.completedFuture(null);
-        });
-  }
-
-  /// Stores and reports a segment. When that takes so long that the coordinator has removed its
-  /// files as nobody's, it is written again, into a folder of its own: the removal may still go on.
-  private CompletableFuture<?> store(
-      ShardFlushState shard, SegmentBuffer buffer, long startedNanos, int lost) {
-    return retry
-        .call(
-            "storing segment " + buffer.id(),
-            _ -> tail.isDropped(shard.vchannel()),
-            () ->
-                memory
-                    .flushes()
-                    .run(buffer.writeBytes(), writers, () -> files.write(shard, buffer, lost)))
-        .thenCompose(meta ->
-            orAgain(
-                retry
-                    .call(
-                        "reporting segment " + buffer.id(),
-                        Flusher::isFinal,
-                        () -> dataCoord.reportFlushed(context(), meta))
-                    .thenAccept(_ -> flushed(meta, startedNanos)),
-                () -> store(shard, buffer, startedNanos, lost + 1)));
-  }
-
-  private void flushed(SegmentMeta meta, long startedNanos) {
-    metrics.recordSegmentFlush(meta.stats().rows(), meta.stats().sizeBytes());
-    LOG.atInfo()
-        .addKeyValue("vchannel", meta.location().vchannel())
-        .addKeyValue("segment", meta.id())
-        .addKeyValue("rows", meta.stats().rows())
-        .addKeyValue("bytes", meta.stats().sizeBytes())
-        .addKeyValue("ms", (clock.nanoTime() - startedNanos) / 1_000_000)
-        .log("segment stored");
-  }
-
-  private CompletableFuture<?> flushDeltas(ShardFlushState shard) {
-    DeltaBuffer deltas = shard.deltas();
-    if (deltas.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    CompletableFuture<?> stored = CompletableFuture.completedFuture(null);
-    for (DeltaBuffer part : deltas.split()) {
-      stored = then(stored, () -> store(shard, part));
-    }
-    return then(
-        ignoreIfDropped(shard, stored),
-        () -> {
-          metrics.recordDeltaFlush(deltas.entries());
-          shard.markDeltasFlushed(deltas);
-          return CompletableFuture.completedFuture(null);
-        });
-  }
-
-  /// Stores and reports deletes, again when the coordinator has removed the file as nobody's.
-  private CompletableFuture<?> store(ShardFlushState shard, DeltaBuffer deltas) {
-    return retry
-        .call("an id for a delta log", _ -> false, () -> tso.allocId(context(), new AllocId(1)))
-        .thenCompose(range ->
-            retry.call(
-                "storing deletes of " + shard.vchannel(),
-                _ -> tail.isDropped(shard.vchannel()),
-                () ->
-                    memory
-                        .flushes()
-                        .run(
-                            deltas.writeBytes(),
-                            writers,
-                            () -> files.write(shard, deltas, range.first()))))
-        .thenCompose(meta ->
-            orAgain(
-                retry.call(
-                    "reporting deletes of " + shard.vchannel(),
-                    Flusher::isFinal,
-                    () -> dataCoord.reportDelta(context(), meta)),
-                () -> store(shard, deltas)));
-  }
-
-  private static CompletableFuture<?> orAgain(CompletableFuture<?> report, Step again) {
-    return report
-        .<CompletableFuture<?>>handle((_, failure) ->
-            failure != null
-                    && Futures.unwrap(failure) instanceof DbException e
-                    && e.code() == ErrorCode.IO_KEY_NOT_FOUND
-                ? again.run()
-                : report)
-        .thenCompose(ended -> ended);
-  }
-
-  /// Reports and stores the flush points that moved; the log may be shortened up to them
-  /// afterwards.
-  private CompletableFuture<?> savePoints(List<ShardFlushState> of) {
-    List<FlushPoint> moved = new ArrayList<>();
-    List<CompletableFuture<Boolean>> reports = new ArrayList<>();
-    for (ShardFlushState shard : of) {
-      if (shard.start().isAfter(next)) {
-        continue; // Nothing of it has been read yet.
-      }
-      FlushPoint point = shard.flushPoint(next, consumedTick);
-      if (!shard.isSaved(point)) {
-        moved.add(point);
-        reports.add(report(point, shard.truncatedTo()));
-      }
-    }
-    List<VChannel> gone = List.copyOf(dropped);
-    return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
-        .thenCompose(_ -> onLoopNow(() -> save(moved, reports, gone)));
-  }
-
-  /// True when the coordinator knows the point; false when it does not know the collection (yet).
-  private CompletableFuture<Boolean> report(FlushPoint point, HybridTs truncatedTo) {
-    return retry
-        .call(
-            "reporting the checkpoint of " + point.vchannel(),
-            FlushRetrier::isCollectionMissing,
-            () ->
-                dataCoord.reportCheckpoint(
-                    context(),
-                    new ChannelCheckpoint(
-                        point.vchannel(), point.position(), point.tick(), truncatedTo)))
-        .handle((_, failure) -> failure == null);
-  }
-
-  private CompletableFuture<?> save(
-      List<FlushPoint> moved, List<CompletableFuture<Boolean>> reports, List<VChannel> gone) {
-    List<FlushPoint> known = new ArrayList<>();
-    for (int i = 0; i < moved.size(); i++) {
-      if (reports.get(i).join()) {
-        known.add(moved.get(i));
-      }
-    }
-    if (known.isEmpty() && gone.isEmpty()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    return then(
-        retry.call(
-            "saving flush points",
-            e -> e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE,
-            () -> store.saveFlushPoints(known, gone)),
-        () -> {
-          for (FlushPoint point : known) {
-            ShardFlushState shard = shards.get(point.vchannel());
-            if (shard != null) {
-              shard.markSaved(point);
-            }
-          }
-          dropped.removeAll(gone);
-          refreshNeeded();
-          return CompletableFuture.completedFuture(null);
-        });
-  }
-
-  private void refreshNeeded() {
-    MessageId least = acknowledging == null ? next : acknowledging;
-    for (ShardFlushState shard : shards.values()) {
-      least = min(least, shard.savedPosition());
-    }
-    retentionPosition = least;
-  }
-
-  /// The same report would be refused again: the collection is gone, or the files are.
-  private static boolean isFinal(DbException e) {
-    return FlushRetrier.isCollectionMissing(e) || e.code() == ErrorCode.IO_KEY_NOT_FOUND;
-  }
-
-  private CompletableFuture<?> ignoreIfDropped(ShardFlushState shard, CompletableFuture<?> work) {
-    return work.handle((value, failure) -> {
-      Throwable cause = failure == null ? null : Futures.unwrap(failure);
-      if (cause == null
-          || (cause instanceof DbException e
-              && (FlushRetrier.isCollectionMissing(e) || tail.isDropped(shard.vchannel())))) {
-        return value;
-      }
-      throw new CompletionException(cause);
-    });
-  }
-
-  private CallContext context() {
-    return new CallContext(Deadline.after(clock, config.reportTimeout()), name);
-  }
-
-  private void onLoop(Runnable task) {
-    if (loop.isCurrent()) {
-      task.run();
-    } else if (!stopped) {
-      loop.execute(task);
-    }
+    return uploader
+        .flushSegment(shard, buffer)
+        .thenRun(() -> checkpointer.markDue(shard.vchannel()));
   }
 
   private static MessageId min(MessageId a, MessageId b) {

@@ -13,14 +13,14 @@ import io.elanus.wire.service.DataCoordService;
 import io.elanus.wire.service.TsoService;
 import java.util.concurrent.Executor;
 
-/// What a flusher works with.
+/// The dependencies of a [Flusher].
 ///
 /// Immutable.
 public record FlusherDeps(Channel channel, Services services, FlushConfig config) {
-  /// The channel: its log, its tail, where its flush points are kept.
+  /// The components of the flusher's own PChannel.
   public record Channel(WalLog log, ChannelTail tail, RecoveryStore store) {}
 
-  /// What every flusher of a node shares.
+  /// The services shared by all flushers of a node; `writers` runs the blocking file writes.
   public record Services(
       Threads threads,
       Executor writers,
@@ -30,10 +30,10 @@ public record FlusherDeps(Channel channel, Services services, FlushConfig config
       FaultHandler faults,
       Memory memory) {}
 
-  /// Services of the coordinator.
+  /// The coordinator services that a flusher calls.
   public record Coordinator(
       DataCoordService dataCoord, TsoService tso, BroadcastService broadcasts) {}
 
-  /// The node's memory for rows, and its meters.
+  /// The node's WAL memory and flush metrics.
   public record Memory(WalMemory wal, FlushMetrics metrics) {}
 }

@@ -8,9 +8,10 @@ import io.elanus.engine.segment.format.SegmentWriter;
 import io.elanus.role.streaming.memory.WalMemory;
 import io.elanus.wire.message.Message;
 
-/// The rows of one growing segment that are not flushed yet, and where they begin in the log.
+/// Buffers the rows of one growing segment until it is flushed, and tracks their first log
+/// position.
 ///
-/// Owned by: the flusher's loop.
+/// Confined to the flusher's event loop.
 final class SegmentBuffer implements AutoCloseable {
   private static final long WRITER_BYTES = 4 << 20;
 
@@ -38,7 +39,7 @@ final class SegmentBuffer implements AutoCloseable {
     return partition;
   }
 
-  /// Adds an insert whose unit begins at `from` in the log. Can be repeated if it throws.
+  /// Adds an insert whose unit starts at log position `from`. Safe to retry if it throws.
   void add(Message.Insert insert, HybridTs tick, MessageId from) {
     if (firstPosition.isNone()) {
       firstPosition = from;
@@ -50,7 +51,7 @@ final class SegmentBuffer implements AutoCloseable {
     memory.bufferedRowBytes().addAndGet(insert.rows().sizeBytes());
   }
 
-  /// Where its first row lies; NONE when it has none.
+  /// Returns the log position of the first row, or [MessageId#NONE] if the buffer is empty.
   MessageId firstPosition() {
     return firstPosition;
   }

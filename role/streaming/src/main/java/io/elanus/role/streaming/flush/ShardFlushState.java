@@ -17,10 +17,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What the flusher knows of one VChannel: rows and deletes not stored yet, segments stored
-/// already, the collection as it changes along the log, and the flush point last saved.
+/// The flusher's state for one VChannel: buffered rows and deletes, flushed segments, the versions
+/// of the collection along the log, and the last saved flush point.
 ///
-/// Owned by: the flusher's loop.
+/// Confined to the flusher's event loop.
 final class ShardFlushState {
   private final VChannel vchannel;
   private final MessageId start;
@@ -28,7 +28,8 @@ final class ShardFlushState {
   private final List<Version> versions = new ArrayList<>();
   private final TreeMap<SegmentId, SegmentBuffer> buffers = new TreeMap<>();
 
-  /// Segments stored, with the position of their first row (NONE when not known: kept for good).
+  /// The flushed segments and the positions of their first rows. An entry with an unknown position
+  /// (`NONE`) is kept until the shard is fully flushed.
   private final TreeMap<SegmentId, MessageId> flushedSegments = new TreeMap<>();
 
   private DeltaBuffer deltas = new DeltaBuffer();
@@ -38,7 +39,7 @@ final class ShardFlushState {
   private HybridTs savedTick;
   private boolean reported;
 
-  /// The collection from `position` on.
+  /// The collection metadata in effect after `position`.
   private record Version(MessageId position, CollectionMeta collection) {}
 
   private ShardFlushState(
@@ -58,7 +59,7 @@ final class ShardFlushState {
     ahead.segments().forEach(id -> flushedSegments.put(id, MessageId.NONE));
   }
 
-  /// A VChannel that begins with its CreateCollection message at `id`.
+  /// Returns the state of a VChannel whose CreateCollection message is at `id`.
   static ShardFlushState created(
       VChannel vchannel, MessageId id, CollectionMeta collection, WalMemory memory) {
     return new ShardFlushState(
@@ -90,12 +91,12 @@ final class ShardFlushState {
     return collection().id();
   }
 
-  /// Messages before this one are stored and must not be taken again.
+  /// Returns the position at which consumption starts; earlier messages are already flushed.
   MessageId start() {
     return start;
   }
 
-  /// The coordinator has these already.
+  /// Marks segments that the coordinator already has, so that their rows are skipped.
   void markFlushed(Collection<SegmentId> ids) {
     ids.forEach(id -> flushedSegments.putIfAbsent(id, MessageId.NONE));
   }
@@ -125,7 +126,7 @@ final class ShardFlushState {
     return buffers.get(id);
   }
 
-  /// The segment's rows are stored, or not wanted any more.
+  /// Frees the buffer of a flushed or dropped segment and ignores its rows from now on.
   void release(SegmentBuffer buffer) {
     buffer.close();
     buffers.remove(buffer.id());
@@ -140,13 +141,13 @@ final class ShardFlushState {
     }
   }
 
-  /// Rows and deletes up to `tick` are not wanted any more.
+  /// Discards all buffered data because the collection was truncated at `tick`.
   void truncate(HybridTs tick) {
     discard();
     truncatedTo = tick;
   }
 
-  /// The tick of the last truncation since the start; zero when there was none.
+  /// Returns the tick of the last truncation consumed by this instance, or zero.
   HybridTs truncatedTo() {
     return truncatedTo;
   }
@@ -162,7 +163,7 @@ final class ShardFlushState {
     return deltas;
   }
 
-  /// All deletes up to those of `written` are stored.
+  /// Records that `written` has been flushed and starts a new delete buffer.
   void markDeltasFlushed(DeltaBuffer written) {
     deltaTick = HybridTs.max(deltaTick, written.lastTick());
     clearDeltas();
@@ -173,8 +174,8 @@ final class ShardFlushState {
     deltas = new DeltaBuffer();
   }
 
-  /// The flush point when everything before `next` was seen, and `consumedTick` is the last tick
-  /// before it.
+  /// Computes the flush point, given that the log has been consumed up to position `next`
+  /// (exclusive) and tick `consumedTick`.
   FlushPoint flushPoint(MessageId next, HybridTs consumedTick) {
     MessageId position = next;
     HybridTs oldest = HybridTs.MAX;
@@ -219,7 +220,7 @@ final class ShardFlushState {
     return a.isAfter(b) ? b : a;
   }
 
-  /// `point` is durable here and known to the coordinator.
+  /// Records that `point` has been reported to the coordinator and persisted.
   void markSaved(FlushPoint point) {
     saved = point.position();
     savedTick = point.tick();
@@ -230,7 +231,7 @@ final class ShardFlushState {
     }
   }
 
-  /// Where reading would have to start after a crash now.
+  /// Returns the position at which consumption would resume after a crash.
   MessageId savedPosition() {
     return saved;
   }

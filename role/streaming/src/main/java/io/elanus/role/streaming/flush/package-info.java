@@ -1,11 +1,15 @@
-/// From the WAL to the object store: one [Flusher] a PChannel follows the confirmed units and keeps
-/// what is not stored yet ([ShardFlushState], [SegmentBuffer], [DeltaBuffer]); segments are written
-/// when they are sealed, deletes as delta logs.
+/// Flushes the WAL to the object store: sealed segments as segment files, deletes as delta logs.
 ///
-/// Invariants: the flush point of a VChannel never passes a message that is not stored; everything
-/// here can be repeated: the same segment gives the same folder, a report is idempotent. Failures
-/// of the object store or the coordinator are retried for ever; the data stays in the WAL
-/// meanwhile.
+/// Each PChannel has one [Flusher], which buffers data in a [ShardFlushState] per VChannel.
+/// [SegmentUploader] writes and reports the files, and [FlushCheckpointer] records the progress.
+///
+/// Invariants:
+///
+/// - A VChannel's flush point never passes an unflushed message.
+/// - Every step is safe to repeat: a segment's directory follows from its id, and reports are
+///   idempotent.
+/// - Object store and coordinator failures are retried indefinitely while the data stays in the
+///   WAL.
 @NullMarked
 package io.elanus.role.streaming.flush;
 

@@ -8,9 +8,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Admits one kind of work, in order, while its memory is free. One piece of work is always
-/// admitted, even if it overdraws the pool: the memory may be held by requests that wait for this
-/// very work.
+/// A FIFO semaphore that admits tasks while memory can be reserved for them. One task is always
+/// admitted, even if it overdraws the pool, because the memory may be held by requests that are
+/// waiting for that task.
 ///
 /// Thread-safe.
 public final class MemoryGate {
@@ -52,7 +52,7 @@ public final class MemoryGate {
       }
     }
 
-    /// Must be called exactly once.
+    /// Releases the memory. Must be called exactly once.
     @Override
     public void close() {
       reservation.shrink(bytes);
@@ -63,8 +63,8 @@ public final class MemoryGate {
     }
   }
 
-  /// Returns a future of the permit, which may complete on a thread that closes another. Failing
-  /// the future leaves the queue.
+  /// Requests a permit for `bytes` of memory. The future may complete on a thread that releases
+  /// another permit; cancel it to leave the queue.
   public CompletableFuture<Permit> acquire(long bytes) {
     Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
     synchronized (lock) {

@@ -13,11 +13,11 @@ public final class WalMemory {
   /// Heap needed per row to write a segment: its tick, and a value for the statistics.
   public static final int WRITE_BYTES_PER_ROW = 16;
 
-  /// A log read learns its size only as it goes, so each concurrent one needs a margin of this
-  /// size.
+  /// Pool size required per concurrent log read. It is generous because a read's size is not known
+  /// in advance.
   private static final long LOG_READER_BYTES = 256L << 20;
 
-  /// The most log reads, and the most flushes, that run at a time.
+  /// Maximum number of concurrent log reads, and likewise of concurrent flushes.
   public static final int MAX_CONCURRENT_IO = 8;
 
   private final MemoryBudget budget;
@@ -48,44 +48,45 @@ public final class WalMemory {
     return budget;
   }
 
-  /// Admits appends, from before they are encoded until they are durable.
+  /// Returns the gate that appends hold from before encoding until they are durable.
   public MemoryGate appends() {
     return appends;
   }
 
-  /// Admits appends that hold key locks: all permits of [#appends] may be waiting for those locks.
+  /// Returns the gate for appends that hold key locks, since all holders of [#appends] may be
+  /// waiting for those locks.
   public MemoryGate retries() {
     return retries;
   }
 
-  /// Admits recovery and the reads of cursors that are behind the tail.
+  /// Returns the gate for recovery and for cursors that catch up from the log.
   public MemoryGate logReads() {
     return logReads;
   }
 
-  /// Admits the writing of segments and delta logs.
+  /// Returns the gate for writing segments and delta logs.
   public MemoryGate flushes() {
     return flushes;
   }
 
-  /// Reserves room for messages that could also be read from the log. Returns false if there is
-  /// none.
+  /// Tries to reserve memory to cache messages that can also be read from the log.
   public boolean tryCache(long bytes) {
     return cache.bytes() + bytes <= pool.limitBytes() / 3 && cache.tryGrow(bytes);
   }
 
+  /// Releases memory reserved by [#tryCache].
   public void uncache(long bytes) {
     if (bytes > 0) {
       cache.shrink(bytes);
     }
   }
 
-  /// Holds the deletes that are not in delta logs yet.
+  /// Returns the reservation for buffered deletes.
   public Reservation deletes() {
     return deletes;
   }
 
-  /// Counts the off-heap bytes of rows that wait for their flush.
+  /// Returns the counter of off-heap bytes in unflushed rows.
   public AtomicLong bufferedRowBytes() {
     return bufferedRowBytes;
   }

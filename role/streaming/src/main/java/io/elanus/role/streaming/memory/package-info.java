@@ -1,5 +1,10 @@
-/// How a StreamingNode uses the memory budget. Only new writes can be rejected; the work that
-/// follows an acknowledged write takes turns, spills, or reads the log again.
+/// Memory accounting for a StreamingNode.
+///
+/// [WalMemory] derives the node's limits from the memory budget and provides a [MemoryGate] for
+/// each kind of work.
+///
+/// Invariant: only new writes are rejected for lack of memory. Work on acknowledged writes instead
+/// queues, spills to disk or rereads the log.
 @NullMarked
 package io.elanus.role.streaming.memory;
 

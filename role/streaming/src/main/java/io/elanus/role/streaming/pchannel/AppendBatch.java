@@ -19,10 +19,10 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What one append to the log carries, in log order, and who waits for it; possibly nothing but a
-/// granted tick.
+/// The records of one log append and the callers that wait for it. A batch without records only
+/// carries a tick to publish.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class AppendBatch {
   private final List<WalMessage> records = new ArrayList<>();
   private final List<ByteBuffer> encoded = new ArrayList<>();
@@ -41,7 +41,7 @@ final class AppendBatch {
   /// Records `[from, to)` that become visible together.
   private record UnitRange(int from, int to, boolean txn) {}
 
-  /// A caller, the records `[from, to)` that carry its messages, and the write in its trace.
+  /// A waiting append, the records `[from, to)` that carry its messages, and its trace span.
   private record Caller(PendingAppend append, int from, int to, HybridTs tick, Span span) {}
 
   void addRecord(WalMessage message, ByteBuffer serialized) {
@@ -65,8 +65,8 @@ final class AppendBatch {
     callers.add(new Caller(append, from, to, tick, span));
   }
 
-  /// The batch changes more than rows: none that relies on it may be in flight before it is
-  /// durable.
+  /// Marks the batch as changing more than rows. No later batch is stamped until it is confirmed,
+  /// since that batch could depend on the change.
   void markBarrier() {
     barrier = true;
   }
@@ -80,13 +80,13 @@ final class AppendBatch {
     barrier = true;
   }
 
-  /// A message has the whole PChannel for itself.
+  /// Records that a message is exclusive on the whole PChannel.
   void markExclusive() {
     excludesAll = true;
     barrier = true;
   }
 
-  /// Whether a message of this batch has `vchannel` for itself.
+  /// Returns whether a message in this batch is exclusive on `vchannel`.
   boolean excludes(VChannel vchannel) {
     return excludesAll || exclusive.contains(vchannel);
   }
@@ -104,7 +104,7 @@ final class AppendBatch {
     return granted;
   }
 
-  /// The largest tick that is decided with this batch.
+  /// Returns the highest tick that is confirmed with this batch.
   HybridTs lastTick() {
     return lastTick;
   }
@@ -162,7 +162,7 @@ final class AppendBatch {
     return known;
   }
 
-  /// The durable units, in order.
+  /// Returns the units of a durable batch in log order.
   List<WalUnit> units() {
     List<MessageId> recordIds = positions();
     List<WalUnit> units = new ArrayList<>(unitRanges.size());

@@ -8,10 +8,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Appends that wait for the sequencer, bounded by count; an append counts until it is answered, so
-/// what is in flight is bounded too.
+/// The sequencer's bounded queue of appends. An append occupies its slot until it completes, so the
+/// bound includes appends in flight.
 ///
-/// Thread-safe for `offer` and `answered`; the rest is owned by the sequencer's loop.
+/// [#offer], [#release] and [#drainInbox] are thread-safe; the rest is confined to the sequencer's
+/// event loop.
 final class AppendQueue {
   private final int maxCount;
 
@@ -23,7 +24,8 @@ final class AppendQueue {
     this.maxCount = maxCount;
   }
 
-  /// Takes `append`, or answers the error that says why not (4, retriable).
+  /// Queues `append` and returns null, or returns a retriable TOO_MANY_REQUESTS if the queue is
+  /// full.
   @Nullable DbException offer(PendingAppend append) {
     int queued = count.incrementAndGet();
     if (queued > maxCount) {
@@ -36,7 +38,7 @@ final class AppendQueue {
     return null;
   }
 
-  /// To be called once for each append that was taken, when it has been answered.
+  /// Frees a slot. Must be called once for each accepted append when it completes.
   void release() {
     count.decrementAndGet();
   }
@@ -59,7 +61,7 @@ final class AppendQueue {
     return peek() == null;
   }
 
-  /// What waits now, in order.
+  /// Returns the queued appends in order.
   Iterable<PendingAppend> all() {
     refill();
     return waiting;
@@ -71,7 +73,7 @@ final class AppendQueue {
     }
   }
 
-  /// Hands out what no pump will see any more, because the loop is closed.
+  /// Passes to `reject` the appends that arrived after the loop closed.
   void drainInbox(Consumer<PendingAppend> reject) {
     for (PendingAppend next = inbox.poll(); next != null; next = inbox.poll()) {
       release();

@@ -13,16 +13,17 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import org.jspecify.annotations.Nullable;
 
-/// What an append is refused for before it changes anything.
+/// Validates an append before it modifies any state.
 ///
 /// Thread-safe: stateless.
 final class AppendValidator {
-  /// Below what a log engine takes as one record.
+  /// Stays below the default record size limit of every WAL backend.
   private static final long MAX_MESSAGE_BYTES = 100L << 20;
 
   private AppendValidator() {}
 
-  /// Errors that don't depend on the channel's state: 1100, and 1102 for a message above 100 MB.
+  /// Performs the checks that do not depend on channel state. Throws PARAMETER_TOO_LARGE for a
+  /// message above 100 MB and PARAMETER_INVALID for other violations.
   static void checkShape(AppendRequest request) {
     if (request.messages().isEmpty()) {
       throw DbException.invalid("append without messages");
@@ -46,7 +47,7 @@ final class AppendValidator {
             Message.RollbackTxn _,
             Message.CreateSegment _,
             Message.Flush _ ->
-            throw DbException.invalid(message.type() + " is made by the sequencer only");
+            throw DbException.invalid(message.type() + " can only be written by the sequencer");
         case Message.Insert insert -> checkData(request.vchannel(), insert.rows().rows());
         case Message.Delete delete -> checkData(request.vchannel(), delete.keys().size());
         default -> {
@@ -58,7 +59,7 @@ final class AppendValidator {
     }
   }
 
-  /// The same for messages that are to be a part of a transaction, however few.
+  /// Like [#checkShape], but also requires every message to be allowed in a transaction.
   static void checkTxnPart(AppendRequest request) {
     checkShape(request);
     for (WalMessage message : request.messages()) {
@@ -69,7 +70,7 @@ final class AppendValidator {
   private static void checkTxnBody(WalMessage message) {
     if (!(message.body() instanceof Message.Insert)
         && !(message.body() instanceof Message.Delete)) {
-      throw DbException.invalid(message.type() + " can't be part of a transaction");
+      throw DbException.invalid(message.type() + " cannot be part of a transaction");
     }
   }
 
@@ -78,12 +79,13 @@ final class AppendValidator {
       throw DbException.invalid("message without rows for " + vchannel);
     }
     if (vchannel.isControlChannel()) {
-      throw DbException.invalid("rows can't be written to control channel " + vchannel);
+      throw DbException.invalid("rows cannot be written to control channel " + vchannel);
     }
   }
 
-  /// Errors 100, 200 and 109 against the state that the message will meet, 65535 when it is of the
-  /// wrong cluster.
+  /// Validates `message` against the state it would be applied to. Throws COLLECTION_NOT_FOUND,
+  /// PARTITION_NOT_FOUND or COLLECTION_SCHEMA_MISMATCH, or UNEXPECTED if it comes from the wrong
+  /// cluster.
   static void checkState(WalMessage message, ChannelState state) {
     checkSource(message, state.source());
     if (message.vchannel().isControlChannel()) {
@@ -122,28 +124,31 @@ final class AppendValidator {
     }
   }
 
-  /// A channel that copies another cluster takes that cluster's messages only, in their order and
-  /// once; every other channel takes none of another cluster (rules B-02, B-32). This cluster's own
-  /// changes of the replication are the exception: they end the copying.
+  /// Enforces the replication role (rules B-02, B-32). A secondary accepts only its source's
+  /// messages, in order and once; a primary accepts no replicated messages. A local
+  /// AlterReplicateConfig is exempt, because it promotes a secondary.
   private static void checkSource(WalMessage message, ChannelState.@Nullable Source source) {
     ReplicateHeader replicate = message.header().replicate();
     if (replicate == null) {
       if (source != null && !(message.body() instanceof Message.AlterReplicateConfig)) {
         throw DbException.verbatim(
             ErrorCode.UNEXPECTED,
-            "cluster is not primary, cannot write: it copies " + source.clusterId());
+            "cluster is not primary, cannot write: it replicates " + source.clusterId());
       }
       return;
     }
     if (source == null || !source.clusterId().equals(replicate.clusterId())) {
       throw DbException.verbatim(
           ErrorCode.UNEXPECTED,
-          message.vchannel() + " does not copy cluster " + replicate.clusterId());
+          message.vchannel() + " does not replicate cluster " + replicate.clusterId());
     }
     if (!replicate.timeTick().isAfter(source.tick())) {
       throw DbException.verbatim(
           ErrorCode.UNEXPECTED,
-          "message of tick " + replicate.timeTick() + " is copied already, up to " + source.tick());
+          "message of tick "
+              + replicate.timeTick()
+              + " is already replicated, up to "
+              + source.tick());
     }
   }
 

@@ -12,12 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Seals that nobody asked for: idle and old segments, those that hold back the log, and the
-/// largest when the node's growing rows take too much memory.
+/// Seals the segments of a PChannel by policy: those that are idle, too old or blocking log
+/// truncation, and the largest ones when the node exceeds its [GrowingBudget].
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class AutoSealer {
-  /// Most that are sealed with one batch.
+  /// Maximum number of seals per batch.
   private static final int MAX_SEALS = 1024;
 
   private final SegmentAssigner assigner;
@@ -32,12 +32,12 @@ final class AutoSealer {
     this.clock = clock;
   }
 
-  /// Tells the node how much of `confirmed` grows.
+  /// Updates this channel's share of the node's budget.
   void reportUsage(ChannelState confirmed) {
     reportUsage(confirmed.growingBytes());
   }
 
-  /// The channel is closed: nothing of it grows here any more.
+  /// Removes the share of a closed channel from the node's budget.
   void releaseUsage() {
     reportUsage(0);
   }
@@ -48,7 +48,7 @@ final class AutoSealer {
     appendedBytes = 0;
   }
 
-  /// Counts an append; true when segments should be sealed because of it.
+  /// Accounts for appended bytes and returns whether segments should be sealed to free memory.
   boolean recordAppend(long bytes, ChannelState confirmed) {
     appendedBytes += bytes;
     if (appendedBytes < growing.granularityBytes()) {
@@ -58,7 +58,7 @@ final class AutoSealer {
     return growing.isExceeded();
   }
 
-  /// Segments to seal now.
+  /// Returns the segments that are due for sealing, in id order.
   List<GrowingSegmentState> segmentsToSeal(ChannelState working) {
     TreeMap<SegmentId, GrowingSegmentState> chosen = new TreeMap<>();
     for (GrowingSegmentState segment : assigner.findLargestOverBudget(working, growing)) {
@@ -73,7 +73,7 @@ final class AutoSealer {
     return chosen.values().stream().limit(MAX_SEALS).toList();
   }
 
-  /// Stamps as many of them as there are ticks for.
+  /// Stamps Flush messages for the due segments while ticks remain.
   void stamp(BatchStamper stamper, ChannelState working) {
     List<GrowingSegmentState> chosen = segmentsToSeal(working);
     for (ShardState shard : new ArrayList<>(working.shards())) {

@@ -21,10 +21,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/// Stamps appends one after another into a [AppendBatch], using up a range of ticks: segments,
-/// ticks, last confirmed position, transaction ids. Applies what it stamps to the working state.
+/// Builds an [AppendBatch] from a range of timestamps. Assigns each message its tick, segment, last
+/// confirmed position and transaction id, and applies it to the working state.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class BatchStamper {
   private static final long KEEPALIVE_MS = 10_000;
 
@@ -61,7 +61,8 @@ final class BatchStamper {
     return ticksLeft;
   }
 
-  /// Ticks that stamping `append` may take at most.
+  /// Returns an upper bound on the ticks that `append` needs, including segment creation, seals and
+  /// transaction markers.
   static int maxTicksFor(PendingAppend append, ChannelState state) {
     int messages = append.request().messages().size();
     ShardState shard = state.shard(append.vchannel());
@@ -83,7 +84,7 @@ final class BatchStamper {
     return shard == null ? 0 : assigner.countNewSegments(shard, append.bodies());
   }
 
-  /// Stamps one append that has passed its checks.
+  /// Stamps a validated append.
   void stamp(PendingAppend append) {
     ShardState shard =
         append.vchannel().isControlChannel() ? null : working.shard(append.vchannel());
@@ -128,7 +129,7 @@ final class BatchStamper {
     return body;
   }
 
-  /// Stamps CreateSegment or Flush bodies on their own account.
+  /// Stamps CreateSegment or Flush messages that the sequencer generates.
   void stampSystemMessages(VChannel vchannel, List<Message> bodies) {
     for (Message body : bodies) {
       int index = batch.size();
@@ -197,7 +198,7 @@ final class BatchStamper {
   }
 
   private HybridTs nextTick() {
-    Invariant.check(ticksLeft > 0, "ticks of a batch ran out");
+    Invariant.check(ticksLeft > 0, "batch exhausted its timestamp range");
     HybridTs tick = next;
     ticks.allocate(tick);
     next = tick.plus(1);
@@ -209,7 +210,7 @@ final class BatchStamper {
     ByteWriter out =
         new ByteWriter((int) Math.min(Integer.MAX_VALUE - 64, 128 + PendingAppend.sizeOf(message)));
     MessageCodec.encode(message, out);
-    // The given rows may be views of a far larger request, which the tail must not keep alive.
+    // The original rows may be views of a much larger request, which the tail must not retain.
     WalMessage retained =
         message.body() instanceof Message.Insert
             ? message.withBody(MessageCodec.decode(out.buffer(), 0, out.size()).body())

@@ -17,60 +17,52 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.tail.ChannelTail;
-import io.elanus.role.streaming.timetick.TickDemand;
 import io.elanus.role.streaming.timetick.TickWatermark;
 import io.elanus.role.streaming.txn.WalUnit;
-import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.Done;
 import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
-import io.elanus.wire.service.TsoService;
-import io.elanus.wire.service.TsoService.AllocTimestamp;
 import io.elanus.wire.service.TsoService.ChannelTerm;
-import io.elanus.wire.service.TsoService.TimestampRange;
 import io.elanus.wire.service.TxnService;
 import io.micrometer.core.instrument.Meter;
-import java.util.ArrayDeque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// The single writer of one PChannel under one term.
+/// The single writer of a PChannel for one term.
 ///
-/// Appends wait in a bounded queue. A pump takes what is there, asks the TSO for the ticks of one
-/// batch (one grant at a time, so grants are used in order), stamps the appends against the working
-/// state and gives the batch to the log. Several batches may be in flight, but none behind a batch
-/// that changed more than rows; completions are confirmed in order: applied to the confirmed state,
-/// published to the tail, answered. When a batch fails, nothing of it is in the log: its callers
-/// get the error and the working state is made anew from the confirmed one once nothing is in
-/// flight.
+/// Appends wait in a bounded [AppendQueue]. The sequencer obtains timestamps for a batch of them
+/// from [TimestampGrants], validates and stamps them against the *working state*, and appends the
+/// batch to the log. [InFlightBatches] then confirms batches in log order: each is applied to the
+/// *confirmed state*, published to the tail and acknowledged.
 ///
-/// | state | appends | leaves by |
+/// The working state is the confirmed state plus the batches in flight. When a batch fails, its
+/// callers receive the error, and the working state is rebuilt once nothing is in flight.
+///
+/// | State | Appends | Left on |
 /// | --- | --- | --- |
-/// | open | taken | close, a fenced log, a broken invariant |
-/// | closed | refused with 503; what is in flight is still answered | – |
+/// | open | accepted | close, a fenced log, an invariant violation |
+/// | closed | rejected with CHANNEL_NOT_AVAILABLE; those in flight complete | never |
 ///
-/// Owned by: its loop; public methods may be called from anywhere.
+/// Confined to its own event loop; the public methods are thread-safe.
 public final class PChannelSequencer {
   private static final int MAILBOX_CAPACITY = 1 << 16;
 
-  /// Ticks asked for at once, save for a single append that needs more.
+  /// Maximum timestamps per grant, unless a single append needs more.
   private static final int MAX_GRANT = 1 << 14;
 
-  /// What the TSO grants at most.
+  /// The TSO's limit on timestamps per request.
   private static final int MAX_TSO_COUNT = 1 << 18;
 
   private final SequencerConfig config;
   private final WalLog log;
   private final ChannelTail tail;
-  private final TsoService tso;
+
   private final SegmentAssigner assigner;
   private final AutoSealer sealer;
   private final FaultHandler faults;
@@ -79,48 +71,41 @@ public final class PChannelSequencer {
   private final Timers timers;
   private final Loop loop;
   private final String name;
-  private final ChannelTerm owner;
+
   private final AppendQueue queue;
   private final TxnManager txns;
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
-  private final AtomicLong demanded = new AtomicLong();
+
   private final CompletableFuture<Throwable> closed = new CompletableFuture<>();
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private volatile @Nullable Throwable closeReason;
 
-  // Everything below is touched on the loop only.
+  // The remaining fields are confined to the loop.
   private final ChannelState confirmed;
   private ChannelState working;
   private final TickWatermark ticks;
-  private final TickDemand demand = new TickDemand();
+  private final TickPublisher publisher;
   private final WriteConflicts conflicts;
-  private final SegmentIdPool segmentIds;
-  private final ArrayDeque<AppendBatch> inFlight = new ArrayDeque<>();
+  private final TimestampGrants grants;
+  private final InFlightBatches inFlight;
   private final List<Meter> gauges;
   private final Timers.Cancellable sealTimer;
   private Timers.@Nullable Cancellable tickTimer;
   private boolean pumping;
   private boolean pumpAgain;
-  private boolean confirming;
+
   private boolean crashed;
-  private boolean asking;
-  private @Nullable Grant grant;
+
   private boolean workingStale;
   private boolean sealDue;
-  private boolean wakeAllDue;
-  private long syncedAtNanos;
-  private boolean hadSubscribers;
-  private long version;
 
-  /// Ticks from the TSO, and whether they are for appends and for one to publish.
-  private record Grant(TimestampRange range, boolean appends, boolean tick) {}
+  private long version;
 
   public PChannelSequencer(SequencerDeps deps) {
     SequencerDeps.Services services = deps.services();
     this.config = deps.config();
     this.log = deps.channel().log();
     this.tail = deps.channel().tail();
-    this.tso = services.tso();
     this.assigner = services.sealing().assigner();
     this.faults = services.faults();
     this.metrics = services.metrics();
@@ -129,7 +114,6 @@ public final class PChannelSequencer {
     this.timers = services.threads().timers();
     this.name = "streaming/sequencer/" + log.pchannel();
     this.loop = services.threads().loop(name, MAILBOX_CAPACITY);
-    this.owner = new ChannelTerm(log.pchannel(), log.term());
     this.queue = new AppendQueue(config.maxQueuedAppends());
     this.txns =
         new TxnManager(log.term(), services.threads(), config, services.memory(), this::append);
@@ -140,7 +124,17 @@ public final class PChannelSequencer {
         new WriteConflicts(
             confirmed.lastTick(),
             (delay, task) -> timers.after(delay, loop, guarded(() -> runAndPump(task))));
-    this.segmentIds = new SegmentIdPool(tso);
+    this.publisher = new TickPublisher(tail, ticks, clock, metrics);
+    this.grants =
+        new TimestampGrants(
+            services.tso(),
+            new ChannelTerm(log.pchannel(), log.term()),
+            purpose ->
+                new CallContext(Deadline.after(clock, config.tsoTimeout()), name + "/" + purpose),
+            this::runOnLoop,
+            this::onTsoResponse);
+    this.inFlight =
+        new InFlightBatches(config.maxInFlightBatches(), this::confirm, this::onBatchFailed);
     this.gauges = metrics.registerGauges(log.pchannel(), ticks);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
   }
@@ -149,17 +143,18 @@ public final class PChannelSequencer {
     return log.pchannel();
   }
 
-  /// The largest tick that is decided: everything up to it is durable, or failed for good.
+  /// Returns the confirmed tick: every message up to it is durable or has permanently failed.
   public HybridTs lastTick() {
     return ticks.confirmed();
   }
 
-  /// Completes with the reason when the channel stops taking appends.
+  /// Returns a future that completes with the cause when the channel stops accepting appends.
   public CompletableFuture<Throwable> closed() {
     return closed;
   }
 
-  /// See [io.elanus.wire.service.StreamingService#append].
+  /// Queues an append and completes once it is durable. See
+  /// [io.elanus.wire.service.StreamingService#append] for the errors.
   public CompletableFuture<AppendReply> append(CallContext context, AppendRequest request) {
     CompletableFuture<AppendReply> reply = new CompletableFuture<>();
     PendingAppend append =
@@ -180,17 +175,17 @@ public final class PChannelSequencer {
     return reply;
   }
 
-  /// See [io.elanus.wire.service.StreamingService#unlockKeys].
+  /// Releases the key locks that `write` holds for its retry, if any.
   public CompletableFuture<Done> unlockKeys(WriteHeader write) {
     return callOnLoop(() -> runAndPump(() -> conflicts.unlock(write)));
   }
 
-  /// Transactions of several appends.
+  /// Returns the service for transactions that span several calls.
   public TxnService txns() {
     return txns;
   }
 
-  /// See [io.elanus.wire.service.StreamingService#forgetBroadcast].
+  /// Removes the deduplication entries of a finished broadcast.
   public CompletableFuture<Boolean> forgetBroadcast(BroadcastId id, List<VChannel> vchannels) {
     return callOnLoop(() -> {
       for (VChannel vchannel : vchannels) {
@@ -202,15 +197,15 @@ public final class PChannelSequencer {
     });
   }
 
-  /// See [io.elanus.wire.service.WalTail#demandTick].
+  /// Requests that readers of `vchannel` receive a tick of at least `atLeast` without waiting for
+  /// the periodic tick.
   public void demandTick(VChannel vchannel, HybridTs atLeast) {
-    if (!tail.demand(vchannel, atLeast)) {
-      demanded.accumulateAndGet(atLeast.value(), (a, b) -> Long.compareUnsigned(a, b) >= 0 ? a : b);
+    if (publisher.demand(vchannel, atLeast)) {
       requestPump();
     }
   }
 
-  /// Starts the tick interval: to be called when a reader has joined.
+  /// Starts the periodic ticks unless they are running. Call this after a reader subscribes.
   public void ensurePeriodicTicks() {
     runOnLoop(() -> {
       if (tickTimer == null && closeReason == null) {
@@ -219,10 +214,11 @@ public final class PChannelSequencer {
     });
   }
 
-  /// The confirmed state, and how often it has changed since the start.
+  /// A snapshot of the confirmed state and the number of changes since the channel was opened.
   public record VersionedState(ChannelState.Snapshot snapshot, long version) {}
 
-  /// The confirmed state if it changed since `knownVersion` and can be trusted.
+  /// Returns the confirmed state, or null if it is still at `knownVersion` or is unreliable after a
+  /// fault.
   public CompletableFuture<@Nullable VersionedState> stateSince(long knownVersion) {
     return callOnLoop(() ->
         crashed || version == knownVersion
@@ -230,18 +226,18 @@ public final class PChannelSequencer {
             : new VersionedState(confirmed.snapshot(), version));
   }
 
-  /// Refuses further appends with `reason`; completes when those in flight are answered.
+  /// Rejects further appends because of `reason`. The future completes when none is in flight.
   public CompletableFuture<Void> close(Throwable reason) {
     runOnLoop(() -> shutDown(reason));
     return drained;
   }
 
-  /// Ends the loop; to be called after `close` has completed.
+  /// Stops the event loop. Call this after [#close] has completed.
   public void dispose() {
     loop.close();
   }
 
-  // ---- the pump
+  // ---- Forming batches
 
   private void requestPump() {
     if (pumpQueued.compareAndSet(false, true)) {
@@ -258,17 +254,18 @@ public final class PChannelSequencer {
     return Done.INSTANCE;
   }
 
+  /// Advances the write path until it has to wait for the TSO, the log or a new request.
   private void pump() {
     if (pumping) {
-      pumpAgain = true; // A log or TSO that answers inline calls back from within the loop below.
+      pumpAgain = true; // Reentrant call from a log or TSO that completed synchronously.
       return;
     }
     pumping = true;
     try {
       do {
         pumpAgain = false;
-        takeDemands();
-        boolean more = step(); // May set pumpAgain itself, so it is not read before.
+        publisher.collectDemands();
+        boolean more = step(); // May set pumpAgain, so it must run before the |= below.
         pumpAgain |= more;
       } while (pumpAgain);
     } finally {
@@ -276,14 +273,7 @@ public final class PChannelSequencer {
     }
   }
 
-  private void takeDemands() {
-    HybridTs atLeast = new HybridTs(demanded.getAndSet(0));
-    if (atLeast.isAfter(ticks.synced())) {
-      demand.demand(atLeast);
-    }
-  }
-
-  /// Starts one batch or tick, if one can be started; true when there may be more to do right away.
+  /// Starts a granted batch or requests the next grant. Returns whether to step again immediately.
   private boolean step() {
     conflicts.requeue(queue);
     Throwable reason = closeReason;
@@ -291,38 +281,34 @@ public final class PChannelSequencer {
       rejectQueued(notAvailable(reason));
       return false;
     }
-    Grant unused = grant;
-    if (unused != null) {
-      grant = null;
-      startBatch(unused);
+    TimestampGrants.Grant grant = grants.take();
+    if (grant != null) {
+      startBatch(grant);
       return true;
     }
-    if (asking || (workingStale && !inFlight.isEmpty())) {
+    if (grants.isWaiting() || (workingStale && !inFlight.isEmpty())) {
       return false;
     }
     if (workingStale) {
       working = confirmed.copy();
       workingStale = false;
     }
-    boolean hasCapacity = inFlight.size() < config.maxInFlightBatches() && !barrierInFlight();
-    boolean batch = hasCapacity && (sealDue || advanceToStampable());
-    if (!batch && !demand.isPending()) {
+    boolean appends = inFlight.hasCapacity() && (sealDue || advanceToStampable());
+    boolean tick = publisher.takeDemand();
+    if (!appends && !tick) {
       return false;
     }
-    return ask(batch, demand.isPending());
-  }
-
-  private boolean barrierInFlight() {
-    for (AppendBatch batch : inFlight) {
-      if (batch.isBarrier()) {
-        return true;
-      }
+    int count = (appends ? ticksForBatch() : 0) + (tick ? 1 : 0);
+    if (count == 0) {
+      sealDue = false;
+      return true;
     }
+    grants.requestTimestamps(count, appends, tick);
     return false;
   }
 
-  /// Settles appends at the head that need no stamping; false when none is left, or the head has to
-  /// wait for the first try of the same.
+  /// Completes the leading appends that need no write. Returns false if the queue is then empty, or
+  /// if its head must wait for an in-flight duplicate.
   private boolean advanceToStampable() {
     for (PendingAppend head = queue.peek(); head != null; head = queue.peek()) {
       if (duplicatesInFlight(head)) {
@@ -336,15 +322,15 @@ public final class PChannelSequencer {
     return false;
   }
 
-  /// Whether `append` repeats one that is stamped, but not durable yet.
+  /// Returns whether `append` is a retry of an append that is stamped but not yet durable.
   private boolean duplicatesInFlight(PendingAppend append) {
     return working.findReply(append.first()) != null && confirmed.findReply(append.first()) == null;
   }
 
-  /// Answers an append that is late or a repetition; false when it has to be stamped.
+  /// Completes an expired, duplicate or stale append. Returns false if it has to be written.
   private boolean completeWithoutWrite(PendingAppend append) {
     if (append.context().deadline().hasPassed(clock)) {
-      reject(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append waited too long"));
+      reject(append, DbException.of(ErrorCode.DEADLINE_EXCEEDED, "append timed out in the queue"));
       return true;
     }
     AppendReply first = confirmed.findReply(append.first());
@@ -357,37 +343,11 @@ public final class PChannelSequencer {
       reject(
           append,
           DbException.of(
-              ErrorCode.CANCELED, "append came after its end: it may be carried out or not"));
+              ErrorCode.CANCELED,
+              "append arrived after its writer settled it; an earlier attempt may have been"
+                  + " applied"));
       return true;
     }
-    return false;
-  }
-
-  private boolean ask(boolean batch, boolean tick) {
-    int count = (batch ? ticksForBatch() : 0) + (tick ? 1 : 0);
-    if (count == 0) {
-      sealDue = false;
-      return true;
-    }
-    if (tick) {
-      demand.markRequested();
-    }
-    asking = true;
-    CallContext context =
-        new CallContext(Deadline.after(clock, config.tsoTimeout()), name + "/tick");
-    tso.allocTimestamp(context, new AllocTimestamp(count, tick ? owner : null))
-        .whenComplete((range, failure) ->
-            runOnLoop(() -> {
-              asking = false;
-              if (failure != null) {
-                tsoFailed(Futures.unwrap(failure), tick);
-              } else {
-                // Used by the pump alone: whatever else is answered inline while a batch is formed
-                // can't have later ticks used before these.
-                grant = new Grant(range, batch, tick);
-              }
-              pump();
-            }));
     return false;
   }
 
@@ -405,30 +365,24 @@ public final class PChannelSequencer {
     return Math.min(count, MAX_TSO_COUNT - 1);
   }
 
-  private void tsoFailed(Throwable failure, boolean tick) {
-    if (failure instanceof DbException e && e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE && tick) {
-      shutDown(e);
-      return;
+  private void onTsoResponse(@Nullable DbException error, boolean fenced) {
+    if (error != null && fenced) {
+      shutDown(error);
+    } else if (error != null) {
+      rejectQueued(error.asRetriable());
     }
-    DbException error =
-        failure instanceof DbException e
-            ? e
-            : DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "no timestamp: " + failure)
-                .causedBy(failure);
-    rejectQueued(error.asRetriable());
+    pump();
   }
 
-  private void startBatch(Grant granted) {
-    TimestampRange range = granted.range();
-    int usable = range.count() - (granted.tick() ? 1 : 0);
+  private void startBatch(TimestampGrants.Grant granted) {
     BatchStamper stamper =
         new BatchStamper(
             working,
             ticks,
             assigner,
-            segmentIds,
+            grants.segmentIds(),
             confirmed.position(),
-            new TimestampRange(range.first(), usable));
+            granted.messageRange());
     if (granted.appends() && !workingStale) {
       if (sealDue) {
         sealDue = false;
@@ -438,15 +392,15 @@ public final class PChannelSequencer {
     }
     AppendBatch batch = stamper.batch();
     if (granted.tick()) {
-      ticks.allocate(range.last());
-      batch.grant(range.last());
+      ticks.allocate(granted.range().last());
+      batch.grant(granted.range().last());
     }
     if (batch.size() > 0) {
       send(batch);
     } else if (granted.tick()) {
       batch.succeed(List.of());
       inFlight.add(batch);
-      confirmDone();
+      confirmFinished();
     }
   }
 
@@ -461,8 +415,8 @@ public final class PChannelSequencer {
       }
       if (!completeWithoutWrite(head) && admit(head)) {
         int segments = stamper.segmentsFor(head);
-        if (!segmentIds.has(segments)) {
-          fetchIds(segments);
+        if (!grants.segmentIds().has(segments)) {
+          grants.requestSegmentIds(segments);
           return;
         }
         stamper.stamp(head);
@@ -491,25 +445,7 @@ public final class PChannelSequencer {
     }
   }
 
-  private void fetchIds(int count) {
-    asking = true;
-    CallContext context =
-        new CallContext(Deadline.after(clock, config.tsoTimeout()), name + "/segment-ids");
-    segmentIds
-        .fetch(context, count)
-        .whenComplete((range, failure) ->
-            runOnLoop(() -> {
-              asking = false;
-              if (failure != null) {
-                tsoFailed(Futures.unwrap(failure), false);
-              } else {
-                segmentIds.add(range);
-              }
-              pump();
-            }));
-  }
-
-  // ---- in flight
+  // ---- Confirming batches
 
   private void send(AppendBatch batch) {
     inFlight.add(batch);
@@ -521,31 +457,13 @@ public final class PChannelSequencer {
           } else {
             batch.succeed(positions);
           }
-          confirmDone();
+          confirmFinished();
           pump();
         }));
   }
 
-  private void confirmDone() {
-    if (confirming) {
-      return; // A caller that was answered below has appended again: the loop below goes on.
-    }
-    confirming = true;
-    try {
-      for (AppendBatch head = inFlight.peek();
-          head != null && head.isDone();
-          head = inFlight.peek()) {
-        Throwable failure = head.failure();
-        if (failure == null) {
-          confirm(head);
-        } else {
-          onBatchFailed(head, failure);
-        }
-        inFlight.poll();
-      }
-    } finally {
-      confirming = false;
-    }
+  private void confirmFinished() {
+    inFlight.confirmFinished();
     if (closeReason != null && inFlight.isEmpty()) {
       drained.complete(null);
     }
@@ -556,10 +474,12 @@ public final class PChannelSequencer {
     List<WalUnit> units = batch.size() == 0 ? List.of() : batch.units();
     for (WalUnit unit : units) {
       confirmed.apply(unit);
-      count(unit);
+      metrics.recordUnit(unit);
     }
-    publish(batch, units);
-    if (!units.isEmpty()) {
+    if (units.isEmpty()) {
+      publisher.publishTick(batch.lastTick());
+    } else {
+      publisher.publish(units, batch.lastId(), batch.lastTick());
       version++;
       metrics.recordBatch(batch.size(), batch.bytes());
       sealDue |= closeReason == null && sealer.recordAppend(batch.bytes(), confirmed);
@@ -568,32 +488,6 @@ public final class PChannelSequencer {
     for (PendingAppend append : batch.appends()) {
       queue.release();
       metrics.recordLatency(clock.nanoTime() - append.arrivedNanos());
-    }
-  }
-
-  private void publish(AppendBatch batch, List<WalUnit> units) {
-    HybridTs tick = batch.lastTick();
-    ticks.sync(tick);
-    if (units.isEmpty()) {
-      tail.publishTick(tick);
-    } else {
-      tail.publish(units, batch.lastId(), tick);
-    }
-    afterSync(tick);
-  }
-
-  private void afterSync(HybridTs tick) {
-    long now = clock.nanoTime();
-    boolean hasSubscribers = tail.hasSubscribers();
-    if (hasSubscribers && hadSubscribers) {
-      metrics.recordTickInterval(now - syncedAtNanos);
-    }
-    hadSubscribers = hasSubscribers;
-    syncedAtNanos = now;
-    demand.markPublished(tick);
-    if (wakeAllDue) {
-      wakeAllDue = false;
-      tail.wakeAll();
     }
   }
 
@@ -614,24 +508,11 @@ public final class PChannelSequencer {
     }
     HybridTs granted = batch.granted();
     if (granted != null) {
-      ticks.sync(granted);
-      tail.publishTick(granted);
-      afterSync(granted);
+      publisher.publishTick(granted);
     }
   }
 
-  private void count(WalUnit unit) {
-    for (WalMessage message : unit.messages()) {
-      switch (message.body()) {
-        case Message.Insert insert -> metrics.inserted(insert.rows().rows());
-        case Message.Delete delete -> metrics.deleted(delete.keys().size());
-        case Message.CreateSegment _ -> metrics.segmentCreated();
-        default -> {}
-      }
-    }
-  }
-
-  // ---- timers
+  // ---- Timers
 
   private void checkSeals() {
     if (closeReason != null) {
@@ -651,19 +532,15 @@ public final class PChannelSequencer {
   private void onPeriodicTick() {
     tickTimer = null;
     if (closeReason != null || !tail.hasSubscribers()) {
-      return; // Whoever joins later calls `follow` after it has joined.
+      return; // The next subscriber restarts the timer.
     }
-    if (clock.nanoTime() - syncedAtNanos < config.tickInterval().toNanos()) {
-      tail.wakeAll();
-    } else {
-      demand.demand(ticks.allocated().plus(1));
-      wakeAllDue = true;
+    if (publisher.refreshReaders(config.tickInterval())) {
       pump();
     }
     schedulePeriodicTick();
   }
 
-  // ---- ending
+  // ---- Closing
 
   private void shutDown(Throwable reason) {
     if (closeReason != null) {
@@ -707,31 +584,27 @@ public final class PChannelSequencer {
         .asRetriable();
   }
 
-  // ---- the loop
+  // ---- Event loop
 
   private Runnable guarded(Runnable task) {
     return () -> {
       try {
         task.run();
       } catch (RuntimeException e) {
-        // Only a broken invariant or another bug comes here: the state can't be trusted any more.
+        // Only an invariant violation or another bug gets here, so the state is unreliable.
         faults.onFault(name, e);
         crash(e);
       }
     };
   }
 
-  /// Ends the channel without trusting its state: what is in flight is answered as unknown.
+  /// Closes the channel without persisting its state. In-flight appends fail with an unknown
+  /// outcome.
   private void crash(RuntimeException cause) {
     crashed = true;
     shutDown(cause);
     log.close();
-    for (AppendBatch batch : inFlight) {
-      for (PendingAppend append : batch.appends()) {
-        append.reply().completeExceptionally(notAvailable(cause));
-      }
-    }
-    inFlight.clear();
+    inFlight.abandon(notAvailable(cause));
     drained.complete(null);
   }
 
@@ -744,16 +617,10 @@ public final class PChannelSequencer {
     try {
       loop.execute(safe);
     } catch (RejectedExecutionException e) {
-      // The mailbox is bounded far above what can be queued here, so the loop is closed.
+      // The mailbox is far larger than the number of possible tasks, so the loop must be closed.
       pumpQueued.set(false);
-      rejectInbox(e);
+      queue.drainInbox(append -> append.reply().completeExceptionally(notAvailable(e)));
     }
-  }
-
-  private void rejectInbox(RejectedExecutionException cause) {
-    Consumer<PendingAppend> reject =
-        append -> append.reply().completeExceptionally(notAvailable(cause));
-    queue.drainInbox(reject);
   }
 
   private <T extends @Nullable Object> CompletableFuture<T> callOnLoop(

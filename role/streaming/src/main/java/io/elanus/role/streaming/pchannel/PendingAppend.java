@@ -10,9 +10,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// A caller's append that waits or is in flight; `bytes` estimates its encoded size.
+/// An append that is queued or in flight; `bytes` estimates its encoded size.
 ///
-/// Immutable but for its future.
+/// Immutable, except for its future.
 record PendingAppend(
     CallContext context,
     AppendRequest request,

@@ -5,10 +5,10 @@ import io.elanus.base.time.HybridTs;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/// The keys of a PChannel's latest writes, in about 256 KiB. Any key counts as written at ticks
-/// that were evicted or that precede this owner of the channel.
+/// The keys of a PChannel's latest writes, bounded to about 256 KiB. For ticks that were evicted or
+/// precede the current owner, every key is assumed to have been written.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class RecentWrites {
   /// Capacity in keys.
   static final int CAPACITY = 1 << 15;
@@ -30,7 +30,7 @@ final class RecentWrites {
     this.unknownUpTo = recoveredTick;
   }
 
-  /// Records the next write; null `keys` stands for every key of the VChannel.
+  /// Records the next write; null `keys` means every key of the VChannel.
   void add(VChannel vchannel, @Nullable WriteKeyHashes keys, HybridTs tick) {
     Entry entry = new Entry(vchannel, keys, tick);
     entries.addLast(entry);

@@ -8,9 +8,9 @@ import io.elanus.wire.service.TsoService.IdRange;
 import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 
-/// Segment ids in stock, so that creating one doesn't wait.
+/// Prefetched segment ids, so that creating a segment rarely waits for the coordinator.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class SegmentIdPool {
   private static final int FETCH_SIZE = 16;
 

@@ -3,7 +3,7 @@ package io.elanus.role.streaming.pchannel;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// Bounds and intervals of a PChannel's sequencer.
+/// Limits and intervals of a [PChannelSequencer].
 ///
 /// Immutable.
 public record SequencerConfig(
@@ -11,43 +11,45 @@ public record SequencerConfig(
             value = "proxy.timeTickInterval",
             defaultValue = "200",
             unit = "ms",
-            doc = "How often readers learn a new tick when nobody asks for one.")
+            doc = "Interval at which time ticks are published to readers that do not request one.")
         Duration tickInterval,
     @Key(
             value = "elanus.streaming.maxQueuedAppends",
             defaultValue = "16384",
-            doc = "Appends to one PChannel that may wait or be in flight; more are refused.")
+            doc =
+                "Maximum number of queued and in-flight appends per PChannel. Further appends"
+                    + " are rejected.")
         int maxQueuedAppends,
     @Key(
             value = "elanus.streaming.maxBatchMb",
             max = "1024",
             defaultValue = "16",
             unit = "MB",
-            doc = "Most that one append to the log takes, save a single larger request.")
+            doc = "Size at which a WAL batch is closed. Its last request may exceed the limit.")
         int maxBatchMb,
     @Key(
             value = "elanus.streaming.maxInFlightBatches",
             defaultValue = "8",
-            doc = "Appends to the log that may be unanswered at a time.")
+            doc = "Maximum number of unacknowledged WAL batches per PChannel.")
         int maxInFlightBatches,
     @Key(
             value = "elanus.streaming.sealCheckInterval",
             unit = "s",
             defaultValue = "10s",
-            doc = "How often growing segments are checked for age and idleness.")
+            doc = "Interval at which growing segments are checked for age and idle time.")
         Duration sealCheckInterval,
     @Key(
             value = "elanus.streaming.tsoTimeout",
             unit = "s",
             defaultValue = "5s",
-            doc = "How long a batch waits for its timestamps.")
+            doc = "Timeout for allocating the timestamps of a WAL batch.")
         Duration tsoTimeout,
     @Key(
             value = "streaming.txn.defaultKeepaliveTimeout",
             unit = "s",
             min = "1ms",
             defaultValue = "10s",
-            doc = "How long a transaction of several appends may stay without a message.")
+            doc = "Default idle time after which an open WAL transaction expires.")
         Duration txnKeepalive) {
 
   public long maxBatchBytes() {

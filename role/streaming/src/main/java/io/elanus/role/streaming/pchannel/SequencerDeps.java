@@ -10,15 +10,14 @@ import io.elanus.role.streaming.shard.SegmentAssigner;
 import io.elanus.role.streaming.tail.ChannelTail;
 import io.elanus.wire.service.TsoService;
 
-/// What a sequencer works with: the open log, the state recovered from it, the tail that it
-/// publishes to, and its surroundings.
+/// The dependencies of a [PChannelSequencer].
 ///
 /// Immutable.
 public record SequencerDeps(Channel channel, Services services, SequencerConfig config) {
-  /// The channel itself. `recovered` is handed over: the sequencer owns it from now on.
+  /// The components of the sequencer's own PChannel. The sequencer takes ownership of `recovered`.
   public record Channel(WalLog log, ChannelState recovered, ChannelTail tail) {}
 
-  /// What every channel of a node shares.
+  /// The services shared by all sequencers of a node.
   public record Services(
       Threads threads,
       TsoService tso,
@@ -27,6 +26,6 @@ public record SequencerDeps(Channel channel, Services services, SequencerConfig 
       FaultHandler faults,
       SequencerMetrics metrics) {}
 
-  /// Where rows go and when segments are sealed.
+  /// The policies for segment assignment and sealing.
   public record Sealing(SegmentAssigner assigner, GrowingBudget growing) {}
 }

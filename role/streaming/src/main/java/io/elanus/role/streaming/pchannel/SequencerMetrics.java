@@ -2,6 +2,9 @@ package io.elanus.role.streaming.pchannel;
 
 import io.elanus.base.id.PChannel;
 import io.elanus.role.streaming.timetick.TickWatermark;
+import io.elanus.role.streaming.txn.WalUnit;
+import io.elanus.wire.message.Message;
+import io.elanus.wire.message.WalMessage;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
@@ -10,7 +13,7 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.List;
 
-/// Meters of a node's sequencers.
+/// The metrics shared by all sequencers of a node.
 ///
 /// Thread-safe.
 public final class SequencerMetrics {
@@ -28,18 +31,18 @@ public final class SequencerMetrics {
     this.registry = registry;
     this.messages = counter("milvus_wal_append_message", "Messages appended to WALs");
     this.bytes = counter("milvus_wal_append_message_bytes", "Encoded bytes appended to WALs");
-    this.failures = counter("milvus_wal_append_failure", "Batches that the log refused");
+    this.failures = counter("milvus_wal_append_failure", "WAL batches that failed");
     this.insertRows = counter("milvus_wal_insert_rows", "Rows inserted");
     this.deleteRows = counter("milvus_wal_delete_rows", "Keys deleted");
     this.segments = counter("milvus_wal_segment_assign_segment_alloc", "Growing segments created");
     this.duration =
         Timer.builder("milvus_wal_append_message_duration")
-            .description("From the arrival of an append to its answer")
+            .description("Time from the arrival of an append to its acknowledgment")
             .publishPercentileHistogram()
             .register(registry);
     this.tickInterval =
         Timer.builder("milvus_wal_sync_time_tick_interval")
-            .description("Between two ticks that a channel showed to its readers")
+            .description("Time between consecutive ticks published to a channel's readers")
             .register(registry);
   }
 
@@ -47,7 +50,7 @@ public final class SequencerMetrics {
     return Counter.builder(name).description(description).register(registry);
   }
 
-  /// Gauges of one PChannel; to be removed with [#removeGauges].
+  /// Registers the tick gauges of a PChannel. Pass the result to [#removeGauges] on close.
   List<Meter> registerGauges(PChannel pchannel, TickWatermark ticks) {
     return List.of(
         gauge("milvus_wal_last_allocated_time_tick", pchannel, ticks::allocatedMs),
@@ -56,7 +59,7 @@ public final class SequencerMetrics {
 
   private Gauge gauge(String name, PChannel pchannel, java.util.function.Supplier<Number> value) {
     return Gauge.builder(name, value)
-        .description("Physical milliseconds of the tick")
+        .description("Physical time of the tick in milliseconds")
         .tag("channel_name", pchannel.name())
         .register(registry);
   }
@@ -70,28 +73,27 @@ public final class SequencerMetrics {
     bytes.increment((double) byteCount);
   }
 
-  void inserted(int rows) {
-    insertRows.increment(rows);
-  }
-
-  void deleted(int keys) {
-    deleteRows.increment(keys);
-  }
-
-  void segmentCreated() {
-    segments.increment();
-  }
-
   void recordFailure() {
     failures.increment();
   }
 
-  /// A tick was shown, `nanos` after the one before.
+  /// Records the time between two published ticks.
   void recordTickInterval(long nanos) {
     tickInterval.record(Duration.ofNanos(nanos));
   }
 
   void recordLatency(long nanos) {
     duration.record(Duration.ofNanos(nanos));
+  }
+
+  void recordUnit(WalUnit unit) {
+    for (WalMessage message : unit.messages()) {
+      switch (message.body()) {
+        case Message.Insert insert -> insertRows.increment(insert.rows().rows());
+        case Message.Delete delete -> deleteRows.increment(delete.keys().size());
+        case Message.CreateSegment _ -> segments.increment();
+        default -> {}
+      }
+    }
   }
 }

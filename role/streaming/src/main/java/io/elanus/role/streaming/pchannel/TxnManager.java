@@ -25,9 +25,9 @@ import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// The transactions of a PChannel that are not committed yet (rule W-07). Their messages wait here,
-/// not on the log: a commit is one append, so the log holds each transaction in one piece and a
-/// reader, a checkpoint or a recovery never meets an open one (docs/internals/decisions/0007).
+/// Buffers the open transactions of a PChannel in memory (rule W-07). A commit is a single append,
+/// so each transaction is contiguous in the log and readers, checkpoints and recovery never
+/// encounter an open one. See docs/internals/decisions/0007-transaction-buffering.md.
 ///
 /// Thread-safe: guarded by `lock`.
 final class TxnManager implements TxnService {
@@ -50,8 +50,10 @@ final class TxnManager implements TxnService {
   @GuardedBy("lock")
   private @Nullable DbException closed;
 
-  /// @param term of the owner: no id of an earlier owner is ever taken for one of this one
-  /// @param appender where commits go
+  /// Creates a manager for one ownership term.
+  ///
+  /// @param term forms the high bits of transaction ids, which makes them unique across owners
+  /// @param appender appends a committed transaction to the log
   TxnManager(
       long term,
       Threads threads,
@@ -118,7 +120,7 @@ final class TxnManager implements TxnService {
                   + request.vchannel().pchannel()
                   + " hold "
                   + bytes
-                  + " bytes, which is all that "
+                  + " bytes, the most that "
                   + MemoryBudget.SETTING
                   + " allows now");
         }
@@ -160,17 +162,17 @@ final class TxnManager implements TxnService {
     return CompletableFuture.completedFuture(Done.INSTANCE);
   }
 
-  /// A message took `vchannel` for itself: transactions open there fail.
+  /// Aborts the open transactions of `vchannel`, after a message that is exclusive on it.
   void abort(VChannel vchannel) {
     abortIf(session -> session.vchannel.equals(vchannel));
   }
 
-  /// A message took the PChannel for itself.
+  /// Aborts all open transactions, after a message that is exclusive on the PChannel.
   void abortAll() {
     abortIf(_ -> true);
   }
 
-  /// Every transaction fails, and later ones are refused with `reason`.
+  /// Aborts all open transactions and rejects new ones with `reason`.
   void close(DbException reason) {
     synchronized (lock) {
       closed = reason;
@@ -202,8 +204,8 @@ final class TxnManager implements TxnService {
               + id
               + " is not open on "
               + vchannel
-              + ": it has ended, got no message in time, met a schema change, or its channel moved;"
-              + " begin another one");
+              + ": it has finished, expired, or was aborted by DDL or a channel reassignment;"
+              + " begin a new one");
     }
     return session;
   }

@@ -16,22 +16,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.WeakHashMap;
 
-/// Validates the preconditions of appends where they are ordered (rule W-13).
+/// Validates the preconditions of appends at the point where they are ordered (rule W-13).
 ///
 /// A first attempt is validated optimistically against [RecentWrites]. That alone would starve a
-/// write to a hot key, or one that takes longer than the history reaches back. So a rejected write
-/// gets a lock on its keys for its retry, and other writes to them wait in order of arrival. Locks
-/// only provide progress: a write whose lock has expired is validated like a first attempt.
+/// write to a hot key, or one that outlasts the retained history. A rejected write therefore gets a
+/// lock on its keys for its retry, and other writes to them wait in arrival order. Locks only
+/// guarantee progress: a write whose lock has expired is validated like a first attempt.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class WriteConflicts {
   private static final long MAX_LEASE_MS = 30_000;
   private static final int MAX_LOCKS = 1024;
 
-  /// A single lock may be larger.
+  /// Maximum total number of locked keys, which a sole lock may exceed.
   private static final long MAX_LOCKED_KEYS = 1 << 20;
 
-  /// Runs a task on the sequencer's loop after a delay, and then looks at the queue again.
+  /// Runs a task on the sequencer's loop after a delay, then resumes processing the queue.
   interface Scheduler {
     Timers.Cancellable after(Duration delay, Runnable task);
   }
@@ -42,7 +42,7 @@ final class WriteConflicts {
     }
   }
 
-  /// None of `keys` was written after `since`.
+  /// A lock on `keys`, none of which was written after `since`.
   private record KeyLock(WriteKeyHashes keys, HybridTs since, Timers.Cancellable expiry) {}
 
   private record Waiter(PendingAppend append, WriteKeyHashes keys) {}
@@ -54,8 +54,8 @@ final class WriteConflicts {
   /// Bounded by the [AppendQueue], which counts an append until it is completed.
   private final List<Waiter> waiters = new ArrayList<>();
 
-  /// By the identity of the reply. Saves hashing a large append each time it is requeued. Weak,
-  /// because the sequencer may reject a requeued append before it comes back here.
+  /// Caches hashes by reply future, so that a large append is not rehashed when it is requeued.
+  /// Weak, because the sequencer may reject a requeued append before it returns here.
   private final Map<Object, WriteKeyHashes> requeuedKeys = new WeakHashMap<>();
 
   private long lockedKeys;
@@ -66,10 +66,10 @@ final class WriteConflicts {
     this.scheduler = scheduler;
   }
 
-  /// Returns true if `append` may be stamped now, false if it waits here until [#requeue].
+  /// Returns true if `append` may be stamped now, or false if it is parked until [#requeue].
   ///
-  /// @throws DbException 2200 if its precondition does not hold
-  @SuppressWarnings("UndefinedEquals") // The identity of the reply is what is meant.
+  /// @throws DbException INCONSISTENT_REQUERY if its precondition does not hold
+  @SuppressWarnings("UndefinedEquals") // Reply futures are compared by identity.
   boolean admit(PendingAppend append, ChannelState state) {
     Precondition precondition = append.request().precondition();
     if (precondition == null && locks.isEmpty() && waiters.isEmpty()) {
@@ -106,7 +106,7 @@ final class WriteConflicts {
     return false;
   }
 
-  /// Earlier waiters block too, or a batch could wait forever for its keys to be free at once.
+  /// Also checks earlier waiters; otherwise a multi-key write could starve.
   private boolean isBlocked(WriteKeyHashes keys) {
     return locks.values().stream().anyMatch(lock -> lock.keys().overlaps(keys))
         || waiters.stream().anyMatch(waiter -> waiter.keys().overlaps(keys));

@@ -1,5 +1,7 @@
 package io.elanus.role.streaming.pchannel;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.schema.FieldSchema;
@@ -10,13 +12,14 @@ import io.elanus.wire.message.WalMessage;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
-/// The primary keys that an append writes on its VChannel, as 64-bit hashes. A collision costs a
-/// retry or a wait, never a missed conflict. INT64 keys are their own hashes.
+/// The primary keys that an append writes on its VChannel, as 64-bit hashes. A collision causes a
+/// needless retry or wait, never a missed conflict. INT64 keys are their own hashes. Hashes are
+/// never persisted.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 final class WriteKeyHashes {
-  private static final long FNV_OFFSET = 0xcbf29ce484222325L;
-  private static final long FNV_PRIME = 0x100000001b3L;
+
+  private static final Hasher64 HASHER = Hashing.xxh3_64();
 
   private final VChannel vchannel;
   private final long[] hashes;
@@ -72,13 +75,10 @@ final class WriteKeyHashes {
     return offset + keys.size();
   }
 
-  /// Hashes the stored form: a key in a filter may differ from it by unpaired surrogates.
+  /// Hashes the UTF-8 form, which is what is stored: a key from a filter may differ from it in
+  /// unpaired surrogates.
   private static long hash(String key) {
-    long hash = FNV_OFFSET;
-    for (byte b : key.getBytes(StandardCharsets.UTF_8)) {
-      hash = (hash ^ (b & 0xff)) * FNV_PRIME;
-    }
-    return hash;
+    return HASHER.hashBytesToLong(key.getBytes(StandardCharsets.UTF_8));
   }
 
   VChannel vchannel() {

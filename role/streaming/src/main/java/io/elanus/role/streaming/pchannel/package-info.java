@@ -1,10 +1,14 @@
-/// The write path of one PChannel: [PChannelSequencer] is the single writer that gives every
-/// message its TimeTick, segment and place, appends batches to the log, and publishes what is
-/// durable. [AppendValidator] refuses, [BatchStamper] stamps, [AppendBatch] is what is in flight.
+/// The write path of a PChannel.
 ///
-/// Invariants: ticks rise strictly along the log; an insert lies between its segment's
-/// CreateSegment and Flush; nothing at or below a published tick is appended; a caller is answered
-/// only after its records are durable. A violation is reported and closes the channel.
+/// [PChannelSequencer] is the entry point and the single writer. An append passes through
+/// [AppendQueue], [AppendValidator], [BatchStamper] and [InFlightBatches].
+///
+/// Invariants, whose violation is reported as a fault and closes the channel:
+///
+/// - Ticks increase strictly along the log.
+/// - An insert follows its segment's CreateSegment and precedes its Flush.
+/// - Nothing is appended at or below a published tick.
+/// - An append is acknowledged only after its records are durable.
 @NullMarked
 package io.elanus.role.streaming.pchannel;
 

@@ -7,15 +7,18 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.meta.CollectionMeta;
 import java.util.List;
 
-/// Checkpoint of a VChannel's flusher: everything before `position` is in the object store, so that
-/// reading starts at `position` (inclusive). `tick`: everything up to it is stored. `collection` is
-/// the collection as of `position`.
+/// The flusher's checkpoint for a VChannel. Persisted as JSON.
 ///
 /// Immutable.
+///
+/// @param position the inclusive position at which consumption resumes; all earlier data is flushed
+/// @param tick the tick up to which all data is flushed
+/// @param collection the collection metadata as of `position`
+/// @param ahead the data at or after `position` that is already flushed
 public record FlushPoint(
     VChannel vchannel, MessageId position, HybridTs tick, CollectionMeta collection, Ahead ahead) {
 
-  /// What is stored although it lies behind `position`: segments, and deletes up to `deltaTick`.
+  /// The flushed data that replay must skip: the rows of `segments` and deletes up to `deltaTick`.
   public record Ahead(List<SegmentId> segments, HybridTs deltaTick) {
     public static final Ahead NOTHING = new Ahead(List.of(), HybridTs.ZERO);
 

@@ -8,18 +8,20 @@ import io.elanus.engine.log.WalLog;
 import io.elanus.role.streaming.shard.ChannelState;
 import io.elanus.role.streaming.txn.WalUnit;
 
-/// Rebuilds a PChannel's state: the stored snapshot plus every unit of the log behind it.
+/// Rebuilds the state of a PChannel by applying the log to a snapshot.
 ///
 /// Thread-safe: stateless.
 public final class LogReplay {
-  /// How much of the log is read at a time.
+  /// The number of bytes per log read.
   public static final int BATCH_BYTES = 4 << 20;
 
   private LogReplay() {}
 
-  /// The state at the end of the log. Blocks. Error 1009 when the log contradicts itself (a tick
-  /// that doesn't rise, an insert into a sealed segment) or is damaged, 3000 when a newer version
-  /// wrote a record.
+  /// Replays the units after `snapshot` and returns the state at the end of the log. Blocks.
+  ///
+  /// @throws DbException DATA_INTEGRITY if the log is corrupt or inconsistent (a non-increasing
+  ///   tick, an insert into a sealed segment), OPERATION_UNSUPPORTED if a newer version wrote a
+  ///   record
   public static ChannelState run(ChannelState.Snapshot snapshot, WalLog log) {
     ChannelState state = ChannelState.of(snapshot);
     MessageId end = log.lastId();

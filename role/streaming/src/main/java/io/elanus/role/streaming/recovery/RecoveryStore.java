@@ -24,19 +24,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
-/// Checkpoints of one PChannel in the MetaStore, written only while this term is the owner there:
+/// Persists the checkpoints of one PChannel in the metadata store. Every write is conditional on
+/// the owner key, which fences previous owners.
 ///
-/// | key | value |
+/// | Key | Value |
 /// | --- | --- |
-/// | `streaming/<pchannel>/owner` | the term, decimal |
-/// | `streaming/<pchannel>/state` | [io.elanus.role.streaming.shard.ChannelState.Snapshot], JSON with gzip |
-/// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint], JSON |
+/// | `streaming/<pchannel>/owner` | the owner's term in decimal |
+/// | `streaming/<pchannel>/state` | [ChannelState.Snapshot] as gzipped JSON |
+/// | `streaming/<pchannel>/flush/<vchannel>` | [FlushPoint] as JSON |
 ///
-/// Thread-safe: immutable, the store is.
+/// Thread-safe.
 public final class RecoveryStore {
   private static final int CLAIM_ATTEMPTS = 8;
 
-  /// Flush points stored, and removed, with one transaction; etcd takes 128 operations.
+  /// Maximum puts, and maximum deletes, per transaction; etcd allows 128 operations.
   private static final int POINTS_PER_TXN = 50;
 
   private final MetaStore meta;
@@ -53,11 +54,12 @@ public final class RecoveryStore {
     this.owner = Long.toString(term).getBytes(StandardCharsets.UTF_8);
   }
 
-  /// What was stored.
+  /// The persisted state and flush points of a PChannel; both are empty for a new one.
   public record Checkpoint(
       ChannelState.Snapshot state, SortedMap<VChannel, FlushPoint> flushPoints) {}
 
-  /// Becomes the owner (error 503 when a higher term is), then reads what the owners before left.
+  /// Claims ownership for this term and reads the last checkpoint. Fails with CHANNEL_NOT_AVAILABLE
+  /// if a higher term owns the channel.
   public CompletableFuture<Checkpoint> claim() {
     return claim(CLAIM_ATTEMPTS)
         .thenCompose(_ -> meta.range(KeyRange.prefix(prefix)))
@@ -110,13 +112,13 @@ public final class RecoveryStore {
     return new Checkpoint(state, points);
   }
 
-  /// Stores the sequencer's state. Error 503 when this term is not the owner any more.
+  /// Persists the sequencer's state. Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> saveState(ChannelState.Snapshot state) {
     return write(Txn.builder().put(prefix + "state", compress(WireJson.write(state))));
   }
 
-  /// Schemas resemble each other: with thousands of collections the text is far above what etcd
-  /// takes as one value (1.5 MB), and about a twentieth of it packed.
+  /// Compresses a snapshot. With thousands of collections the JSON exceeds etcd's 1.5 MB limit, but
+  /// similar schemas compress about twentyfold.
   private static byte[] compress(byte[] json) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
@@ -127,7 +129,7 @@ public final class RecoveryStore {
     return out.toByteArray();
   }
 
-  /// Earlier versions stored the text itself.
+  /// Decompresses a snapshot, also accepting the plain JSON of earlier versions.
   private static byte[] decompress(byte[] stored) {
     if (stored.length > 0 && stored[0] == '{') {
       return stored;
@@ -136,12 +138,13 @@ public final class RecoveryStore {
       return gzip.readAllBytes();
     } catch (IOException e) {
       throw DbException.described(
-              ErrorCode.DATA_INTEGRITY, "a channel's state can't be unpacked: " + e.getMessage())
+              ErrorCode.DATA_INTEGRITY, "cannot decompress the channel state: " + e.getMessage())
           .causedBy(e);
     }
   }
 
-  /// Stores flush points and removes those of dropped VChannels. Error 503 as above.
+  /// Persists flush points and deletes those of dropped VChannels, possibly in several
+  /// transactions. Fails with CHANNEL_NOT_AVAILABLE if ownership was lost.
   public CompletableFuture<Void> saveFlushPoints(List<FlushPoint> points, List<VChannel> dropped) {
     List<CompletableFuture<Void>> parts = new ArrayList<>();
     for (int from = 0; from < Math.max(points.size(), dropped.size()); from += POINTS_PER_TXN) {

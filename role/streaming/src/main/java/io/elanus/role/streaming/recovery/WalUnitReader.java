@@ -15,11 +15,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads a log as units, from a position on. Calls block on the disk. Errors are the reader's: 1000
-/// when the position was truncated, 1009 when the log is damaged, 3000 when a newer version wrote a
-/// record.
+/// Decodes a log into [WalUnit]s. Calls block on I/O. They throw IO_KEY_NOT_FOUND if the position
+/// was truncated, DATA_INTEGRITY if the log is corrupt, and OPERATION_UNSUPPORTED if a newer
+/// version wrote a record.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class WalUnitReader implements AutoCloseable {
   private static final int READ_AHEAD_BYTES = 64 << 10;
 
@@ -37,15 +37,15 @@ public final class WalUnitReader implements AutoCloseable {
     this.resumePosition = from;
   }
 
-  /// A reader whose first unit begins at or behind `from`. Messages share the reader's large
-  /// buffers: for those who look at them once.
+  /// Opens a reader whose first unit starts at or after `from`. The messages reference large read
+  /// buffers, so callers should not retain them.
   public static WalUnitReader open(WalLog log, MessageId from) {
     return new WalUnitReader(log, from);
   }
 
-  /// Returns the next units that end at or before `limit`: about `maxBytes` of records, and the
-  /// rest of a transaction that they begin, so that an idle reader holds none. The result may be
-  /// empty before [#isDone]. Once `limit` is reached the reader must not be used again.
+  /// Returns the next units that end at or before `limit`. Reads about `maxBytes`, plus the rest of
+  /// a started transaction, so that an idle reader holds no partial one. The result may be empty
+  /// before [#isDone]. The reader must not be used after it has reached `limit`.
   public List<WalUnit> next(int maxBytes, MessageId limit) {
     List<WalUnit> units = new ArrayList<>();
     readAhead.addAll(reader.readBatch(maxBytes));
@@ -79,8 +79,8 @@ public final class WalUnitReader implements AutoCloseable {
     return readAhead.poll();
   }
 
-  /// Whether everything up to `limit` was seen. What is left of a transaction then was cut off by a
-  /// crash, for a transaction's records become durable knowledge together.
+  /// Returns whether all records up to `limit` have been read. A transaction that is still open
+  /// then was interrupted by a crash, because a transaction's records are confirmed together.
   public boolean isDone(MessageId limit) {
     return drained || !limit.isAfter(lastSeen);
   }
@@ -94,7 +94,7 @@ public final class WalUnitReader implements AutoCloseable {
     }
   }
 
-  /// Where another reader would go on: behind the last complete unit.
+  /// Returns the position after the last complete unit, at which a new reader would continue.
   public MessageId resumePosition() {
     return resumePosition;
   }

@@ -1,6 +1,10 @@
-/// What survives a crash: [RecoveryStore] keeps checkpoints in the MetaStore, fenced by term;
-/// [LogReplay] rebuilds the state of a PChannel from its checkpoint and its log; [WalUnitReader]
-/// reads a log as units (rule W-10, docs/internals/recovery.md).
+/// Crash recovery of a PChannel (rule W-10; see docs/internals/recovery.md).
+///
+/// [RecoveryStore] persists checkpoints, and [LogReplay] rebuilds the state from a checkpoint and
+/// the log, which it reads with [WalUnitReader].
+///
+/// Invariants: only the current term can write a checkpoint, and a checkpoint plus the subsequent
+/// records yields the same state as the whole log.
 @NullMarked
 package io.elanus.role.streaming.recovery;
 

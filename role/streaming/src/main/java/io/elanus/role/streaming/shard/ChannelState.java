@@ -24,17 +24,19 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// State of one PChannel as the fold of the units of its log: shards by VChannel, the positions of
-/// broadcasts that were appended (rule B-12) and of clients' writes that may be tried again (W-12),
-/// the cluster that is copied, the last tick and position. The sequencer holds two: the confirmed
-/// one, and one that also has what is in flight.
+/// The state of a PChannel, derived by applying the units of its log in order.
 ///
-/// Owned by: the sequencer's loop (copies are confined to whoever made them).
+/// It comprises the shards, the deduplication entries of broadcasts (rule B-12) and client writes
+/// (rule W-12), the replication source, and the last tick and position. The sequencer keeps a
+/// confirmed instance and a working copy that includes in-flight batches.
+///
+/// Not thread-safe.
 public final class ChannelState {
-  /// Entries that nobody forgot within this many younger ones are dropped, oldest first.
+  /// Bounds the broadcast entries in case [#forgetBroadcast] is never called; the oldest is evicted
+  /// first.
   private static final int MAX_BROADCASTS = 1 << 16;
 
-  /// Far above the time for which a proxy tries a write again.
+  /// Far longer than a proxy keeps retrying a write.
   private static final Duration WRITER_IDLE_TIMEOUT = Duration.ofMinutes(10);
 
   private final TreeMap<VChannel, ShardState> shards = new TreeMap<>();
@@ -56,8 +58,8 @@ public final class ChannelState {
     }
   }
 
-  /// Where a broadcast's copy lies, who acknowledges it, and what it sealed when it was a
-  /// ManualFlush.
+  /// The result of appending a broadcast's copy to one VChannel. `acks` is its acknowledgment mode,
+  /// and `sealed` lists the segments sealed by a ManualFlush.
   public record Appended(
       BroadcastId broadcastId,
       VChannel vchannel,
@@ -66,15 +68,15 @@ public final class ChannelState {
       MessageType.Acks acks,
       List<SegmentId> sealed) {
     public Appended {
-      // States stored before consumers acknowledged anything don't say.
+      // Absent from snapshots that predate consumer acknowledgments.
       acks = Objects.requireNonNullElse(acks, MessageType.Acks.FAST);
     }
   }
 
-  /// The cluster whose log is copied to this one, and the tick there of the last message that was.
+  /// The cluster that this channel replicates, and the source tick of the last replicated message.
   public record Source(String clusterId, HybridTs tick) {}
 
-  /// As stored. `position` is the last record that is part of it.
+  /// The persisted form of the state, covering the log up to and including `position`.
   public record Snapshot(
       MessageId position,
       HybridTs lastTick,
@@ -87,11 +89,12 @@ public final class ChannelState {
         new Snapshot(MessageId.NONE, HybridTs.ZERO, 0, List.of(), List.of(), null, List.of());
 
     public Snapshot {
-      // States stored before writes had names don't have them.
+      // Absent from snapshots that predate write deduplication.
       writers = Objects.requireNonNullElse(writers, List.of());
     }
   }
 
+  /// Restores a state from its snapshot.
   public static ChannelState of(Snapshot snapshot) {
     ChannelState state = new ChannelState();
     state.position = snapshot.position();
@@ -110,6 +113,7 @@ public final class ChannelState {
     return state;
   }
 
+  /// Returns an immutable snapshot.
   public Snapshot snapshot() {
     List<ShardState.Snapshot> stored = new ArrayList<>(shards.size());
     for (ShardState shard : shards.values()) {
@@ -127,10 +131,12 @@ public final class ChannelState {
         List.copyOf(storedWriters));
   }
 
+  /// Returns an independent, mutable copy.
   public ChannelState copy() {
     return of(snapshot());
   }
 
+  /// Returns the state of `vchannel`, or null if it has no collection.
   public @Nullable ShardState shard(VChannel vchannel) {
     return shards.get(vchannel);
   }
@@ -143,21 +149,22 @@ public final class ChannelState {
     return lastTick;
   }
 
-  /// The last record that is part of this state.
+  /// Returns the position of the last record that this state covers.
   public MessageId position() {
     return position;
   }
 
-  /// Null on a primary cluster.
+  /// Returns the replication source, or null on a primary cluster.
   public @Nullable Source source() {
     return source;
   }
 
+  /// Returns the total bytes of rows ever inserted, a measure of distance along the log.
   public long channelBytes() {
     return channelBytes;
   }
 
-  /// Bytes of rows in growing segments.
+  /// Returns the bytes of rows in all growing segments.
   public long growingBytes() {
     long total = 0;
     for (ShardState shard : shards.values()) {
@@ -166,8 +173,8 @@ public final class ChannelState {
     return total;
   }
 
-  /// What was answered when the append that begins with `first` came before, as a copy of a
-  /// broadcast or as a client's write; null when it is not known.
+  /// Returns the original reply if the append that starts with `first` duplicates a broadcast copy
+  /// or client write, and null otherwise.
   public @Nullable AppendReply findReply(WalMessage first) {
     BroadcastHeader broadcast = first.header().broadcast();
     if (broadcast != null) {
@@ -191,8 +198,8 @@ public final class ChannelState {
                 .toList());
   }
 
-  /// Whether the append that begins with `first` is a client's write that nobody waits for any
-  /// more: it came late, and may have been carried out before.
+  /// Returns whether the append that starts with `first` is a delayed client write that its writer
+  /// no longer waits for. Its deduplication entry, if it had one, has been discarded.
   public boolean isSettled(WalMessage first) {
     WriteHeader write = first.header().write();
     if (write == null) {
@@ -202,7 +209,8 @@ public final class ChannelState {
     return writer != null && writer.isSettled(write.sequence());
   }
 
-  /// Positions of copies that their consumer acknowledges and that nobody forgot yet.
+  /// Returns the positions of broadcast copies that need a consumer's acknowledgment and that the
+  /// broadcaster has not yet released.
   public List<MessageId> unacknowledgedCopies() {
     return broadcasts.values().stream()
         .filter(copy -> copy.acks() == MessageType.Acks.SYNC_UP)
@@ -210,16 +218,16 @@ public final class ChannelState {
         .toList();
   }
 
+  /// Removes the deduplication entry of a finished broadcast.
   public void forgetBroadcast(BroadcastId id, VChannel vchannel) {
     broadcasts.remove(new BroadcastKey(id, vchannel));
   }
 
-  /// Applies the next unit of the log. Breaking an invariant of the log (a tick that doesn't rise,
-  /// an insert into a segment that is not growing) throws
-  /// [io.elanus.base.error.InvariantViolation].
+  /// Applies the next unit of the log. Throws [io.elanus.base.error.InvariantViolation] if its tick
+  /// does not increase or it inserts into a segment that is not growing.
   public void apply(WalUnit unit) {
     Invariant.check(
-        unit.tick().isAfter(lastTick), "unit at tick %s behind tick %s", unit.tick(), lastTick);
+        unit.tick().isAfter(lastTick), "unit at tick %s follows tick %s", unit.tick(), lastTick);
     lastTick = unit.tick();
     position = unit.last();
     WriteHeader write = unit.messages().getFirst().header().write();
@@ -236,7 +244,7 @@ public final class ChannelState {
     if (known != null) {
       return known;
     }
-    // A proxy has started: time to forget those that have ended.
+    // A new writer means that a proxy has started, so evict those that have probably stopped.
     HybridTs oldest = lastTick.minusMs(WRITER_IDLE_TIMEOUT.toMillis());
     writers.values().removeIf(each -> oldest.isAfter(each.lastTick()));
     WriterState created = new WriterState();
@@ -244,7 +252,8 @@ public final class ChannelState {
     return created;
   }
 
-  /// A record that forms no unit lies at `id` (a transaction cut off by a crash).
+  /// Advances the position past records that form no unit, such as a transaction interrupted by a
+  /// crash.
   public void skipTo(MessageId id) {
     if (id.isAfter(position)) {
       position = id;

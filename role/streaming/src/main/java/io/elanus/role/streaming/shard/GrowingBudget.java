@@ -2,15 +2,13 @@ package io.elanus.role.streaming.shard;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Bytes of growing rows of all PChannels of a node. Growing rows are kept in memory by those who
-/// search them, so their sum is bounded: above the high mark each PChannel seals its largest
-/// segments until the sum is below the low one.
+/// Bounds the bytes in the growing segments of all PChannels of a node, since growing rows are
+/// searched from memory. Above the high watermark, each PChannel seals its largest segments until
+/// the total is below the low watermark, which is half as large.
 ///
-/// Thread-safe: one atomic counter.
+/// Thread-safe.
 public final class GrowingBudget {
 
-  /// A segment below this part of the high mark is not worth sealing for its memory, and each
-  /// PChannel may append as much before it counts its growing rows again.
   private static final int GRANULARITY_DIVISOR = 32;
 
   private static final long MAX_GRANULARITY_BYTES = 8 << 20;
@@ -24,12 +22,13 @@ public final class GrowingBudget {
     this.lowBytes = highBytes / 2;
   }
 
-  /// The smallest amount that matters.
+  /// Returns the accounting granularity. Smaller segments are not sealed to free memory, and a
+  /// PChannel may append this much before it updates its share.
   public long granularityBytes() {
     return Math.min(MAX_GRANULARITY_BYTES, highBytes / GRANULARITY_DIVISOR);
   }
 
-  /// A PChannel's share has changed by `bytes`.
+  /// Adjusts the total by a change in one PChannel's share, which may be negative.
   public void add(long bytes) {
     totalBytes.addAndGet(bytes);
   }
@@ -42,7 +41,7 @@ public final class GrowingBudget {
     return totalBytes.get() > highBytes;
   }
 
-  /// What has to go.
+  /// Returns the bytes to seal to reach the low watermark, or 0 if the budget is not exceeded.
   long excessBytes() {
     return isExceeded() ? totalBytes.get() - lowBytes : 0;
   }

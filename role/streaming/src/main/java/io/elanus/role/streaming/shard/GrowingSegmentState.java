@@ -5,8 +5,8 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.time.HybridTs;
 
-/// A growing segment as the WAL knows it: rows and bytes put into it, the ticks of its creation and
-/// of its newest rows, and how many bytes the PChannel had carried when it was made.
+/// The sequencer's bookkeeping for a growing segment. `lastTick` is the tick of its latest insert.
+/// Persisted as JSON in the channel snapshot.
 ///
 /// Immutable.
 public record GrowingSegmentState(
@@ -18,12 +18,12 @@ public record GrowingSegmentState(
     HybridTs lastTick,
     Origin origin) {
 
-  /// What is in it.
+  /// The rows and bytes assigned to the segment.
   public record Fill(long rows, long bytes) {
     public static final Fill NONE = new Fill(0, 0);
   }
 
-  /// Where on the log it was created.
+  /// The position of the CreateSegment message and [ChannelState#channelBytes] at that point.
   public record Origin(MessageId position, long channelBytes) {}
 
   GrowingSegmentState plus(long rows, long bytes, HybridTs tick) {

@@ -3,7 +3,7 @@ package io.elanus.role.streaming.shard;
 import io.elanus.base.config.Key;
 import java.time.Duration;
 
-/// When growing segments are sealed without being asked.
+/// The thresholds at which growing segments are sealed automatically.
 ///
 /// Immutable.
 public record SealConfig(
@@ -11,40 +11,41 @@ public record SealConfig(
             value = "dataCoord.segment.maxSize",
             defaultValue = "1024",
             unit = "MB",
-            doc =
-                "A growing segment is sealed at this size, or earlier if the memory budget is small.")
+            doc = "Size at which a growing segment is sealed. A small memory budget lowers it.")
         long maxSizeMb,
     @Key(
             value = "dataCoord.segment.maxIdleTime",
             defaultValue = "600",
             unit = "s",
             doc =
-                "A growing segment without new rows for this long is sealed if it is large enough.")
+                "Time without inserts after which a sufficiently large growing segment is sealed.")
         Duration maxIdleTime,
     @Key(
             value = "dataCoord.segment.minSizeFromIdleToSealed",
             min = "0",
             defaultValue = "16",
             unit = "MB",
-            doc = "Smaller idle segments are left growing.")
+            doc = "Minimum size for a growing segment to be sealed when idle.")
         long minIdleSizeMb,
     @Key(
             value = "dataCoord.segment.maxLife",
             defaultValue = "86400",
             unit = "s",
-            doc = "A growing segment of this age is sealed.")
+            doc = "Age at which a growing segment is sealed.")
         Duration maxLife,
     @Key(
             value = "dataCoord.sealPolicy.channel.growingSegmentsMemSize",
             defaultValue = "4096",
             unit = "MB",
-            doc = "The largest growing segment of a shard is sealed when all of them exceed this.")
+            doc = "Total size of a shard's growing segments at which the largest one is sealed.")
         long shardGrowingMb,
     @Key(
             value = "elanus.streaming.maxReplayMb",
             defaultValue = "2048",
             unit = "MB",
-            doc = "A growing segment is sealed when this much was appended to its log behind it.")
+            doc =
+                "Amount of data inserted into a PChannel after a growing segment's creation"
+                    + " at which the segment is sealed. Bounds WAL replay.")
         long maxReplayMb) {
 
   public long maxSizeBytes() {

@@ -16,9 +16,11 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Gives inserts their segments and says which segments are full, idle or old. A segment is sealed
-/// after the request that filled it, so it may exceed its size by one request but a transaction
+/// Assigns inserts to growing segments and selects the segments to seal. A segment is sealed after
+/// the request that fills it, so it may exceed its maximum size by one request, but a transaction
 /// never spans a seal.
+///
+/// The methods return messages to append and never modify the shard.
 ///
 /// Immutable.
 public final class SegmentAssigner {
@@ -28,7 +30,7 @@ public final class SegmentAssigner {
   private final long maxSegmentRows;
   private final WalMemory memory;
 
-  /// A small memory budget makes segments smaller than `config` says.
+  /// Creates an assigner whose segment size is limited by both `config` and the memory budget.
   public SegmentAssigner(SealConfig config, WalMemory memory) {
     this.config = config;
     this.memory = memory;
@@ -50,10 +52,11 @@ public final class SegmentAssigner {
     }
   }
 
-  /// Bodies with their segments filled in, and the CreateSegment bodies that have to go first.
+  /// The message bodies with their segment ids, and the CreateSegment messages that must precede
+  /// them.
   public record Assigned(List<Message> creates, List<Message> bodies) {}
 
-  /// How many new segment ids [#assign] will take for `bodies`.
+  /// Returns the number of segment ids that [#assign] needs for `bodies`.
   public int countNewSegments(ShardState shard, List<Message> bodies) {
     TreeSet<PartitionId> missing = new TreeSet<>();
     for (Message body : bodies) {
@@ -64,6 +67,8 @@ public final class SegmentAssigner {
     return missing.size();
   }
 
+  /// Assigns each insert to its partition's growing segment, creating one with an id from `ids` if
+  /// there is none.
   public Assigned assign(ShardState shard, List<Message> bodies, Supplier<SegmentId> ids) {
     List<Message> creates = new ArrayList<>();
     List<Message> assigned = new ArrayList<>(bodies.size());
@@ -88,8 +93,8 @@ public final class SegmentAssigner {
     return new Assigned(creates, assigned);
   }
 
-  /// Flush bodies for the segments that `bodies` filled: at most one a partition, and one more when
-  /// the shard's segments together are too large.
+  /// Returns Flush messages for the segments that `bodies` filled. If there are none and the shard
+  /// exceeds its total limit, seals the largest segment.
   public List<Message> sealFull(ShardState shard, List<Message> bodies) {
     TreeMap<PartitionId, GrowingSegmentState> full = new TreeMap<>();
     boolean inserted = false;
@@ -115,7 +120,7 @@ public final class SegmentAssigner {
     return flushes;
   }
 
-  /// Segments that are idle, too old, or hold back too much of the log.
+  /// Returns the segments that are idle, too old, or keep too much of the log from being truncated.
   public List<GrowingSegmentState> findStale(ShardState shard, long nowMs, long channelBytes) {
     List<GrowingSegmentState> stale = new ArrayList<>();
     for (GrowingSegmentState segment : shard.growing()) {
@@ -131,7 +136,7 @@ public final class SegmentAssigner {
     return stale;
   }
 
-  /// The segments to seal because the node's growing rows take too much, largest first.
+  /// Returns the segments to seal, largest first, because the node exceeds `budget`.
   public List<GrowingSegmentState> findLargestOverBudget(ChannelState state, GrowingBudget budget) {
     long excess = budget.excessBytes();
     List<GrowingSegmentState> chosen = new ArrayList<>();
@@ -156,7 +161,7 @@ public final class SegmentAssigner {
     return chosen;
   }
 
-  /// Flush bodies for segments of `shard` among `segments`.
+  /// Returns Flush messages for those of `segments` that belong to `shard`.
   public List<Message> seal(ShardState shard, List<GrowingSegmentState> segments) {
     List<Message> flushes = new ArrayList<>();
     for (GrowingSegmentState segment : segments) {
@@ -167,7 +172,7 @@ public final class SegmentAssigner {
     return flushes;
   }
 
-  /// Flush bodies for all growing segments.
+  /// Returns Flush messages for all growing segments of `shard`.
   public List<Message> sealAll(ShardState shard) {
     List<Message> flushes = new ArrayList<>();
     for (GrowingSegmentState segment : shard.growing()) {
@@ -176,7 +181,7 @@ public final class SegmentAssigner {
     return flushes;
   }
 
-  /// Growing segments that hold rows, by id.
+  /// Returns the sorted ids of the growing segments that contain rows.
   public static List<SegmentId> nonEmptySegmentIds(ShardState shard) {
     return shard.growing().stream()
         .filter(segment -> segment.rows() > 0)

@@ -17,10 +17,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// State of one VChannel: its collection, partitions and growing segments. `createdAt` is the
-/// position of the message that created it.
+/// The state of one VChannel within a [ChannelState]: its collection, partitions and growing
+/// segments.
 ///
-/// Owned by: the sequencer's loop (copies are confined to whoever made them).
+/// Not thread-safe.
 public final class ShardState {
   private final VChannel vchannel;
   private final MessageId createdAt;
@@ -39,7 +39,7 @@ public final class ShardState {
     }
   }
 
-  /// As stored.
+  /// The persisted form of the state.
   public record Snapshot(
       VChannel vchannel,
       MessageId createdAt,
@@ -69,6 +69,7 @@ public final class ShardState {
     return vchannel;
   }
 
+  /// Returns the position of the CreateCollection message.
   public MessageId createdAt() {
     return createdAt;
   }
@@ -89,7 +90,7 @@ public final class ShardState {
     return partitions.contains(partition);
   }
 
-  /// Growing segments by id.
+  /// Returns a new list of the growing segments in id order.
   public List<GrowingSegmentState> growing() {
     return new ArrayList<>(growing.values());
   }
@@ -98,7 +99,7 @@ public final class ShardState {
     return growing.get(id);
   }
 
-  /// The segment that rows of `partition` go to, if there is one.
+  /// Returns the segment that receives the inserts of `partition`, or null if there is none.
   public @Nullable GrowingSegmentState segmentOf(PartitionId partition) {
     SegmentId id = current.get(partition);
     return id == null ? null : growing.get(id);

@@ -10,27 +10,28 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/// What one writer appended to a PChannel and may try again: where its writes lie, from the first
-/// one on that it has not settled (see [io.elanus.wire.message.WriteHeader]).
+/// The deduplication window of one writer on a PChannel: the results of the writes that it has not
+/// yet settled and may still retry (see [WriteHeader]).
 ///
-/// Owned by: the sequencer's loop (copies are confined to whoever made them).
+/// Not thread-safe.
 final class WriterState {
-  /// More than a writer has under way. Beyond, the oldest count as settled: better a write whose
-  /// repetition is refused than one that happens twice.
+  /// More writes than a writer should have in flight. On overflow the oldest count as settled,
+  /// since rejecting a retry is safer than applying it twice.
   private static final int MAX_WRITES = 1 << 14;
 
   private final TreeMap<Long, Written> writes = new TreeMap<>();
 
-  /// Numbers below `settled` that never came, though their writer has not settled them.
+  /// Sequences that an overflow moved below `settled` although they have neither arrived nor been
+  /// settled by the writer.
   private final TreeSet<Long> late = new TreeSet<>();
 
   private long settled;
   private HybridTs lastTick = HybridTs.ZERO;
 
-  /// A write's tick, and the positions of its messages.
+  /// The tick of a write and the positions of its messages.
   record Written(long sequence, HybridTs tick, List<MessageId> ids) {}
 
-  /// As stored.
+  /// The persisted form of the state.
   record Snapshot(
       long writer, long settled, HybridTs lastTick, List<Written> writes, List<Long> late) {}
 

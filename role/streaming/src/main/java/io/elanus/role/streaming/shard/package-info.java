@@ -1,8 +1,9 @@
-/// What the WAL of a PChannel says about its VChannels: [ChannelState] is the fold of its units,
-/// one [ShardState] a VChannel with its growing segments; [SegmentAssigner] decides where an insert
-/// goes and when a segment is sealed (rules W-09, B-12).
+/// The state that is derived from a PChannel's WAL, and the segment policies (rules W-09, B-12).
 ///
-/// Invariant: a state is exactly what replaying the log up to its position gives.
+/// [ChannelState] holds a [ShardState] per VChannel. [SegmentAssigner] assigns inserts to segments
+/// and decides when to seal them.
+///
+/// Invariant: a state equals the result of replaying the log up to its position.
 @NullMarked
 package io.elanus.role.streaming.shard;
 

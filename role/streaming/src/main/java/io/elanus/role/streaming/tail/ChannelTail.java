@@ -23,22 +23,20 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// The confirmed end of one PChannel: its newest units in memory, bounded by bytes, and the synced
-/// tick. Published to by the sequencer, read by cursors at their own pace. A batch leaves memory
-/// when every cursor is past it, or when the bound is reached; a cursor that is behind reads the
-/// log instead.
+/// Caches the newest confirmed units of a PChannel and tracks its synced tick. The sequencer
+/// publishes to it, and [TailCursor]s read at their own pace. A batch is evicted when all cursors
+/// have passed it or the cache is full; a lagging cursor then reads from the log.
 ///
-/// A publication wakes the cursors of the VChannels that it concerns; the others learn the tick
-/// when they ask for one or at the interval ([#wakeAll]), so that a busy VChannel doesn't cost its
-/// neighbours. Readers of everything (the flusher) are woken for seals and DDL, and when some
-/// amount has gathered.
+/// Publishing wakes only the cursors of the affected VChannels, so a busy VChannel does not burden
+/// the others. They receive the tick on demand or periodically ([#wakeAll]). Unfiltered cursors,
+/// such as the flusher's, are woken for seals and DDL, or once enough DML has accumulated.
 ///
-/// Thread-safe: guarded by `lock`; cursors are woken outside it.
+/// Thread-safe: guarded by `lock`. Cursors are woken outside the lock.
 public final class ChannelTail {
-  /// Most that is handed to a cursor at once.
+  /// The size at which a slice for a cursor is closed.
   private static final long SLICE_BYTES = 8 << 20;
 
-  /// What may wait before a reader of everything is woken for rows and deletes alone.
+  /// The cached bytes at which DML alone wakes an unfiltered cursor.
   private static final long LAZY_WAKE_BYTES = 256 << 10;
 
   private final WalLog log;
@@ -72,10 +70,10 @@ public final class ChannelTail {
 
   private volatile boolean hasSubscribers;
 
-  /// VChannels whose DropCollection is published; left again with [#clearDropped].
+  /// The VChannels whose DropCollection has been published, until [#clearDropped].
   private final ConcurrentSkipListSet<VChannel> dropped = new ConcurrentSkipListSet<>();
 
-  /// One published batch. `after` is the last position before it.
+  /// A published batch; `after` is the position that precedes it.
   private record Entry(
       MessageId after,
       List<WalUnit> units,
@@ -83,20 +81,20 @@ public final class ChannelTail {
       HybridTs tick,
       long bytes) {}
 
-  /// What a cursor gets.
+  /// The result of a cursor's read from the cache.
   sealed interface Slice {
-    /// Units, the tick that they reach, where to go on, and whether more is in memory.
+    /// Cached units, complete up to `tick`. Reading continues at `next`, immediately if `more` is
+    /// set.
     record Units(List<WalUnit> units, HybridTs tick, MessageId next, boolean more)
         implements Slice {}
 
-    /// Memory doesn't reach back that far: read the log up to `end`.
+    /// The cursor's position has been evicted, so it must read the log up to `end`.
     record Behind(MessageId end) implements Slice {}
 
     record Closed(Throwable reason) implements Slice {}
   }
 
-  /// Starts with an empty tail at the recovered `end` and `synced` tick of `log`. Catching up reads
-  /// the log on a blocking thread.
+  /// Creates an empty tail that starts at the recovered position `end` and tick `synced`.
   public ChannelTail(
       WalLog log,
       MessageId end,
@@ -115,7 +113,10 @@ public final class ChannelTail {
     this.metrics = metrics;
   }
 
-  /// The next confirmed units and a tick at or above theirs. Called in log order.
+  /// Publishes a confirmed batch. Must be called in log order.
+  ///
+  /// @param last the position of the batch's last record
+  /// @param tick the new synced tick; at least that of every unit
   public void publish(List<WalUnit> units, MessageId last, HybridTs tick) {
     TreeSet<VChannel> vchannels = new TreeSet<>();
     long bytes = 0;
@@ -153,7 +154,7 @@ public final class ChannelTail {
         cachedBytes += bytes;
         freed = evict(config.capacityBytes());
       } else {
-        // The entries must reach the end without a gap.
+        // The cache must be a contiguous suffix of the log.
         freed = evict(0) + (cached ? bytes : 0);
         notifyEvicted(last, entry);
       }
@@ -164,7 +165,7 @@ public final class ChannelTail {
     woken.forEach(TailCursor::wake);
   }
 
-  /// Reserves room for a new entry, at the expense of this channel's oldest ones.
+  /// Reserves memory for a new entry, evicting this channel's oldest entries if necessary.
   private boolean reserve(long bytes) {
     if (memory.tryCache(bytes)) {
       return true;
@@ -184,7 +185,8 @@ public final class ChannelTail {
     }
   }
 
-  /// Whether a reader of everything has something to do with these units beyond taking note.
+  /// Returns whether the units contain a message that the flusher must act on, rather than just
+  /// buffer.
   private static boolean isUrgent(List<WalUnit> units) {
     for (WalUnit unit : units) {
       for (WalMessage message : unit.messages()) {
@@ -199,7 +201,7 @@ public final class ChannelTail {
     return false;
   }
 
-  /// Nothing at or below `tick` follows any more.
+  /// Publishes a tick without data, guaranteeing that no message at or below it follows.
   public void publishTick(HybridTs tick) {
     List<TailCursor> woken = new ArrayList<>();
     synchronized (lock) {
@@ -233,8 +235,8 @@ public final class ChannelTail {
     }
   }
 
-  /// Lets every cursor see the synced tick; a reader of everything only when something is there for
-  /// it.
+  /// Wakes all filtered cursors to deliver the synced tick, and unfiltered ones if any data is
+  /// cached.
   public void wakeAll() {
     List<TailCursor> woken = new ArrayList<>();
     synchronized (lock) {
@@ -247,8 +249,9 @@ public final class ChannelTail {
     woken.forEach(TailCursor::wake);
   }
 
-  /// Notes that readers of `vchannel` wait for `atLeast`; true when it is synced already (they are
-  /// woken then), false when a newer tick has to be asked for.
+  /// Wakes the readers of `vchannel` as soon as the synced tick reaches `atLeast`.
+  ///
+  /// @return true if it already has; false if the caller must obtain a newer tick
   public boolean demand(VChannel vchannel, HybridTs atLeast) {
     List<TailCursor> woken = new ArrayList<>();
     synchronized (lock) {
@@ -266,8 +269,11 @@ public final class ChannelTail {
     return true;
   }
 
-  /// A cursor over the units of `filter` (all when null) from position `from` on (inclusive). It
-  /// doesn't deliver before [TailCursor#wake].
+  /// Opens a cursor. Call [TailCursor#wake] to start the delivery.
+  ///
+  /// @param filter the VChannel to read, or null for all
+  /// @param from the inclusive start position
+  /// @param loop the loop on which `listener` is called
   public TailCursor openCursor(
       @Nullable VChannel filter, MessageId from, Loop loop, UnitListener listener) {
     synchronized (lock) {
@@ -302,7 +308,7 @@ public final class ChannelTail {
     return filters;
   }
 
-  /// Whether anybody but the flusher reads.
+  /// Returns whether any filtered cursor is open, that is, any reader other than the flusher.
   public boolean hasSubscribers() {
     return hasSubscribers;
   }
@@ -313,7 +319,7 @@ public final class ChannelTail {
     }
   }
 
-  /// The last confirmed position.
+  /// Returns the last confirmed position.
   public MessageId end() {
     synchronized (lock) {
       return end;
@@ -326,7 +332,7 @@ public final class ChannelTail {
     }
   }
 
-  /// The smallest position that a live cursor still has to read; behind the end when there is none.
+  /// Returns the lowest position that an open cursor has yet to read, at most the one after [#end].
   public MessageId retentionPosition() {
     synchronized (lock) {
       MessageId slowest = end.next();
@@ -339,7 +345,7 @@ public final class ChannelTail {
     }
   }
 
-  /// Ends every cursor with `reason`. Idempotent.
+  /// Fails all cursors with `reason` and frees the cache. Idempotent.
   public void close(Throwable reason) {
     List<TailCursor> all;
     synchronized (lock) {
@@ -353,13 +359,13 @@ public final class ChannelTail {
     all.forEach(TailCursor::wake);
   }
 
-  /// Whether the VChannel's collection was dropped, by a message that readers may not have reached
-  /// yet.
+  /// Returns whether a DropCollection has been published for `vchannel` that the flusher has not
+  /// reached.
   public boolean isDropped(VChannel vchannel) {
     return dropped.contains(vchannel);
   }
 
-  /// The reader of everything has reached the drop.
+  /// Records that the flusher has processed the drop of `vchannel`.
   public void clearDropped(VChannel vchannel) {
     dropped.remove(vchannel);
   }
@@ -370,7 +376,7 @@ public final class ChannelTail {
     }
   }
 
-  /// Returns what follows the position of `cursor`.
+  /// Returns the next slice at the position of `cursor`.
   Slice nextSlice(TailCursor cursor) {
     MessageId next = cursor.next();
     VChannel filter = cursor.filter();
@@ -405,7 +411,7 @@ public final class ChannelTail {
         }
         found = following;
       }
-      throw new IllegalStateException("a slice ends within the loop");
+      throw new IllegalStateException("unreachable: the loop always returns a slice");
     }
   }
 
@@ -418,7 +424,7 @@ public final class ChannelTail {
     }
   }
 
-  /// Forgets what all cursors have read. Called by cursors as they advance.
+  /// Evicts the entries that all cursors have read.
   void onCursorAdvanced() {
     trimTo(config.capacityBytes());
   }
@@ -428,7 +434,7 @@ public final class ChannelTail {
     synchronized (lock) {
       freed = evict(maxBytes);
     }
-    memory.uncache(freed); // Outside the lock: it runs whoever waited for the memory.
+    memory.uncache(freed); // Outside the lock, because it runs memory waiters.
   }
 
   @GuardedBy("lock")

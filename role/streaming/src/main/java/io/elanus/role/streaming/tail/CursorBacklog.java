@@ -6,13 +6,15 @@ import io.elanus.role.streaming.txn.WalUnit;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The bytes, by VChannel, that were published after a cursor was opened and that it has not read.
+/// Counts, per VChannel, the bytes that were published since a cursor opened and that it has not
+/// yet delivered.
 ///
 /// Thread-safe.
 final class CursorBacklog {
   private final Map<VChannel, Long> bytes = new ConcurrentHashMap<>();
 
-  /// Units up to here are not counted. Used by the reader only.
+  /// Prevents subtracting a unit that predates the cursor or is redelivered. Confined to the
+  /// reader's loop.
   private MessageId deliveredUpTo;
 
   CursorBacklog(MessageId end) {

@@ -3,7 +3,7 @@ package io.elanus.role.streaming.tail;
 import io.elanus.base.config.Key;
 import io.elanus.base.error.DbException;
 
-/// Sizes of the in-memory tail.
+/// Size limits of a [ChannelTail].
 ///
 /// Immutable.
 public record TailConfig(
@@ -11,14 +11,15 @@ public record TailConfig(
             value = "streaming.walWriteAheadBuffer.capacity",
             defaultValue = "64m",
             doc =
-                "Confirmed messages of a PChannel that are kept for readers that lag behind, if the memory budget has room.")
+                "Maximum size of confirmed messages cached per PChannel for lagging readers,"
+                    + " subject to the memory budget.")
         String capacity,
     @Key(
             value = "elanus.streaming.readChunkKb",
             max = "1048576",
             defaultValue = "1024",
             unit = "KB",
-            doc = "How much of the log a reader that catches up takes at once.")
+            doc = "Size of each WAL read by a reader that is catching up.")
         int readChunkKb) {
   public TailConfig {
     parseBytes(capacity);
@@ -32,7 +33,7 @@ public record TailConfig(
     return readChunkKb << 10;
   }
 
-  /// `65536`, `64k`, `64m`, `1g`.
+  /// Parses a size such as `65536`, `64k`, `64m` or `1g`.
   static long parseBytes(String text) {
     String lower = text.strip().toLowerCase(java.util.Locale.ROOT);
     if (lower.endsWith("b")) {

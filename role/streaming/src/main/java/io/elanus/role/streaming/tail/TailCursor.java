@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One reader's place in a [ChannelTail]. It pulls: a wake-up queues one pump on the reader's loop,
-/// the pump hands over what memory holds, or starts a read of one chunk of the log and goes on when
-/// that has come. At most one chunk is under way, and the cursors of a node take turns reading.
+/// A reader's position in a [ChannelTail]. Delivery is pull-based: [#wake] schedules a task on the
+/// reader's loop, which delivers cached units or starts an asynchronous read of one log chunk. Each
+/// cursor has at most one read in flight, and a node-wide gate bounds concurrent reads.
 ///
-/// Owned by: the reader's loop; `wake` and `cancel` may be called from anywhere.
+/// Confined to the reader's event loop; [#wake] and [#cancel] are thread-safe.
 public final class TailCursor implements WalTail.Subscription {
   private static final Logger LOG = LoggerFactory.getLogger(TailCursor.class);
 
-  /// A full mailbox is tried again this often before the reader counts as lost: 10 s.
+  /// Retries a full mailbox for about ten seconds before cancelling the cursor.
   private static final int MAX_SUBMIT_ATTEMPTS = 1000;
 
   private static final Duration SUBMIT_RETRY_DELAY = Duration.ofMillis(10);
@@ -41,21 +41,21 @@ public final class TailCursor implements WalTail.Subscription {
   private final AtomicBoolean pumpQueued = new AtomicBoolean();
   private final CursorBacklog backlog;
 
-  /// The last position that may concern this reader and is not in the tail's memory.
+  /// The last uncached position that may match this cursor's filter.
   private volatile MessageId lastEvicted;
 
   private volatile MessageId next;
   private volatile boolean cancelled;
 
-  // Touched on the loop only.
+  // Confined to the loop.
   private HybridTs delivered = HybridTs.ZERO;
   private boolean reading;
   private boolean paused;
 
-  /// Held by the read that is under way, or by whoever closes the reader for good.
+  /// Held during a log read, and permanently once the cursor is cancelled.
   private final AtomicBoolean readerBusy = new AtomicBoolean();
 
-  // Touched while `readerBusy` is held only.
+  // Guarded by `readerBusy`.
   private @Nullable WalUnitReader reader;
 
   TailCursor(
@@ -98,7 +98,7 @@ public final class TailCursor implements WalTail.Subscription {
     return !next.isAfter(lastEvicted);
   }
 
-  /// Delivers the units from `position` on again. To be called on the loop while paused.
+  /// Redelivers the units from `position` on. Must be called on the loop while paused.
   public void rewind(MessageId position) {
     next = position;
     delivered = HybridTs.ZERO;
@@ -108,12 +108,12 @@ public final class TailCursor implements WalTail.Subscription {
     return filter;
   }
 
-  /// Where this reader goes on.
+  /// Returns the next position to deliver.
   MessageId next() {
     return next;
   }
 
-  /// Looks for something to deliver.
+  /// Schedules a delivery unless one is already scheduled.
   public void wake() {
     if (cancelled || !pumpQueued.compareAndSet(false, true)) {
       return;
@@ -121,16 +121,17 @@ public final class TailCursor implements WalTail.Subscription {
     try {
       loop.execute(this::pump);
     } catch (RejectedExecutionException e) {
-      // A full mailbox: the next publication or interval wakes the reader again.
+      // The mailbox is full. The next publication or periodic tick wakes the cursor again.
       pumpQueued.set(false);
     }
   }
 
-  /// Delivers nothing until [#resume]; to be called on the loop.
+  /// Suspends delivery until [#resume]. Must be called on the loop.
   public void pause() {
     paused = true;
   }
 
+  /// Resumes delivery. Must be called on the loop.
   public void resume() {
     paused = false;
     wake();
@@ -147,7 +148,7 @@ public final class TailCursor implements WalTail.Subscription {
 
   private void closeIfIdle() {
     if (readerBusy.compareAndSet(false, true)) {
-      closeReader(); // Never freed again: a cancelled cursor reads nothing more.
+      closeReader(); // Keep the flag set: a cancelled cursor never reads again.
     }
   }
 
@@ -212,7 +213,7 @@ public final class TailCursor implements WalTail.Subscription {
     try {
       WalUnitReader units = reader;
       if (units != null && !units.resumePosition().equals(from)) {
-        closeReader(); // Memory has served the cursor since: it is further than this reader.
+        closeReader(); // The cursor has moved since this reader was last used.
         units = null;
       }
       if (units == null) {
@@ -236,7 +237,7 @@ public final class TailCursor implements WalTail.Subscription {
         LOG.atWarn()
             .addKeyValue("pchannel", tail.log().pchannel())
             .addKeyValue("from", from)
-            .log("the log can't be read and is tried again: {}", e.getMessage());
+            .log("failed to read the log, retrying: {}", e.getMessage());
         return () -> tail.timers().after(READ_RETRY_DELAY, loop, this::retryRead);
       }
       Throwable reason = isTruncated(e) ? truncated(from, e) : e;
@@ -283,7 +284,7 @@ public final class TailCursor implements WalTail.Subscription {
     } catch (RejectedExecutionException e) {
       if (attempts == 0 || cancelled) {
         permit.close();
-        cancel(); // The reader's loop is closed or drowned: it must not hold the log back.
+        cancel(); // A closed or overloaded reader must not block truncation.
         return;
       }
       tail.timers()
@@ -306,7 +307,7 @@ public final class TailCursor implements WalTail.Subscription {
   private static DbException truncated(MessageId from, RuntimeException cause) {
     return DbException.described(
             ErrorCode.CHANNEL_NOT_AVAILABLE,
-            "position " + from + " is not on the log any more: " + cause.getMessage())
+            "position " + from + " is no longer in the log: " + cause.getMessage())
         .causedBy(cause);
   }
 }

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Meters of the readers of a node's WALs.
+/// The metrics shared by all WAL readers of a node.
 ///
 /// Thread-safe.
 public final class TailMetrics {
@@ -15,7 +15,7 @@ public final class TailMetrics {
     this.scanners = registry.gauge("milvus_wal_scanner_total", new AtomicInteger());
     this.scanned =
         Counter.builder("milvus_wal_scan_message")
-            .description("Messages read from the log by readers that were behind the tail")
+            .description("Messages that lagging readers read from the log instead of the cache")
             .register(registry);
   }
 

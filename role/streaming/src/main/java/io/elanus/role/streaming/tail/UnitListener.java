@@ -5,12 +5,15 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.role.streaming.txn.WalUnit;
 import java.util.List;
 
-/// Takes the units that a [TailCursor] reads; called on the cursor's loop, one call at a time.
+/// Receives the units of a [TailCursor]. Calls run sequentially on the cursor's loop.
 public interface UnitListener {
-  /// The next units (possibly none), the tick up to which nothing more follows, and the position
-  /// behind them.
+  /// Handles the next units.
+  ///
+  /// @param units the units in log order; empty if only the tick advanced
+  /// @param tick the tick up to which all units have now been delivered
+  /// @param position the position at which reading continues
   void onUnits(List<WalUnit> units, HybridTs tick, MessageId position);
 
-  /// The channel was closed or can't be read; nothing follows.
+  /// Signals that the channel was closed or is unreadable. No further calls follow.
   void onClosed(Throwable reason);
 }

@@ -1,8 +1,10 @@
-/// Delivery of confirmed units: [ChannelTail] keeps the newest ones in memory, bounded by bytes; a
-/// [TailCursor] reads them in order, falling back to the log when it is behind what memory holds.
+/// Delivers confirmed WAL units to readers.
 ///
-/// Invariants: a reader gets every unit exactly once, in tick order; a tick is delivered only after
-/// all units up to it; nobody who is slow makes memory grow.
+/// [ChannelTail] caches the newest units. A [TailCursor] reads them and falls back to the log when
+/// it lags.
+///
+/// Invariants: a reader receives every unit exactly once and in tick order; a tick is delivered
+/// only after all units up to it; a slow reader cannot grow the cache beyond its bound.
 @NullMarked
 package io.elanus.role.streaming.tail;
 

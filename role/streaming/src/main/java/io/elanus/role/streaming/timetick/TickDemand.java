@@ -2,31 +2,30 @@ package io.elanus.role.streaming.timetick;
 
 import io.elanus.base.time.HybridTs;
 
-/// The ticks that readers wait for, coalesced: many demands cost one grant. A demand that arrives
-/// while a grant is under way is asked for again only when that grant turns out too small. A demand
-/// ahead of the clock (a guarantee in the future) is asked for once and otherwise left to the
-/// interval.
+/// Coalesces readers' requests for a tick, so that one timestamp grant serves many. A demand that
+/// arrives during a grant triggers another only if the granted tick is too low. A demand for a
+/// future tick triggers one grant and is then left to the periodic ticks.
 ///
-/// Owned by: the sequencer's loop.
+/// Confined to the sequencer's event loop.
 public final class TickDemand {
   private HybridTs demanded = HybridTs.ZERO;
 
-  /// A reader waits for a tick of at least `atLeast`.
+  /// Records that a reader needs a tick of at least `atLeast`.
   public void demand(HybridTs atLeast) {
     demanded = HybridTs.max(demanded, atLeast);
   }
 
-  /// Whether a grant should be asked for.
+  /// Returns whether a grant should be requested.
   public boolean isPending() {
     return !demanded.equals(HybridTs.ZERO);
   }
 
-  /// A grant is being asked for everything demanded so far.
+  /// Records that a grant was requested for all demands so far.
   public void markRequested() {
     demanded = HybridTs.ZERO;
   }
 
-  /// `tick` is about to be published: demands up to it are met.
+  /// Clears the pending demand if `tick` satisfies it.
   public void markPublished(HybridTs tick) {
     if (tick.isAtLeast(demanded)) {
       demanded = HybridTs.ZERO;

@@ -3,23 +3,24 @@ package io.elanus.role.streaming.timetick;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.time.HybridTs;
 
-/// The three watermarks of a PChannel's ticks (rule W-03):
+/// The three tick watermarks of a PChannel (rule W-03):
 ///
-/// - allocated: the largest tick given to a message or granted to be published;
-/// - confirmed: every tick up to it is durable, or failed for good;
-/// - synced: the largest tick published to readers; nothing at or below it follows (rule W-04).
+/// - *allocated*: the highest tick assigned to a message or granted for publication;
+/// - *confirmed*: every tick up to it is durable or has permanently failed;
+/// - *synced*: the highest tick published to readers; no message at or below it follows (rule
+///   W-04).
 ///
-/// Always synced <= confirmed <= allocated, and each only rises. A violation means that ticks can't
-/// be trusted any more and throws [io.elanus.base.error.InvariantViolation].
+/// The watermarks never decrease, and `synced <= confirmed <= allocated`. A violation throws
+/// [io.elanus.base.error.InvariantViolation].
 ///
-/// Owned by: the sequencer's loop; [#confirmed] and the millisecond accessors may be called from
-/// anywhere.
+/// Confined to the sequencer's event loop; [#confirmed] and the millisecond accessors are
+/// thread-safe.
 public final class TickWatermark {
   private volatile HybridTs allocated;
   private volatile HybridTs confirmed;
   private HybridTs synced;
 
-  /// Starts behind `recovered`, the largest tick that the PChannel's log or state knows.
+  /// Starts all watermarks at `recovered`, the highest tick in the channel's log or checkpoint.
   public TickWatermark(HybridTs recovered) {
     this.allocated = recovered;
     this.confirmed = recovered;
@@ -38,24 +39,24 @@ public final class TickWatermark {
     return synced;
   }
 
-  /// Physical milliseconds of the allocated watermark, for metrics.
+  /// Returns the physical time of the allocated watermark in milliseconds.
   public long allocatedMs() {
     return allocated.physicalMs();
   }
 
-  /// Physical milliseconds of the confirmed watermark, for metrics.
+  /// Returns the physical time of the confirmed watermark in milliseconds.
   public long confirmedMs() {
     return confirmed.physicalMs();
   }
 
-  /// `tick` is given to the next message, or granted.
+  /// Raises the allocated watermark to `tick`, which must be strictly higher.
   public void allocate(HybridTs tick) {
     Invariant.check(
         tick.isAfter(allocated), "tick %s is not above the last allocated %s", tick, allocated);
     allocated = tick;
   }
 
-  /// Everything up to `tick` is durable or failed for good.
+  /// Raises the confirmed watermark to `tick`, which must have been allocated.
   public void confirm(HybridTs tick) {
     Invariant.check(tick.isAtLeast(confirmed), "confirming tick %s after %s", tick, confirmed);
     Invariant.check(
@@ -63,7 +64,7 @@ public final class TickWatermark {
     confirmed = tick;
   }
 
-  /// `tick` is shown to readers.
+  /// Raises the synced watermark to `tick`, which must have been confirmed.
   public void sync(HybridTs tick) {
     Invariant.check(tick.isAtLeast(synced), "publishing tick %s after %s", tick, synced);
     Invariant.check(

@@ -10,32 +10,34 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Reads the records of a PChannel in log order and gives the units that they form.
+/// Groups the records of a PChannel, fed in log order, into [WalUnit]s.
 ///
-/// | open transaction | record | effect |
+/// | Open transaction | Record | Effect |
 /// | --- | --- | --- |
-/// | none | outside transactions | a unit |
-/// | none | begin | opens |
-/// | none | body, commit, rollback | skipped: its begin lies before the start of the read |
-/// | t | body of t | collected |
-/// | t | commit of t | a unit with the commit's tick |
-/// | t | rollback of t | dropped |
-/// | t | anything else | t was cut off by a crash and is dropped; then as with none |
+/// | none | non-transactional | emits a unit |
+/// | none | begin | opens a transaction |
+/// | none | body, commit, rollback | skipped, since reading started after its begin |
+/// | t | body of t | buffered |
+/// | t | commit of t | emits a unit at the commit's tick |
+/// | t | rollback of t | discards t |
+/// | t | any other | discards t, which a crash interrupted, then proceeds as for none |
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class TxnAssembler {
   private long openTxnId;
   private MessageId begin = MessageId.NONE;
   private final List<WalMessage> bodies = new ArrayList<>();
   private final List<MessageId> ids = new ArrayList<>();
 
-  /// True while records of an unfinished transaction are held.
+  /// Returns whether a transaction is open.
   public boolean isInTxn() {
     return openTxnId != 0;
   }
 
-  /// Takes the next record; the unit that it completes, or null. Error 1009 when a commit doesn't
-  /// match what lies before it. A TimeTick gives a unit of itself.
+  /// Consumes the next record. A TimeTick message forms a unit like any other.
+  ///
+  /// @return the unit that the record completes, or null
+  /// @throws DbException DATA_INTEGRITY if a commit's message count does not match the log
   public @Nullable WalUnit next(WalMessage message, MessageId id) {
     long txn = message.header().txnId();
     if (openTxnId != 0 && txn != openTxnId) {
@@ -83,7 +85,7 @@ public final class TxnAssembler {
     return unit;
   }
 
-  /// The unit of a transaction's bodies, restamped with the commit's tick.
+  /// Returns the unit of a committed transaction, with its bodies restamped to the commit's tick.
   public static WalUnit unit(
       List<WalMessage> bodies,
       List<MessageId> ids,

@@ -6,11 +6,15 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.WalMessage;
 import java.util.List;
 
-/// What becomes visible at one tick: one message, or the bodies of a committed transaction, all
-/// stamped with the commit's tick. `first` and `last` are the positions of its first and last
-/// record (begin and commit of a transaction); `ids` are the positions of `messages`.
+/// The messages that become visible atomically at one tick: a single message, or the bodies of a
+/// committed transaction.
 ///
 /// Immutable.
+///
+/// @param messages at least one message, each stamped with `tick`
+/// @param ids the log position of each message
+/// @param first the position of the first record; for a transaction, its begin marker
+/// @param last the position of the last record; for a transaction, its commit marker
 public record WalUnit(
     List<WalMessage> messages,
     List<MessageId> ids,
@@ -22,12 +26,12 @@ public record WalUnit(
     ids = List.copyOf(ids);
   }
 
-  /// A unit of one message.
+  /// Returns the unit of a non-transactional message.
   public static WalUnit of(WalMessage message, MessageId id) {
     return new WalUnit(List.of(message), List.of(id), message.timeTick(), id, id);
   }
 
-  /// The VChannel that all messages of the unit are on.
+  /// Returns the VChannel of all messages in the unit.
   public VChannel vchannel() {
     return messages.getFirst().vchannel();
   }

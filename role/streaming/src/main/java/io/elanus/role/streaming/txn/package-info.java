@@ -1,8 +1,9 @@
-/// Transactions as they lie on the log: [TxnAssembler] turns records into [WalUnit]s, the things
-/// that become visible at once.
+/// The representation of transactions in the log.
 ///
-/// Invariant: the records of a transaction are contiguous on the PChannel, because they are
-/// appended with one call; a transaction without its commit never becomes a unit.
+/// [TxnAssembler] groups records into [WalUnit]s, which become visible atomically.
+///
+/// Invariants: the records of a transaction are contiguous, because they are appended in one call,
+/// and a transaction without a commit never forms a unit.
 @NullMarked
 package io.elanus.role.streaming.txn;
 

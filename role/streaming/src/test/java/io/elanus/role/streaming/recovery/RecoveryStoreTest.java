@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests that checkpoint writes stay within etcd's transaction limits.
 class RecoveryStoreTest {
   @Test
   void splitsManyFlushPointsAcrossTransactions() {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests the thresholds that are derived from the growing segment budget.
 class GrowingBudgetTest {
   private static final long MB = 1 << 20;
 

@@ -15,6 +15,7 @@ import io.elanus.wire.message.WriteHeader;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
+/// Tests the bounds of the write deduplication window.
 final class WriterStateTest {
   private static final VChannel VCHANNEL =
       VChannel.of(new PChannel("by-dev-rootcoord-dml_0"), new CollectionId(1), 0);

@@ -31,6 +31,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests caching, eviction and cursor wake-ups without a sequencer.
 final class ChannelTailTest {
   private static final PChannel PCHANNEL = new PChannel("p_0");
   private static final VChannel A = VChannel.of(PCHANNEL, new CollectionId(1), 0);

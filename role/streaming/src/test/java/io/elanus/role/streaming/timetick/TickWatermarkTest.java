@@ -7,6 +7,7 @@ import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.time.HybridTs;
 import org.junit.jupiter.api.Test;
 
+/// Tests the watermark invariants and the coalescing of tick demands.
 final class TickWatermarkTest {
   private final TickWatermark ticks = new TickWatermark(ts(10));
 

@@ -17,6 +17,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the transitions in the state table of [TxnAssembler].
 final class TxnAssemblerTest {
   private static final VChannel CHANNEL = new VChannel("p_0_1v0");
   private final TxnAssembler assembler = new TxnAssembler();

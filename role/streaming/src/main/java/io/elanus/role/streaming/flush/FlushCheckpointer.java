@@ -1,0 +1,190 @@
+package io.elanus.role.streaming.flush;
+
+import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
+import io.elanus.base.id.VChannel;
+import io.elanus.base.time.HybridTs;
+import io.elanus.role.streaming.recovery.FlushPoint;
+import io.elanus.role.streaming.recovery.RecoveryStore;
+import io.elanus.role.streaming.txn.WalUnit;
+import io.elanus.wire.service.DataCoordService;
+import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/// Tracks how far a [Flusher] has consumed its log and saves the resulting [FlushPoint]s.
+///
+/// A flush point is first reported to the coordinator and then persisted in the [RecoveryStore].
+/// Only then does [#retentionPosition()] advance and allow the log to be truncated.
+///
+/// Confined to the flusher's event loop, on which all futures complete; [#retentionPosition()] and
+/// [#consumedTick()] are thread-safe.
+final class FlushCheckpointer {
+  private final DataCoordService dataCoord;
+  private final RecoveryStore store;
+  private final FlushRetrier retry;
+  private final Map<VChannel, ShardFlushState> shards;
+
+  /// The VChannels that the next [#saveDue] covers.
+  private final TreeSet<VChannel> due = new TreeSet<>();
+
+  /// The dropped VChannels whose flush points have yet to be deleted.
+  private final List<VChannel> dropped = new ArrayList<>();
+
+  private MessageId nextPosition;
+  private @Nullable MessageId pinned;
+  private volatile HybridTs consumedTick;
+  private volatile MessageId retentionPosition;
+
+  /// Creates a checkpointer for a flusher that starts consuming at position `from`.
+  ///
+  /// @param shards a live view of the flusher's shards
+  /// @param tick the last tick before `from`, or zero if it is unknown
+  FlushCheckpointer(
+      DataCoordService dataCoord,
+      RecoveryStore store,
+      FlushRetrier retry,
+      Map<VChannel, ShardFlushState> shards,
+      MessageId from,
+      HybridTs tick) {
+    this.dataCoord = dataCoord;
+    this.store = store;
+    this.retry = retry;
+    this.shards = shards;
+    this.nextPosition = from;
+    this.retentionPosition = from;
+    this.consumedTick = tick;
+  }
+
+  /// Returns the first position that has not been consumed.
+  MessageId nextPosition() {
+    return nextPosition;
+  }
+
+  HybridTs consumedTick() {
+    return consumedTick;
+  }
+
+  /// Returns the first position that the log must retain.
+  MessageId retentionPosition() {
+    return retentionPosition;
+  }
+
+  void markConsumed(WalUnit unit) {
+    nextPosition = unit.last().next();
+    consumedTick = unit.tick();
+  }
+
+  /// Advances to the position and tick of a fully processed delivery.
+  void advanceTo(MessageId position, HybridTs tick) {
+    if (position.isAfter(nextPosition)) {
+      nextPosition = position;
+    }
+    consumedTick = HybridTs.max(consumedTick, tick);
+    updateRetentionPosition();
+  }
+
+  /// Retains the message at `position` until [#unpin], even if all flush points pass it.
+  void pin(MessageId position) {
+    pinned = position;
+  }
+
+  void unpin() {
+    pinned = null;
+  }
+
+  void markDue(VChannel vchannel) {
+    due.add(vchannel);
+  }
+
+  boolean hasDue() {
+    return !due.isEmpty();
+  }
+
+  /// Deletes the flush point of `vchannel` with the next save.
+  void markDropped(VChannel vchannel) {
+    dropped.add(vchannel);
+  }
+
+  /// Saves the flush points of the VChannels passed to [#markDue].
+  CompletableFuture<?> saveDue() {
+    List<ShardFlushState> selected =
+        due.stream().map(shards::get).filter(Objects::nonNull).toList();
+    due.clear();
+    return save(selected);
+  }
+
+  CompletableFuture<?> saveAll() {
+    due.clear();
+    return save(List.copyOf(shards.values()));
+  }
+
+  /// Saves the flush points of `selected` that have changed. Fails with CHANNEL_NOT_AVAILABLE if
+  /// another term owns the channel.
+  CompletableFuture<?> save(List<ShardFlushState> selected) {
+    List<CompletableFuture<Optional<FlushPoint>>> reports = new ArrayList<>();
+    for (ShardFlushState shard : selected) {
+      if (shard.start().isAfter(nextPosition)) {
+        continue; // Replay has not reached this shard's flush point yet.
+      }
+      FlushPoint point = shard.flushPoint(nextPosition, consumedTick);
+      if (!shard.isSaved(point)) {
+        reports.add(report(point, shard.truncatedTo()));
+      }
+    }
+    List<VChannel> obsolete = List.copyOf(dropped);
+    return CompletableFuture.allOf(reports.toArray(CompletableFuture[]::new))
+        .thenApply(_ -> reports.stream().flatMap(report -> report.join().stream()).toList())
+        .thenCompose(accepted -> persist(accepted, obsolete));
+  }
+
+  /// Returns `point` once the coordinator has accepted it, or empty if its collection is dropped or
+  /// not yet in the catalog.
+  private CompletableFuture<Optional<FlushPoint>> report(FlushPoint point, HybridTs truncatedTo) {
+    ChannelCheckpoint checkpoint =
+        new ChannelCheckpoint(point.vchannel(), point.position(), point.tick(), truncatedTo);
+    return retry
+        .callCoordinator(
+            "reporting the checkpoint of " + point.vchannel(),
+            FlushRetrier::isCollectionMissing,
+            context -> dataCoord.reportCheckpoint(context, checkpoint))
+        .handle((_, failure) -> failure == null ? Optional.of(point) : Optional.empty());
+  }
+
+  private CompletableFuture<Void> persist(List<FlushPoint> points, List<VChannel> obsolete) {
+    if (points.isEmpty() && obsolete.isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return retry
+        .call(
+            "saving flush points",
+            e -> e.code() == ErrorCode.CHANNEL_NOT_AVAILABLE,
+            () -> store.saveFlushPoints(points, obsolete))
+        .thenRun(() -> {
+          for (FlushPoint point : points) {
+            ShardFlushState shard = shards.get(point.vchannel());
+            if (shard != null) {
+              shard.markSaved(point);
+            }
+          }
+          dropped.removeAll(obsolete);
+          updateRetentionPosition();
+        });
+  }
+
+  private void updateRetentionPosition() {
+    MessageId lowest = pinned == null ? nextPosition : pinned;
+    for (ShardFlushState shard : shards.values()) {
+      if (lowest.isAfter(shard.savedPosition())) {
+        lowest = shard.savedPosition();
+      }
+    }
+    retentionPosition = lowest;
+  }
+}
