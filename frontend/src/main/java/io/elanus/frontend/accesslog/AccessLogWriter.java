@@ -1,17 +1,16 @@
 package io.elanus.frontend.accesslog;
 
+import ch.qos.logback.core.ConsoleAppender;
+import ch.qos.logback.core.ContextBase;
+import ch.qos.logback.core.OutputStreamAppender;
+import ch.qos.logback.core.encoder.EncoderBase;
+import ch.qos.logback.core.rolling.RollingFileAppender;
+import ch.qos.logback.core.status.Status;
+import ch.qos.logback.core.status.StatusListener;
 import io.elanus.base.loop.Loop;
 import io.elanus.base.time.Clock;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.time.Instant;
-import java.time.ZoneOffset;
-import java.time.format.DateTimeFormatter;
-import java.util.Locale;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -19,36 +18,67 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Appends lines to a file, or to the standard output if it has no name. A file is put aside under
-/// the time of its end when it is large or old enough. Whoever logs never waits: when the disk
-/// can't follow, lines are left out, and a line says how many.
+/// Writes access log lines to a rolling file, or to standard output if no file name is configured.
 ///
-/// Thread-safe: the file is its loop's.
+/// Callers never block. A line is dropped if the queue is full or the write fails, and the number
+/// of dropped lines is written before the next line.
+///
+/// The appender uses only `logback-core`, in a private context, so it is independent of the SLF4J
+/// binding and logging configuration of an application that embeds Elanus.
+///
+/// Thread-safe. The appender is confined to the loop.
 public final class AccessLogWriter implements Consumer<String>, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AccessLogWriter.class);
-  private static final DateTimeFormatter ASIDE =
-      DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss.SSS", Locale.ROOT)
-          .withZone(ZoneOffset.UTC);
 
-  private final Path path;
   private final AccessLogConfig.Output config;
   private final Loop loop;
   private final Clock clock;
-  private final AtomicLong leftOut = new AtomicLong();
-  private @Nullable OutputStream out;
-  private long sizeBytes;
-  private long openedMs;
-  private boolean failing;
+  private final AtomicLong dropped = new AtomicLong();
+  private OutputStreamAppender<byte[]> appender;
 
-  /// Opens the file at once.
+  /// The last error of the appender, which reports errors as statuses instead of throwing.
+  private @Nullable Status error;
+
+  /// Opens the log, creating its directory if necessary.
   ///
-  /// @param loop may block, and bounds how many lines wait; closed with this
+  /// @param loop performs the blocking writes; its capacity bounds the queue. Closed by [#close].
+  /// @throws IOException if the file cannot be opened
   public AccessLogWriter(AccessLogConfig.Output config, Loop loop, Clock clock) throws IOException {
     this.config = config;
     this.loop = loop;
     this.clock = clock;
-    this.path = Path.of(config.directory(), config.fileName());
-    open();
+    this.appender = startAppender();
+    if (error != null) {
+      throw new IOException(describe(error), error.getThrowable());
+    }
+  }
+
+  private OutputStreamAppender<byte[]> startAppender() {
+    error = null;
+    ContextBase context = new ContextBase();
+    StatusListener listener =
+        status -> {
+          if (status.getLevel() == Status.ERROR) {
+            error = status;
+          }
+        };
+    context.getStatusManager().add(listener);
+    OutputStreamAppender<byte[]> created =
+        config.fileName().isEmpty() ? new ConsoleAppender<>() : fileAppender(config, clock);
+    created.setName("access-log");
+    created.setContext(context);
+    created.setEncoder(new IdentityEncoder());
+    created.start();
+    return created;
+  }
+
+  private static RollingFileAppender<byte[]> fileAppender(
+      AccessLogConfig.Output config, Clock clock) {
+    AccessLogRollingPolicy policy = new AccessLogRollingPolicy(config, clock);
+    policy.start();
+    RollingFileAppender<byte[]> file = new RollingFileAppender<>();
+    file.setRollingPolicy(policy);
+    return file;
   }
 
   @Override
@@ -56,81 +86,54 @@ public final class AccessLogWriter implements Consumer<String>, AutoCloseable {
     try {
       loop.execute(() -> append(line));
     } catch (RejectedExecutionException e) {
-      leftOut.incrementAndGet();
+      dropped.incrementAndGet();
     }
   }
 
   private void append(String line) {
-    long missing = leftOut.getAndSet(0);
+    boolean wasFailing = error != null;
+    if (wasFailing) {
+      // Logback's own recovery discards lines silently while it backs off, so reopen instead.
+      appender.stop();
+      appender = startAppender();
+    }
+    long missing = dropped.getAndSet(0);
     String text = (missing == 0 ? "" : missing + " lines left out\n") + line + "\n";
-    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
-    try {
-      if (isFull(bytes.length)) {
-        putAside();
-      }
-      OutputStream open = out == null ? open() : out;
-      open.write(bytes);
-      sizeBytes += bytes.length;
-      failing = false;
-    } catch (IOException e) {
-      leftOut.addAndGet(missing + 1);
-      if (!failing) {
-        failing = true;
-        log.atWarn().setCause(e).addKeyValue("file", path).log("access log can't be written");
+    appender.doAppend(text.getBytes(StandardCharsets.UTF_8));
+    if (error != null) {
+      dropped.addAndGet(missing + 1);
+      if (!wasFailing) {
+        log.atWarn().addKeyValue("error", describe(error)).log("failed to write the access log");
       }
     }
   }
 
-  private boolean isFile() {
-    return !config.fileName().isEmpty();
+  private static String describe(Status status) {
+    return status.getMessage() + (status.getThrowable() == null ? "" : " " + status.getThrowable());
   }
 
-  private boolean isFull(int more) {
-    long ageMs = clock.wallMs() - openedMs;
-    return isFile()
-        && sizeBytes > 0
-        && (sizeBytes + more > ((long) config.maxSizeMb() << 20)
-            || (config.maxAge().isPositive() && ageMs >= config.maxAge().toMillis()));
-  }
-
-  private void putAside() throws IOException {
-    closeFile();
-    Files.move(
-        path,
-        path.resolveSibling(
-            config.fileName() + "." + ASIDE.format(Instant.ofEpochMilli(clock.wallMs()))));
-  }
-
-  private OutputStream open() throws IOException {
-    if (!isFile()) {
-      out = System.out;
-      return System.out;
-    }
-    Files.createDirectories(Path.of(config.directory()));
-    OutputStream opened =
-        Files.newOutputStream(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-    out = opened;
-    sizeBytes = Files.size(path);
-    openedMs = clock.wallMs();
-    return opened;
-  }
-
-  private void closeFile() throws IOException {
-    OutputStream open = out;
-    out = null;
-    if (open != null && isFile()) {
-      open.close();
-    }
-  }
-
-  /// Writes what waits, then closes the file.
+  /// Writes the queued lines and closes the file.
   @Override
   public void close() {
     loop.close();
-    try {
-      closeFile();
-    } catch (IOException e) {
-      log.atWarn().setCause(e).addKeyValue("file", path).log("access log did not close");
+    appender.stop();
+  }
+
+  /// Lines are encoded in advance, because the rolling policy needs their size.
+  private static final class IdentityEncoder extends EncoderBase<byte[]> {
+    @Override
+    public byte[] encode(byte[] line) {
+      return line;
+    }
+
+    @Override
+    public byte[] headerBytes() {
+      return new byte[0];
+    }
+
+    @Override
+    public byte[] footerBytes() {
+      return new byte[0];
     }
   }
 }

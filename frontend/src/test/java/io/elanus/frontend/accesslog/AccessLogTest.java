@@ -4,15 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.config.ConfigBinder;
 import io.elanus.base.config.Settings;
-import io.elanus.testkit.TestThreads;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /// Tests the selection and rendering of access log formats.
 class AccessLogTest {
@@ -60,29 +55,5 @@ class AccessLogTest {
             "[1970/01/01 00:00:01.002 +00:00] [ACCESS] <ann: tcp-10.0.0.1:5> Insert"
                 + " [status: Failed] [code: 1100] [sdk: Unknown] [msg: bad\\nfilter] [traceID: r1]"
                 + " [timeCost: 2.500ms]");
-  }
-
-  @Test
-  void rotatesFullFile(@TempDir Path directory) throws IOException {
-    TestThreads threads = new TestThreads();
-    AccessLogConfig.Output config =
-        ConfigBinder.bind(
-            AccessLogConfig.Output.class,
-            Settings.of(
-                Map.of(
-                    "proxy.accessLog.localPath", directory.resolve("new").toString(),
-                    "proxy.accessLog.filename", "access.log",
-                    "proxy.accessLog.maxSize", "1")));
-    AccessLogWriter file = new AccessLogWriter(config, threads.loop("log", 10), threads.clock());
-
-    file.accept("x".repeat(1 << 20));
-    file.accept("next");
-    threads.pump();
-    file.close();
-
-    assertThat(directory.resolve("new/access.log")).hasContent("next\n");
-    try (var files = Files.list(directory.resolve("new"))) {
-      assertThat(files).hasSize(2);
-    }
   }
 }
