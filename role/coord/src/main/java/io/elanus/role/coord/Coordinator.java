@@ -46,9 +46,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The active coordinator. Starting takes a new term, which deposes every earlier one, then brings
-/// up in this order: the channels' terms, timestamp oracle, catalog, segments, channel assignment
-/// (which goes on in the background), broadcaster, loads, imports. Services answer error 1 before.
+/// The active coordinator, Milvus's MixCoord.
+///
+/// [#start] acquires a new term, which deposes all earlier coordinators. It then starts, in order:
+/// the PChannel terms, the TSO, the catalog, [DataCoord], channel assignment (which continues in
+/// the background), the [Broadcaster], [QueryCoord] and [ImportCoord]. A service fails with
+/// SERVICE_NOT_READY until it has started.
 ///
 /// Thread-safe.
 public final class Coordinator implements AutoCloseable {
@@ -66,12 +69,14 @@ public final class Coordinator implements AutoCloseable {
   private final ImportCoord importCoord;
   private final AtomicBoolean closed = new AtomicBoolean();
 
-  /// With default settings for segments and loads.
+  /// Creates a coordinator with the default [Options].
   public Coordinator(CoordinatorDeps deps) {
     this(deps, Options.DEFAULT);
   }
 
-  /// Settings of the parts.
+  /// Settings of the sub-coordinators.
+  ///
+  /// @param maxCatalogBytes limit on the estimated heap usage of the catalog
   public record Options(
       DataCoordConfig segments, LoadConfig loads, ImportConfig imports, long maxCatalogBytes) {
     public static final Options DEFAULT =
@@ -82,13 +87,14 @@ public final class Coordinator implements AutoCloseable {
       this(segments, loads, imports, Long.MAX_VALUE);
     }
 
-    /// Returns these settings with the catalog limited to what `budget` leaves room for.
+    /// Returns these settings with the catalog limited to half of the budget's metadata pool.
     public Options withMemoryBudget(MemoryBudget budget) {
       return new Options(
           segments, loads, imports, budget.pool(MemoryUse.METADATA).limitBytes() / 2);
     }
   }
 
+  /// Wires all components. Nothing is read or served until [#start].
   public Coordinator(CoordinatorDeps deps, Options options) {
     this.deps = deps;
     CoordinatorDeps.Environment runtime = deps.runtime();
@@ -138,8 +144,10 @@ public final class Coordinator implements AutoCloseable {
     channels.onOwnersChanged(queryCoord::ownersChanged);
   }
 
-  /// Completes when every service answers. DDL waits beyond that until all channels are open and
-  /// the proxies' caches are new.
+  /// Recovers all state and starts serving.
+  ///
+  /// @return completes when every service accepts requests. DDL additionally waits until all
+  ///   channels are open and the proxies' caches are invalidated.
   public CompletableFuture<Void> start() {
     long startNanos = deps.runtime().clock().nanoTime();
     return store
@@ -147,7 +155,8 @@ public final class Coordinator implements AutoCloseable {
         .thenCompose(_ -> channels.load())
         .thenCompose(_ -> tso.start())
         .thenCompose(_ -> rootCoord.load())
-        // StreamingNodes ask for recovery points while they open channels.
+        // DataCoord starts before channel assignment because StreamingNodes fetch checkpoints from
+        // it while opening channels.
         .thenCompose(_ -> importCoord.open())
         .thenCompose(_ -> dataCoord.start())
         .thenCompose(_ -> channels.start())
@@ -164,7 +173,7 @@ public final class Coordinator implements AutoCloseable {
               .addKeyValue("term", store.term())
               .addKeyValue("collections", rootCoord.catalog().collections().size())
               .addKeyValue("micros", micros)
-              .log("coordinator serves");
+              .log("coordinator started");
         });
   }
 
@@ -184,12 +193,12 @@ public final class Coordinator implements AutoCloseable {
     return queryCoord;
   }
 
-  /// What consumers of channels acknowledge.
+  /// Returns the service through which WAL consumers acknowledge broadcasts.
   public BroadcastService acks() {
     return (context, request) -> broadcaster.ack(context, request.copy(), request.position());
   }
 
-  /// Broadcasts under way and who waits for what, for operators and tests.
+  /// Returns the broadcaster, for inspecting its tasks and locks.
   public Broadcaster broadcaster() {
     return broadcaster;
   }
@@ -198,18 +207,18 @@ public final class Coordinator implements AutoCloseable {
     return rootCoord.catalog();
   }
 
-  /// All physical channels, in index order.
+  /// Returns all PChannels in index order.
   public List<PChannel> pchannels() {
     return channels.pchannels();
   }
 
-  /// All physical channels with their owners, by name, for operators.
+  /// Returns the status of all PChannels in name order.
   public CompletableFuture<List<ChannelView>> channels() {
     return channels.views();
   }
 
-  /// How far each loaded shard has consumed its log, by name; those are left out whose node does
-  /// not tell before the deadline.
+  /// Returns the WAL consumption progress of each loaded shard, in VChannel order. Shards whose
+  /// node does not respond before the deadline are omitted.
   public CompletableFuture<List<ShardStatus>> shards(CallContext context) {
     List<CompletableFuture<Optional<ShardStatus>>> statuses = new ArrayList<>();
     for (LoadMeta load : rootCoord.catalog().loads()) {
@@ -226,7 +235,7 @@ public final class Coordinator implements AutoCloseable {
                 .toList());
   }
 
-  /// Shards are served where their channel is.
+  /// A shard's delegator runs on the StreamingNode that owns its PChannel.
   private CompletableFuture<Optional<ShardStatus>> shardStatus(
       CallContext context, VChannel vchannel) {
     NodeId owner = channels.owner(vchannel.pchannel());
@@ -239,31 +248,32 @@ public final class Coordinator implements AutoCloseable {
       return Waits.until(context.deadline(), deps.runtime().threads(), Runnable::run, status)
           .handle((response, _) -> Optional.ofNullable(response));
     } catch (DbException e) {
-      return CompletableFuture.completedFuture(Optional.empty()); // The node is gone.
+      return CompletableFuture.completedFuture(Optional.empty()); // The node left the cluster.
     }
   }
 
-  /// The StreamingNode that serves `pchannel` now; null while there is none.
+  /// Returns the StreamingNode that serves `pchannel`, or null while it is unassigned.
   public @Nullable NodeId channelOwner(PChannel pchannel) {
     return channels.owner(pchannel);
   }
 
-  /// Completes once every PChannel is assigned and open; a new future while one is not.
+  /// Returns a future that completes when every PChannel is assigned and open.
   public CompletableFuture<Void> whenChannelsReady() {
     return channels.whenReady();
   }
 
+  /// Returns this coordinator's fencing term, or 0 before [#start].
   public long term() {
     return store.term();
   }
 
-  /// Fails once a later coordinator is active, which goes on with the work of this one: it has to
-  /// be closed then. Never completes otherwise.
+  /// Returns a future that fails when a write reveals that a successor is active. The owner must
+  /// then close this coordinator. The future never completes normally.
   public CompletableFuture<Void> lost() {
     return store.lost();
   }
 
-  /// Stops serving at once; unfinished work is taken up by the next start. Idempotent.
+  /// Stops without draining; the next coordinator resumes unfinished work. Idempotent.
   @Override
   public void close() {
     if (!closed.compareAndSet(false, true)) {

@@ -1,14 +1,23 @@
-/// The coordinator: the single active brain of a cluster. [Coordinator] wires its parts:
+/// The coordinator role: the cluster's metadata, timestamps and scheduling. [Coordinator] is the
+/// entry point and wires the subpackages.
 ///
-/// | package | part |
+/// | package | responsibility |
 /// | --- | --- |
-/// | `tso` | timestamp oracle and ids |
-/// | `balance` | which StreamingNode owns which PChannel |
-/// | `broadcast` | atomic DDL over all its VChannels |
-/// | `schema` | the catalog and the checks of DDL |
-/// | `segments` | stored data: segments, indexes, compaction |
-/// | `load` | what is served by whom |
-/// | `part` | what the parts share |
+/// | `context` | dependencies, settings and the fenced metadata store |
+/// | `tso` | timestamp and id allocation |
+/// | `balance` | assignment of PChannels to StreamingNodes |
+/// | `broadcast` | atomic append of DDL to all its VChannels |
+/// | `catalog` | the in-memory catalog and its ack callbacks |
+/// | `ddl` | RootCoord: locking and validation of DDL |
+/// | `rbac` | validation of user, role and privilege changes |
+/// | `resourcegroup` | assignment of QueryNodes to resource groups |
+/// | `datacoord`, `segment` | DataCoord and its segment metadata |
+/// | `index`, `compaction`, `gc`, `task` | DataCoord's background work |
+/// | `load` | QueryCoord: segment placement and query views |
+/// | `imports` | bulk import and snapshot restore jobs |
+///
+/// At most one coordinator is active. Every metadata write is fenced by its term (rule R-20), and
+/// row data never passes through it (rule R-01).
 @NullMarked
 package io.elanus.role.coord;
 

@@ -37,6 +37,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 
+/// Tests startup, failover, channel assignment and DDL on a complete coordinator.
 class CoordinatorTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -272,7 +273,7 @@ class CoordinatorTest {
     assertNoTimestampFrom(instance);
   }
 
-  /// Clients wait for the next coordinator when this one answers that it isn't ready.
+  /// The code must be SERVICE_NOT_READY, which makes clients wait for the next coordinator.
   private static void assertNoTimestampFrom(CoordinatorFixture.Instance instance) {
     assertThat(instance.coordinator.tso().allocTimestamp(CONTEXT, new AllocTimestamp(1, null)))
         .failsWithin(Duration.ZERO)

@@ -26,6 +26,7 @@ import io.elanus.wire.meta.ReplicateConfig.Cluster;
 import io.elanus.wire.meta.ReplicateConfig.Connection;
 import io.elanus.wire.meta.ReplicateConfig.Link;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.CatalogService;
 import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.StreamingService.AppendRequest;
@@ -38,11 +39,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// DDL of every kind on a primary cluster; a sender that copies its logs to a secondary one late,
-/// at a different pace for each channel, some messages twice; crashes of the secondary's
-/// coordinator; and a force promote at some moment, which may crash too. Afterwards the promoted
-/// cluster has the catalog that the primary had after some number of its DDL, and answers retries
-/// of these as the primary did.
+/// Simulates a failover between clusters. Random DDL runs on the primary and is replicated with
+/// per-channel lag and duplicates, while the secondary's coordinator crashes, also during its force
+/// promotion. The promoted catalog must equal a prefix of the primary's history, and retries of
+/// that prefix must be deduplicated.
 class FailoverSimulationTest {
   private static final int SEEDS = 30;
   private static final int CHANNELS = 3;
@@ -54,7 +54,7 @@ class FailoverSimulationTest {
     }
   }
 
-  /// A cluster, and its coordinator of the moment.
+  /// A cluster and its current coordinator.
   private static final class TestCluster {
     final String id;
     final CoordinatorFixture fixture = new CoordinatorFixture();
@@ -91,7 +91,8 @@ class FailoverSimulationTest {
       consumers.step(pchannel(index), instance.coordinator.broadcaster());
     }
 
-    /// Runs until `future` has ended, consumers included.
+    /// Drives the coordinator and the consumers until `future` completes. Returns whether it
+    /// succeeded.
     <T> boolean runUntilDone(CompletableFuture<T> future) {
       for (int i = 0; i < 10_000 && !future.isDone(); i++) {
         instance.threads.advance(Duration.ofMillis(5));
@@ -173,7 +174,8 @@ class FailoverSimulationTest {
       check();
     }
 
-    /// One of `odds` appends to the secondary fails, and of those that don't one loses its answer.
+    /// Fails one in `odds` appends to the secondary, and loses the response of one in `odds`
+    /// others.
     private void failAppends(int odds) {
       Rng faults = rng.split("faults" + odds);
       secondary.fixture.wal.failBefore(_ -> faults.nextInt(odds) == 0);
@@ -202,7 +204,7 @@ class FailoverSimulationTest {
       }
     }
 
-    /// A DDL on the primary, run to its end.
+    /// Runs one DDL request to completion on the primary.
     private void runRandomDdl() {
       if (rng.nextInt(8) == 0) {
         ReplicateConfig next = rng.nextInt(2) == 0 ? config() : config("t");
@@ -210,7 +212,7 @@ class FailoverSimulationTest {
         return;
       }
       DdlRequest request = randomRequest();
-      // The key of an index belongs to its collection, which may have gone by the time of a retry.
+      // CreateIndex keys are scoped to a collection, which may be dropped before the retry.
       boolean retried = rng.nextInt(3) == 0 && !(request instanceof DdlRequest.CreateIndex);
       String key = retried ? "key-" + keyed.size() : "";
       CallContext context = new CallContext(Deadline.NONE, "sim", key);
@@ -245,14 +247,14 @@ class FailoverSimulationTest {
       };
     }
 
-    /// Copies of a cluster's DDL on its control channel, changes of the replication left out.
+    /// Returns the DDL on a cluster's control channel, excluding topology changes.
     private static List<WalMessage> ddlOf(TestCluster cluster) {
       return cluster.fixture.wal.messagesOn(cluster.pchannel(0).controlChannel()).stream()
           .filter(message -> !(message.body() instanceof Message.AlterReplicateConfig))
           .toList();
     }
 
-    /// Sends the channel's next message, or once more the one before.
+    /// Replicates the channel's next message, or occasionally the previous one again.
     private void replicateNext(int channel) {
       List<WalMessage> log = primary.fixture.wal.messagesOn(primary.pchannel(channel));
       int next = sent[channel] - (sent[channel] > CHANNELS && rng.nextInt(6) == 0 ? 1 : 0);
@@ -269,8 +271,8 @@ class FailoverSimulationTest {
       }
     }
 
-    /// The other channels stay behind the control channel's: what is known of a DDL implies all DDL
-    /// that had ended before it began.
+    /// Keeps other channels behind the control channel, so that any copy of a DDL implies that all
+    /// earlier DDL has arrived there.
     private boolean mayReplicate(int channel, WalMessage message) {
       List<WalMessage> control = primary.fixture.wal.messagesOn(primary.pchannel(0));
       return channel == 0
@@ -286,7 +288,7 @@ class FailoverSimulationTest {
       MessageHeader header = message.header();
       BroadcastHeader broadcast = header.broadcast();
       if (broadcast == null) {
-        throw new AssertionError("only DDL is made here: " + message);
+        throw new AssertionError("expected a broadcast: " + message);
       }
       BroadcastHeader retargeted =
           new BroadcastHeader(
@@ -380,12 +382,12 @@ class FailoverSimulationTest {
         }
       }
       assertThat(ddlOf(secondary)).as("nothing ran twice, seed %d", seed).hasSize(reached);
-      // Every channel takes this cluster's own messages again.
+      // Every channel must accept local messages again.
       secondary.instance.ddl(
           CoordinatorFixture.newCollection(CoordinatorFixture.schema("after"), CHANNELS));
     }
 
-    /// Everything but times and places.
+    /// Describes the catalog without timestamps and channel names, which differ between clusters.
     private static String describeCatalog(TestCluster cluster) {
       CatalogView view = cluster.instance.coordinator.catalogView();
       StringBuilder text = new StringBuilder();
@@ -397,8 +399,7 @@ class FailoverSimulationTest {
                   .coordinator
                   .catalog()
                   .aliases(
-                      CoordinatorFixture.CONTEXT,
-                      new io.elanus.wire.service.CatalogService.ListAliases("d" + i, null)));
+                      CoordinatorFixture.CONTEXT, new CatalogService.ListAliases("d" + i, null)));
           text.append("database d").append(i).append('\n');
         } catch (DbException e) {
           text.append("no database d").append(i).append('\n');

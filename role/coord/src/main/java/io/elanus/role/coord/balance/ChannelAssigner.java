@@ -39,21 +39,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Assigns every PChannel to a StreamingNode (rules W-01, W-02), to the one with the fewest
-/// channels:
+/// Assigns each PChannel to the StreamingNode with the fewest channels (rules W-01, W-02).
 ///
 /// | from | to | when |
 /// | --- | --- | --- |
-/// | UNINITIALIZED | ASSIGNED | the node that it was given before serves it: only the coordinator is new |
-/// | UNINITIALIZED, UNAVAILABLE | ASSIGNING | owner and raised term are being persisted, then opened |
-/// | ASSIGNING | ASSIGNED | the node confirmed that the WAL is open |
-/// | ASSIGNING | UNAVAILABLE | the node refused the term, or is gone |
-/// | ASSIGNED | UNAVAILABLE | the node is gone, or serves it no more |
+/// | UNINITIALIZED | ASSIGNED | its owner under the previous coordinator still serves it |
+/// | UNINITIALIZED, UNAVAILABLE | ASSIGNING | an owner and a higher term are chosen |
+/// | ASSIGNING | ASSIGNED | the node confirms that the WAL is open |
+/// | ASSIGNING | UNAVAILABLE | persisting fails, or the node rejects the term or leaves |
+/// | ASSIGNED | UNAVAILABLE | the node leaves or stops serving the channel |
 ///
-/// A higher term is known to the timestamp oracle before it is persisted, and persisted before any
-/// node hears of it; so an older owner gets no more ticks once a newer one may write.
+/// A new term is published to the TSO, then persisted, and only then sent to the node. The previous
+/// owner therefore gets no more TimeTicks by the time the new owner can write.
 ///
-/// Thread-safe: state is owned by the loop `coord/balance`; `owners` and `ready` are for readers.
+/// Thread-safe: state is confined to the `coord/balance` event loop; other threads read only
+/// `owners` and `ready`.
 public final class ChannelAssigner implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ChannelAssigner.class);
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
@@ -61,20 +61,20 @@ public final class ChannelAssigner implements AutoCloseable {
   private static final Duration NO_NODE_DELAY = Duration.ofMillis(50);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  /// Channels assigned with one transaction; etcd takes 128 operations.
+  /// Stays below etcd's limit of 128 operations per transaction.
   private static final int MAX_CHANNELS_PER_TXN = 100;
 
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofMillis(20), Duration.ofSeconds(5));
 
   enum ChannelState {
-    /// Not looked at since the start.
+    /// Not yet examined by this coordinator.
     UNINITIALIZED,
-    /// On its way to a node.
+    /// The assignment is being persisted or the WAL is being opened.
     ASSIGNING,
-    /// Serves.
+    /// The owner serves the channel.
     ASSIGNED,
-    /// Its node is gone or refused it.
+    /// The channel needs a new assignment.
     UNAVAILABLE;
 
     private boolean canTransitionTo(ChannelState next) {
@@ -104,7 +104,11 @@ public final class ChannelAssigner implements AutoCloseable {
 
     void transitionTo(ChannelState next) {
       Invariant.check(
-          state.canTransitionTo(next), "channel %s can't go from %s to %s", pchannel, state, next);
+          state.canTransitionTo(next),
+          "illegal transition of channel %s from %s to %s",
+          pchannel,
+          state,
+          next);
       state = next;
     }
   }
@@ -134,17 +138,18 @@ public final class ChannelAssigner implements AutoCloseable {
     }
   }
 
-  /// All physical channels, in index order; the first carries the control channel.
+  /// Returns all PChannels in index order. The first carries the control channel.
   public List<PChannel> pchannels() {
     return List.copyOf(pchannels);
   }
 
-  /// Reads earlier assignments. Before the timestamp oracle starts: it has to know their terms.
+  /// Loads the stored assignments. Must complete before the TSO starts, so that it rejects stale
+  /// terms.
   public CompletableFuture<Void> load() {
     return store.prefix(ChannelAssignment.PREFIX).thenAcceptAsync(this::load, loop);
   }
 
-  /// Starts assigning; completes when that has begun. [#whenReady] tells when it is done.
+  /// Starts assigning in the background. Use [#whenReady] to wait for the result.
   public CompletableFuture<Void> start() {
     return CompletableFuture.runAsync(
         () -> {
@@ -158,7 +163,7 @@ public final class ChannelAssigner implements AutoCloseable {
         loop);
   }
 
-  /// Leaves channels where they are served, and assigns the others.
+  /// Keeps the owner and term of channels that are still served, and assigns the rest.
   private void adoptServedChannels() {
     pollNodes()
         .thenAcceptAsync(
@@ -177,7 +182,7 @@ public final class ChannelAssigner implements AutoCloseable {
             Waits.unlessClosed(loop));
   }
 
-  /// What each node serves; nothing of those that don't answer in time.
+  /// Returns the channels that each node serves, omitting nodes that do not respond in time.
   private CompletableFuture<Map<NodeId, List<ServedChannel>>> pollNodes() {
     Map<NodeId, List<ServedChannel>> served = new ConcurrentSkipListMap<>();
     List<CompletableFuture<?>> polls = new ArrayList<>();
@@ -188,7 +193,7 @@ public final class ChannelAssigner implements AutoCloseable {
       try {
         response = nodes.node(node).openChannels(context, new FindOpenChannels());
       } catch (RuntimeException e) {
-        continue; // Gone since the list was read.
+        continue; // The node left after the list was read.
       }
       polls.add(
           Waits.until(deadline, runtime.threads(), Waits.unlessClosed(loop), response)
@@ -198,7 +203,7 @@ public final class ChannelAssigner implements AutoCloseable {
     return CompletableFuture.allOf(polls.toArray(CompletableFuture[]::new)).thenApply(_ -> served);
   }
 
-  /// The last tick of a channel among those that a node serves; null when it is not among them.
+  /// Returns the last TimeTick of `channel`, or null if it is not served under that term.
   private static @Nullable HybridTs lastTick(
       @Nullable List<ServedChannel> served, OpenChannel channel) {
     for (ServedChannel candidate : served == null ? List.<ServedChannel>of() : served) {
@@ -209,7 +214,7 @@ public final class ChannelAssigner implements AutoCloseable {
     return null;
   }
 
-  /// Every channel as it is now, by name.
+  /// Polls the StreamingNodes and returns the status of every channel in name order.
   public CompletableFuture<List<ChannelView>> views() {
     return pollNodes()
         .thenApplyAsync(
@@ -234,17 +239,18 @@ public final class ChannelAssigner implements AutoCloseable {
     }
   }
 
-  /// Completes once every channel is assigned; a new future while one is not.
+  /// Returns a future that completes when every channel is assigned. After a channel loses its
+  /// owner, later calls return a new, incomplete future.
   public CompletableFuture<Void> whenReady() {
     return ready;
   }
 
-  /// The node that serves `pchannel` now; null while there is none.
+  /// Returns the node that serves `pchannel`, or null while it is unassigned.
   public @Nullable NodeId owner(PChannel pchannel) {
     return owners.get(pchannel);
   }
 
-  /// Runs `listener` on the loop of this object whenever a channel got an owner.
+  /// Sets the listener that runs on this assigner's event loop whenever a channel gets an owner.
   public void onOwnersChanged(Runnable listener) {
     ownersChanged = listener;
   }
@@ -286,15 +292,16 @@ public final class ChannelAssigner implements AutoCloseable {
               }
               unassigned.forEach(channel -> channel.transitionTo(ChannelState.UNAVAILABLE));
               if (!store.isDeposed()) {
-                log.atWarn().setCause(failure).log("assignment not persisted, retrying");
+                log.atWarn()
+                    .setCause(failure)
+                    .log("failed to persist channel assignment, retrying");
                 schedule(BACKOFF.max(), () -> assign(unassigned));
               }
             },
             loop);
   }
 
-  /// The node it had, when that is up and not busier than others by more than a channel; else the
-  /// one with the fewest.
+  /// Returns the live node with the fewest other channels. The previous owner wins ties.
   private NodeId chooseNode(Channel channel, List<NodeId> liveNodes) {
     Map<NodeId, Integer> load = new TreeMap<>();
     liveNodes.forEach(node -> load.put(node, 0));
@@ -370,7 +377,7 @@ public final class ChannelAssigner implements AutoCloseable {
         .addKeyValue("node", node)
         .addKeyValue("term", channel.term)
         .setCause(cause)
-        .log("channel not opened, retrying");
+        .log("failed to open channel, retrying");
     Duration delay = BACKOFF.jitteredDelay(channel.attempts++, runtime.rng());
     boolean rejected =
         cause instanceof DbException error && error.code() == ErrorCode.CHANNEL_NOT_AVAILABLE;
@@ -382,7 +389,7 @@ public final class ChannelAssigner implements AutoCloseable {
     }
   }
 
-  /// Moves the channels of nodes that are gone, and opens those anew that a node serves no more.
+  /// Reassigns channels whose owner has left the cluster or no longer serves them.
   private void checkNodes() {
     List<NodeId> liveNodes = nodes.nodes();
     reassign(
@@ -403,7 +410,7 @@ public final class ChannelAssigner implements AutoCloseable {
               assigned.forEach((open, channel) -> {
                 NodeId node = channel.node;
                 List<ServedChannel> reported = node == null ? null : served.get(node);
-                // Only what was assigned when it was asked for, and still is.
+                // The response is stale for a channel that was reassigned during the poll.
                 boolean unchanged =
                     channel.state == ChannelState.ASSIGNED && channel.openRequest().equals(open);
                 if (unchanged && reported != null && lastTick(reported, open) == null) {
@@ -424,7 +431,9 @@ public final class ChannelAssigner implements AutoCloseable {
       if (ready.isDone()) {
         ready = new CompletableFuture<>();
       }
-      log.atInfo().addKeyValue("channels", lost.size()).log("channels lost their node");
+      log.atInfo()
+          .addKeyValue("channels", lost.size())
+          .log("reassigning channels that lost their owner");
       assign(lost);
     }
   }
@@ -445,7 +454,7 @@ public final class ChannelAssigner implements AutoCloseable {
             DbException.described(ErrorCode.SERVICE_UNAVAILABLE, "coordinator is closed"));
       });
     } catch (RejectedExecutionException e) {
-      log.debug("closed before", e);
+      log.debug("already closed", e);
     }
     loop.close();
   }

@@ -3,8 +3,8 @@ package io.elanus.role.coord.balance;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PChannel;
 
-/// Which StreamingNode was given a PChannel, and under which term; stored as JSON at [#PREFIX] and
-/// the channel's name before the node hears of it.
+/// The owner and term of a PChannel. It is stored as JSON under [#PREFIX] plus the channel name
+/// before the node is instructed to open the channel.
 ///
 /// Immutable.
 public record ChannelAssignment(PChannel pchannel, NodeId node, long term) {

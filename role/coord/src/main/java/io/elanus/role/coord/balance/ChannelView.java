@@ -5,9 +5,12 @@ import io.elanus.base.id.PChannel;
 import io.elanus.base.time.HybridTs;
 import org.jspecify.annotations.Nullable;
 
-/// A PChannel for operators: the node that serves it, null while it is on its way to one; its
-/// latest term; the largest tick decided there, null when the node did not tell in time.
+/// The status of a PChannel, as shown on the management port.
 ///
 /// Immutable.
+///
+/// @param node the owner, or null while the channel is being assigned
+/// @param term the latest assignment term
+/// @param lastTick the owner's latest TimeTick, or null if it did not respond in time
 public record ChannelView(
     PChannel pchannel, @Nullable NodeId node, long term, @Nullable HybridTs lastTick) {}

@@ -5,34 +5,36 @@ import io.elanus.wire.message.Message;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// What a broadcast does to the catalog. Must be idempotent: it is run again after a failure or a
-/// restart.
+/// Applies one type of broadcast to the catalog. Implementations must be idempotent, because a
+/// callback runs again after a failure or a restart.
 ///
-/// Called on the broadcaster's loop; must not block.
+/// Called on the broadcaster's event loop; must not block.
 @FunctionalInterface
 public interface AckCallback<M extends Message.Broadcast> {
-  /// The effect of `message` on the catalog as it is now; `acked` says where its copies lie. What
-  /// it throws is retried.
+  /// Computes the effect of `message` on the current catalog without changing any state. If this
+  /// method throws, it is retried with backoff.
+  ///
+  /// @param acked the WAL positions and TimeTicks of the message's copies
   Effect apply(M message, AckedBroadcast acked);
 
-  /// A change in two steps: `changes` are written in one transaction with the task's tombstone,
-  /// under the coordinator's term; then `afterDurable` runs on the loop: it makes the change
-  /// visible and tells who has to know. The broadcast is done when its future completes; a failure
-  /// makes it run again.
+  /// A change that is first persisted and then made visible.
   ///
-  /// `bulkChanges` has no bound: what one transaction can't hold of it is written before `changes`,
-  /// puts before deletes. A coordinator that ends in between leaves a part of it, and the callback
-  /// runs again over that: what it decides by belongs into `changes`.
+  /// @param bulkChanges writes of unbounded size. Those that do not fit in one transaction are
+  ///   committed before `changes`, puts before deletes. A crash may leave only some of them, so
+  ///   state on which the callback bases its decisions belongs in `changes`.
+  /// @param changes writes that are committed atomically with the task's tombstone
+  /// @param afterDurable runs on the event loop after the commit to update memory and notify
+  ///   others. The broadcast finishes when its future completes; it is retried on failure.
   record Effect(
       Txn.Builder bulkChanges,
       Txn.Builder changes,
       Supplier<CompletableFuture<Void>> afterDurable) {
-    /// A change that fits into one transaction.
+    /// Creates an effect that fits in one transaction.
     public Effect(Txn.Builder changes, Supplier<CompletableFuture<Void>> afterDurable) {
       this(Txn.builder(), changes, afterDurable);
     }
 
-    /// Nothing to change.
+    /// Returns an effect that changes nothing.
     public static Effect none() {
       return of(Txn.builder(), () -> {});
     }

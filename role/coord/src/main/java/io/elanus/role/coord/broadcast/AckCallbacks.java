@@ -9,22 +9,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/// Which callback serves which message type. Filled before the broadcaster starts.
+/// The registry of [AckCallback]s by message type.
 ///
-/// Confined to the caller while filled, then read only.
+/// Not thread-safe while it is populated; read-only once the broadcaster has started.
 public final class AckCallbacks {
   private final Map<MessageType, Function<AckedBroadcast, AckCallback.Effect>> callbacks =
       new EnumMap<>(MessageType.class);
 
+  /// Registers the only callback for messages of class `body` and returns this registry.
   public <M extends Message.Broadcast> AckCallbacks on(Class<M> body, AckCallback<M> callback) {
     MessageType type = MessageType.of(body);
     Function<AckedBroadcast, AckCallback.Effect> previous =
         callbacks.putIfAbsent(type, acked -> callback.apply(body.cast(acked.message()), acked));
-    Invariant.check(previous == null, "two callbacks for %s", type);
+    Invariant.check(previous == null, "duplicate callback for %s", type);
     return this;
   }
 
-  /// A broadcast that nobody handles would hold its keys for ever.
+  /// Checks that every broadcast type has a callback. A broadcast without one would hold its locks
+  /// forever.
   public void checkComplete() {
     List<MessageType> missing =
         Arrays.stream(MessageType.values())

@@ -7,18 +7,20 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.wire.message.Message;
 import java.util.List;
 
-/// A broadcast that every target has acknowledged. `copies` are in the order of its targets.
+/// A broadcast that every target has acknowledged.
 ///
 /// Immutable.
+///
+/// @param copies one per target, in target order
 public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Copy> copies) {
-  /// Where one copy lies.
+  /// The WAL position and TimeTick of the message on one VChannel.
   public record Copy(VChannel vchannel, MessageId position, HybridTs tick) {}
 
   public AckedBroadcast {
     copies = List.copyOf(copies);
   }
 
-  /// Tick of the control channel's copy: the order of callbacks, the time of the change.
+  /// Returns the TimeTick on the control channel, which orders callbacks and dates the change.
   public HybridTs controlTick() {
     for (Copy copy : copies) {
       if (copy.vchannel().isControlChannel()) {
@@ -28,7 +30,7 @@ public record AckedBroadcast(BroadcastId id, Message.Broadcast message, List<Cop
     throw new IllegalStateException("broadcast " + id + " has no control channel");
   }
 
-  /// The largest tick over all copies (rule C-04).
+  /// Returns the largest TimeTick of all copies (rule C-04).
   public HybridTs largestTick() {
     HybridTs largest = HybridTs.ZERO;
     for (Copy copy : copies) {

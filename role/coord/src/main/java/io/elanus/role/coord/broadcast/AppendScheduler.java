@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Appends the copies of broadcasts to the WAL until all are in it (rule B-12). What failed is
-/// tried again with growing pauses; an append whose answer was lost is repeated, for the WAL knows
-/// the broadcast id and answers the first position.
+/// The Append phase: writes every copy of a broadcast to the WAL (rule B-12). Failed appends are
+/// retried with exponential backoff. Retrying after a lost response is safe because the WAL
+/// deduplicates by broadcast id and returns the original position.
 ///
-/// Owned by: the broadcaster's loop.
+/// Confined to the broadcaster's event loop.
 final class AppendScheduler {
   private static final Logger log = LoggerFactory.getLogger(AppendScheduler.class);
   private static final ExponentialBackoff BACKOFF =
@@ -41,7 +41,7 @@ final class AppendScheduler {
   private int running;
   private boolean stopped;
 
-  /// `onAppended` hears of every task whose copies are all in the WAL.
+  /// Creates a scheduler that calls `onAppended` once all copies of a task are in the WAL.
   AppendScheduler(
       BroadcasterDeps deps, Loop loop, int parallelTasks, Consumer<BroadcastTask> onAppended) {
     this.deps = deps;
@@ -89,7 +89,8 @@ final class AppendScheduler {
     CallContext context =
         new CallContext(deadline, "broadcast-" + task.id())
             .withSpan(task.message().header().resumeTrace(deps.telemetry().tracer()));
-    int[] outstanding = {1};
+    int[] outstanding = {1}; // The extra count covers a task with nothing left to append.
+
     for (BroadcastTask.Copy copy : task.copies()) {
       if (copy.appended) {
         continue;
@@ -158,7 +159,7 @@ final class AppendScheduler {
           .addKeyValue("type", task.type())
           .addKeyValue("attempt", task.appendAttempts)
           .setCause(task.lastError)
-          .log("broadcast not appended everywhere, retrying");
+          .log("failed to append broadcast to all targets, retrying");
     }
     deps.threads().timers().after(delay, Waits.unlessClosed(loop), () -> submit(task));
   }

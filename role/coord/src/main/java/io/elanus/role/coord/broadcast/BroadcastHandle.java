@@ -8,10 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/// Locks that are held, waiting for their broadcast. Used once: [#broadcast] takes the locks over
-/// at once, whatever happens next; without it [#close] frees them (rule B-03).
+/// A single-use handle on acquired resource locks (rule B-03). [#broadcast] takes ownership of the
+/// locks whether or not it succeeds; otherwise [#close] releases them.
 ///
-/// Thread-safe: the first of `broadcast` and `close` wins.
+/// Thread-safe: the first call of `broadcast` or `close` wins.
 public final class BroadcastHandle implements AutoCloseable {
   private final Broadcaster broadcaster;
   private final ResourceLockTable.Request guard;
@@ -24,17 +24,18 @@ public final class BroadcastHandle implements AutoCloseable {
     this.context = context;
   }
 
-  /// Broadcasts `message`; completes when its callback has ended and its locks are about to be
-  /// freed. The broadcast goes on to its end whatever happens to the future, unless it failed
-  /// before the task was persisted.
+  /// Broadcasts `message`. Once its task is persisted, the broadcast runs to completion regardless
+  /// of the returned future.
   ///
-  /// When the message's idempotency key is known, nothing is broadcast: the answer is the
-  /// original's, once that is done, or error 10001 at the deadline that the handle was asked for
-  /// with (rule B-22).
+  /// If the message's idempotency key is known, nothing is broadcast and the call waits for the
+  /// original, up to the deadline with which the handle was requested (rule B-22).
+  ///
+  /// @return completes after the ack callback, just before the locks are released. Fails with
+  ///   PARAMETER_TOO_LARGE if the task exceeds the store's value limit, or as [#findOriginal] does.
   public CompletableFuture<BroadcastResult> broadcast(BroadcastMessage message) {
     if (!used.compareAndSet(false, true)) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("a broadcast handle is used once"));
+          new IllegalStateException("broadcast handle was already used or closed"));
     }
     Span span = context.span().child("wal.broadcast");
     span.with("message.type", message.body().type().name());
@@ -42,10 +43,12 @@ public final class BroadcastHandle implements AutoCloseable {
         broadcaster.broadcast(guard, context.deadline(), message.withTraceContext(span)));
   }
 
-  /// The answer of the broadcast that was made under these properties' idempotency key before, once
-  /// that is done; null when there is none. Then the handle is as it was, else its locks are freed.
-  /// For requests whose check would no longer pass, because the original changed what it looks at.
-  /// To be called on the broadcaster's loop. Error 1100 when the key was used for another request.
+  /// Looks up an earlier broadcast with the idempotency key in `properties`, and closes this handle
+  /// on a hit. Call this on the broadcaster's event loop before validating a request, because the
+  /// original's effect may make its retry look invalid.
+  ///
+  /// @return the original's result once it has finished, or null if there is no original. Fails
+  ///   with PARAMETER_INVALID if the key belongs to a different request, or with DEADLINE_EXCEEDED.
   public @Nullable CompletableFuture<BroadcastResult> findOriginal(
       MessageType type, Map<String, String> properties) {
     CompletableFuture<BroadcastResult> original =

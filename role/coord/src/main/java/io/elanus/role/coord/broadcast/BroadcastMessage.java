@@ -10,11 +10,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// A message to append to all of `targets`, the control channel among them (rule B-05). With
-/// `ackSyncUp` every target's consumer acknowledges before the callback runs. `properties` go into
-/// the header of every copy: trace context, `_ik`.
+/// A message and the VChannels to which it is broadcast.
 ///
 /// Immutable.
+///
+/// @param targets must include the control channel (rule B-05)
+/// @param ackSyncUp whether the callback waits for every target's consumer instead of using FastAck
+/// @param properties added to the header of every copy, such as the trace context and `_ik`
 public record BroadcastMessage(
     Message.Broadcast body,
     List<VChannel> targets,
@@ -25,20 +27,20 @@ public record BroadcastMessage(
     properties = Map.copyOf(properties);
   }
 
-  /// The same message under an idempotency key.
+  /// Returns a copy with the idempotency key, unless that is [IdempotencyKey#NONE].
   public BroadcastMessage withIdempotencyKey(IdempotencyKey key) {
     return withProperties(
         key.isNone() ? Map.of() : Map.of(MessageHeader.IDEMPOTENCY_KEY, key.encoded()));
   }
 
-  /// The same message with more properties.
+  /// Returns a copy with additional header properties.
   public BroadcastMessage withProperties(Map<String, String> added) {
     Map<String, String> merged = new TreeMap<>(properties);
     merged.putAll(added);
     return new BroadcastMessage(body, targets, ackSyncUp, merged);
   }
 
-  /// The same message with the trace context of the step that broadcasts it (rule B-04).
+  /// Returns a copy that carries the trace context of `span` (rule B-04).
   BroadcastMessage withTraceContext(Span span) {
     String traceparent = span.traceparent();
     return traceparent.isEmpty()
@@ -46,6 +48,7 @@ public record BroadcastMessage(
         : withProperties(Map.of(MessageHeader.TRACE_PARENT, traceparent));
   }
 
+  /// Creates a message without properties; its type determines `ackSyncUp`.
   public static BroadcastMessage of(Message.Broadcast body, List<VChannel> targets) {
     return new BroadcastMessage(
         body, targets, body.type().acks() == MessageType.Acks.SYNC_UP, Map.of());

@@ -6,17 +6,19 @@ import io.elanus.wire.message.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A broadcast that is done: where its copies lie, and, when an idempotency key found an earlier
-/// one, that one's message.
+/// The result of a finished broadcast.
 ///
 /// Immutable.
+///
+/// @param copies the WAL position of each copy, in target order
+/// @param duplicated the original message if the request was deduplicated, otherwise null
 public record BroadcastResult(
     BroadcastId id, List<AckedBroadcast.Copy> copies, @Nullable Message duplicated) {
   public BroadcastResult {
     copies = List.copyOf(copies);
   }
 
-  /// The largest tick over all copies.
+  /// Returns the largest TimeTick of all copies.
   public HybridTs largestTick() {
     HybridTs largest = HybridTs.ZERO;
     for (AckedBroadcast.Copy copy : copies) {

@@ -6,17 +6,19 @@ import io.elanus.wire.message.Message;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Addresses messages as the table of [io.elanus.wire.message.MessageType] says. `pchannels` are
-/// all of the cluster's, the first with the control channel.
+/// Chooses the target channels of a message from its [io.elanus.wire.message.MessageType].
 ///
 /// Immutable.
+///
+/// @param pchannels all PChannels of the cluster; the first carries the control channel
 public record BroadcastRouter(List<PChannel> pchannels) {
   public BroadcastRouter {
     pchannels = List.copyOf(pchannels);
   }
 
-  /// `shards` are the VChannels of the collection that the message is about; messages that don't go
-  /// there need none.
+  /// Returns `message` with its targets, the control channel first.
+  ///
+  /// @param shards the VChannels of the affected collection; ignored unless the type targets shards
   public BroadcastMessage route(Message.Broadcast message, List<VChannel> shards) {
     List<VChannel> targets = new ArrayList<>();
     targets.add(pchannels.getFirst().controlChannel());

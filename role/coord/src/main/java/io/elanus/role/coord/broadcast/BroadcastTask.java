@@ -16,26 +16,26 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// One broadcast on its way. `message` is the control channel's copy, with the broadcast header
-/// that every copy carries.
+/// The state of one broadcast. `message` is the control channel's copy; the other copies differ
+/// only in their VChannel.
 ///
 /// | from | to | when |
 /// | --- | --- | --- |
-/// | PENDING | TOMBSTONE | the callback's change and this state are durable |
-/// | REPLICATED | TOMBSTONE | the same, for a broadcast of the primary cluster |
-/// | TOMBSTONE | DONE | removed from the catalog |
+/// | PENDING | TOMBSTONE | the callback's change is committed |
+/// | REPLICATED | TOMBSTONE | the callback's change is committed |
+/// | TOMBSTONE | DONE | the task is deleted from the metadata store |
 ///
-/// Owned by: the broadcaster's loop.
+/// Confined to the broadcaster's event loop.
 final class BroadcastTask {
-  /// Stored numbers never change their meaning.
+  /// The numbers are persisted and must not change.
   enum State {
-    /// Persisted by this cluster; holds its keys.
+    /// Started by this cluster; holds its resource locks.
     PENDING(1),
-    /// Rebuilt from a replicated message; holds no keys.
+    /// Rebuilt from a replicated message; holds no resource locks.
     REPLICATED(2),
-    /// Its callback ended; kept for idempotent retries.
+    /// Applied, and retained to deduplicate retries.
     TOMBSTONE(3),
-    /// Removed.
+    /// Deleted.
     DONE(4);
 
     private final int number;
@@ -57,15 +57,16 @@ final class BroadcastTask {
     }
   }
 
-  /// One target's copy. `position` is [io.elanus.base.id.MessageId#NONE] and `tick` zero until
-  /// known.
+  /// The progress of one target. `position` is [MessageId#NONE] and `tick` is zero until the copy
+  /// is known to be appended.
   static final class Copy {
     final VChannel vchannel;
     MessageId position = MessageId.NONE;
     HybridTs tick = HybridTs.ZERO;
     boolean appended;
 
-    /// Its consumer has read it; [#toAcked] says that this, or that nobody needs to, is settled.
+    /// The consumer's acknowledgement has arrived. [#acked] is set once that is durable, or by
+    /// FastAck.
     boolean ackReceived;
 
     boolean acked;
@@ -80,16 +81,16 @@ final class BroadcastTask {
   private final List<Copy> copies;
   private State state;
 
-  /// When this coordinator began with it, by the monotonic clock.
+  /// Monotonic time at which this coordinator created or recovered the task.
   long startNanos;
 
-  /// Lock-phase keys; null for replicated tasks.
+  /// The locks of the Lock phase; null for replicated tasks.
   ResourceLockTable.@Nullable Request guard;
 
-  /// Held from the start of its callback to the end.
+  /// The keys held in the [CallbackScheduler] while the callback runs.
   ResourceLockTable.@Nullable Request callbackKeys;
 
-  /// Its callback in the trace of the request that broadcast it.
+  /// The callback's span in the trace of the original request.
   Span callbackSpan = Span.NONE;
 
   final CompletableFuture<BroadcastResult> done = new CompletableFuture<>();
@@ -98,15 +99,16 @@ final class BroadcastTask {
   boolean queuedForCallback;
   @Nullable Throwable lastError;
 
-  /// Ends without an effect; not stored, for what decided it is.
+  /// Whether to skip the callback. Not persisted, because recovery repeats the [ForcePromotion]
+  /// that set it.
   boolean ignored;
 
-  /// A task none of whose copies is known.
+  /// Creates a task with no appended copies.
   BroadcastTask(State state, WalMessage message) {
     this(state, message, headerOf(message).targets().stream().map(Copy::new).toList());
   }
 
-  /// `copies` are in the order of the targets.
+  /// Creates a task from `copies` in target order.
   BroadcastTask(State state, WalMessage message, List<Copy> copies) {
     this.state = state;
     this.message = message;
@@ -117,12 +119,12 @@ final class BroadcastTask {
   private static BroadcastHeader headerOf(WalMessage message) {
     BroadcastHeader header = message.header().broadcast();
     if (header == null) {
-      throw new IllegalArgumentException("a broadcast without a header");
+      throw new IllegalArgumentException("message has no broadcast header");
     }
     return header;
   }
 
-  /// The task of another cluster's broadcast, from the first `copy` of it that was seen here.
+  /// Creates the task of a replicated broadcast from whichever `copy` arrives first.
   static BroadcastTask replicated(WalMessage copy) {
     BroadcastTask task = new BroadcastTask(State.REPLICATED, copy);
     MessageHeader header =
@@ -177,10 +179,14 @@ final class BroadcastTask {
     return state;
   }
 
-  /// The only way to change the state.
+  /// Changes the state, checking that the transition is legal.
   void transitionTo(State next) {
     Invariant.check(
-        state.canTransitionTo(next), "broadcast %s can't go from %s to %s", id(), state, next);
+        state.canTransitionTo(next),
+        "illegal transition of broadcast %s from %s to %s",
+        id(),
+        state,
+        next);
     state = next;
   }
 
@@ -197,22 +203,22 @@ final class BroadcastTask {
     throw new IllegalArgumentException("broadcast " + id() + " does not target " + vchannel);
   }
 
-  /// What this cluster appends to `target`.
+  /// Returns the message to append to `target`, without any replicate header.
   WalMessage copyFor(VChannel target) {
     return message.withHeader(message.header().withVChannel(target).withReplicate(null));
   }
 
-  /// Whether another cluster made the broadcast.
+  /// Returns whether the broadcast originated in another cluster.
   boolean isReplicated() {
     return message.header().replicate() != null;
   }
 
-  /// Its key in the [IdempotencyIndex], null without one.
+  /// Returns the task's key in the [IdempotencyIndex], or null if it has none.
   @Nullable String idempotencyKey() {
     return IdempotencyIndex.keyOf(message);
   }
 
-  /// Whether it makes this cluster primary without the one that was.
+  /// Returns whether this is a force promotion of the local cluster.
   boolean isPromotion() {
     return !isReplicated()
         && body() instanceof Message.AlterReplicateConfig alter

@@ -19,18 +19,22 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Stored form of a broadcast task, version 2, under `broadcast/task/<id, 20 digits>`:
+/// Encodes a broadcast task, which is stored under `broadcast/task/<id, 20 digits>`.
 ///
-/// | part | bytes |
+/// | field | encoding |
 /// | --- | --- |
 /// | version | u8 = 2 |
 /// | state | u8: 1 pending, 2 replicated, 3 tombstone |
-/// | kind | u8: why its tombstone is kept, [TombstoneKeeper.Kind] |
-/// | message | blob: the control channel's copy (MessageCodec); of a tombstone its key in the [IdempotencyIndex], empty without one |
-/// | copies | varint count, then each: vchannel text, u8 (1 appended, 2 acked), position i64, tick i64 |
+/// | kind | u8: [TombstoneKeeper.Kind] |
+/// | content | blob, see below |
+/// | copy count | varint |
+/// | each copy | VChannel string, u8 flags (1 appended, 2 acked), i64 position, i64 TimeTick |
 ///
-/// A start reads every tombstone, so they are small: the message of one with a key lies under
-/// `broadcast/message/<id, 20 digits>`, for retries. Version 1 had it in the tombstone.
+/// The content of an unfinished task is the control channel's copy in [MessageCodec] format. The
+/// content of a tombstone is its [IdempotencyIndex] key, or empty.
+///
+/// Recovery reads every tombstone, so tombstones are kept small: the message that a retry needs is
+/// stored under `broadcast/message/<id, 20 digits>`. Version 1 stored it as the content.
 ///
 /// Thread-safe: stateless.
 final class BroadcastTaskCodec {
@@ -42,13 +46,15 @@ final class BroadcastTaskCodec {
 
   private BroadcastTaskCodec() {}
 
-  /// An entry as read.
+  /// A decoded store entry.
   sealed interface Stored {}
 
   record Unfinished(BroadcastTask task) implements Stored {}
 
-  /// `key` is that of the [IdempotencyIndex], null without one. `message` is null unless version 1
-  /// stored it here.
+  /// A finished task.
+  ///
+  /// @param key the [IdempotencyIndex] key, or null
+  /// @param message null except in keyed tombstones of version 1
   record Tombstone(
       BroadcastId id,
       TombstoneKeeper.Kind kind,
@@ -61,12 +67,12 @@ final class BroadcastTaskCodec {
     return PREFIX + FencedStore.idInKey(id.value());
   }
 
-  /// Where the message of a tombstone with an idempotency key lies.
+  /// Returns the store key for the message of a tombstone that has an idempotency key.
   static String messageKey(BroadcastId id) {
     return MESSAGE_PREFIX + FencedStore.idInKey(id.value());
   }
 
-  /// Makes the task a tombstone, with the effect of its callback.
+  /// Adds the writes that turn `task` into a tombstone to `effect`.
   static void putTombstone(AckCallback.Effect effect, BroadcastTask task) {
     effect.changes().put(key(task.id()), encode(task, BroadcastTask.State.TOMBSTONE));
     if (task.idempotencyKey() != null) {
@@ -74,7 +80,7 @@ final class BroadcastTaskCodec {
     }
   }
 
-  /// The bytes of `task` as if it were in `state`.
+  /// Encodes `task` as if it were in `state`.
   static byte[] encode(BroadcastTask task, BroadcastTask.State state) {
     ByteWriter out = new ByteWriter(state == BroadcastTask.State.TOMBSTONE ? 256 : 1024);
     out.u8(VERSION).u8(state.number()).u8(task.tombstoneKind().number());
@@ -92,8 +98,10 @@ final class BroadcastTaskCodec {
     return out.toArray();
   }
 
-  /// Reads what [#encode] wrote; error 1009 when it is something else, 3000 when a newer version
-  /// wrote it. Both name the task.
+  /// Decodes an entry of version 1 or 2.
+  ///
+  /// @throws DbException DATA_INTEGRITY if it is corrupt, OPERATION_UNSUPPORTED if it has a newer
+  ///   version
   static Stored decode(KeyValue entry) {
     BroadcastId id = new BroadcastId(Long.parseLong(entry.key().substring(PREFIX.length())));
     ByteReader in = new ByteReader(entry.value());
@@ -143,7 +151,7 @@ final class BroadcastTaskCodec {
     return copies;
   }
 
-  /// The message of a task, stored with it or under [#messageKey].
+  /// Decodes a task's message, adding the task id to any error.
   static WalMessage messageOf(BroadcastId id, byte[] bytes) {
     try {
       return MessageCodec.decode(bytes);
@@ -159,7 +167,7 @@ final class BroadcastTaskCodec {
       }
     }
     throw DbException.described(
-        ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has state " + number);
+        ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has unknown state " + number);
   }
 
   private static TombstoneKeeper.Kind kindOf(BroadcastId id, int number) {
@@ -169,6 +177,6 @@ final class BroadcastTaskCodec {
       }
     }
     throw DbException.described(
-        ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " is of kind " + number);
+        ErrorCode.DATA_INTEGRITY, "broadcast task " + id + " has unknown kind " + number);
   }
 }

@@ -7,10 +7,12 @@ import io.elanus.wire.message.ResourceKey;
 import java.time.Duration;
 import java.util.List;
 
-/// How far a broadcast is, for operators; `age` since this coordinator began with it. `request` is
-/// the name under which it holds its keys ([LockView]).
+/// The progress of an unfinished broadcast, as shown on the management port.
 ///
 /// Immutable.
+///
+/// @param request the lock owner's name in [LockView]; empty for a replicated task
+/// @param age time since this coordinator created or recovered the task
 public record BroadcastTaskView(
     BroadcastId id,
     MessageType type,
@@ -20,24 +22,23 @@ public record BroadcastTaskView(
     Duration age,
     Progress progress) {
 
-  /// What it waits for now.
+  /// The step that the task is waiting on.
   public enum Phase {
-    /// Its copies are being appended to the logs of its targets.
+    /// Some copies are not yet in the WAL.
     APPENDING,
-    /// Consumers have to acknowledge their copies.
+    /// Some consumers have not yet acknowledged their copies.
     ACKNOWLEDGING,
-    /// An earlier broadcast with a conflicting key has not ended its callback.
+    /// The callback is blocked by an earlier broadcast with a conflicting key.
     QUEUED,
-    /// Its callback runs, perhaps not for the first time.
+    /// The callback is running or being retried.
     CALLBACK
   }
 
-  /// Its copies; how often appends and callback were tried again; the last error (empty when there
-  /// is none).
+  /// Per-target progress and retry counts. `lastError` is empty if there is no error.
   public record Progress(
       List<Copy> copies, int appendRetries, int callbackRetries, String lastError) {}
 
-  /// A target, and whether its log has the copy and its consumer has acknowledged it.
+  /// The progress of one target.
   public record Copy(VChannel vchannel, boolean appended, boolean acked) {}
 
   static BroadcastTaskView of(BroadcastTask task, long nowNanos) {

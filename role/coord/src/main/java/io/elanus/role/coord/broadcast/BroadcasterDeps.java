@@ -9,11 +9,12 @@ import io.elanus.wire.service.TsoService;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// What the [Broadcaster] works with. `ready` is the front door: its future completes once every
-/// PChannel is assigned and open, and no proxy knows what an earlier coordinator changed. `role`
-/// answers the cluster's replication role now.
+/// The dependencies of the [Broadcaster].
 ///
 /// Immutable.
+///
+/// @param rng source of retry jitter
+/// @param role supplies the cluster's current replication role
 public record BroadcasterDeps(
     Threads threads,
     Rng rng,
@@ -22,14 +23,17 @@ public record BroadcasterDeps(
     Supplier<ClusterRole> role,
     Telemetry telemetry) {
 
-  /// The rest of the cluster.
+  /// The cluster services that a broadcast uses.
+  ///
+  /// @param ready supplies a future that completes when DDL may run: all PChannels are open and the
+  ///   proxies have dropped what they cached under the previous coordinator
   public record Services(
       StreamingService wal, TsoService tso, Supplier<CompletableFuture<Void>> ready) {}
 
-  /// What makes it visible: traces that a message's trace context goes on with, and meters.
+  /// Tracing and metrics.
   public record Telemetry(Tracer tracer, BroadcasterMetrics metrics) {}
 
-  /// Which side of a replication the cluster is on; one without replication is primary.
+  /// The cluster's replication role. A cluster without replication is primary.
   public enum ClusterRole {
     PRIMARY,
     SECONDARY

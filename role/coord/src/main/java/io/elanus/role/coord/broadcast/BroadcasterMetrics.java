@@ -8,7 +8,7 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Meters of the broadcaster.
+/// The broadcaster's metrics.
 ///
 /// Thread-safe.
 public final class BroadcasterMetrics {
@@ -26,31 +26,31 @@ public final class BroadcasterMetrics {
     registerStateGauge(registry, "tombstone", tombstones);
     this.appendRetries =
         Counter.builder(NAME + "_append_retry")
-            .description("Broadcasts whose appends were tried again")
+            .description("Number of retried broadcast appends.")
             .register(registry);
     this.callbackRetries =
         Counter.builder(NAME + "_ack_callback_retry")
-            .description("Ack callbacks that were tried again")
+            .description("Number of retried ack callbacks.")
             .register(registry);
     this.execution =
         Timer.builder(NAME + "_execution_duration")
-            .description("From the grant of a broadcast's keys to the end of its callback")
+            .description("Time from the creation of a broadcast task to the end of its callback.")
             .register(registry);
     this.lockWait =
         Timer.builder(NAME + "_acquire_lock_duration")
-            .description("Waits for resource keys")
+            .description("Time spent waiting for resource keys.")
             .register(registry);
   }
 
   private static void registerStateGauge(
       MeterRegistry registry, String state, AtomicInteger count) {
     Gauge.builder(NAME, count, AtomicInteger::get)
-        .description("Broadcasts by state")
+        .description("Number of broadcast tasks by state.")
         .tag("state", state)
         .register(registry);
   }
 
-  /// A broadcast has begun, or was taken up; it counts until it is done.
+  /// Counts a new or recovered task as pending until it finishes.
   void trackTask(BroadcastTask task, Clock clock) {
     pending.incrementAndGet();
     long startNanos = clock.nanoTime();

@@ -19,16 +19,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs ack callbacks (rules B-14, B-15). A task queues here once its control channel copy is
-/// acknowledged, and runs once all copies are and no earlier task that is queued or running has a
-/// conflicting key; earlier means by control-channel tick. Its keys here are another table than
-/// those of the Lock phase, which the task still holds.
+/// The AckCallback phase (rules B-14, B-15).
 ///
-/// A callback's change and the tombstone are one transaction, under the coordinator's term; of a
-/// change that is too large for one, the last. What fails is repeated until it succeeds, and holds
-/// up conflicting tasks only.
+/// A task is queued when its control channel copy is acknowledged. It runs when all copies are
+/// acknowledged and its keys conflict with neither a running task nor a queued task with a smaller
+/// control channel TimeTick. The scheduler has its own lock table, because local tasks still hold
+/// their Lock phase keys and replicated tasks hold none.
 ///
-/// Owned by: the broadcaster's loop.
+/// The callback's change and the tombstone are committed in one fenced transaction, or in the last
+/// of several for a bulk change. Failures are retried indefinitely and block only conflicting
+/// tasks.
+///
+/// Confined to the broadcaster's event loop.
 final class CallbackScheduler {
   private static final Logger log = LoggerFactory.getLogger(CallbackScheduler.class);
   private static final ExponentialBackoff BACKOFF =
@@ -44,7 +46,7 @@ final class CallbackScheduler {
   private final ResourceLockTable running = new ResourceLockTable();
   private boolean stopped;
 
-  /// `onFinished` hears of every task that became a tombstone and whose change is visible.
+  /// Creates a scheduler that calls `onFinished` once a task's change is durable and visible.
   CallbackScheduler(
       BroadcasterDeps deps,
       Loop loop,
@@ -64,7 +66,7 @@ final class CallbackScheduler {
     queue.clear();
   }
 
-  /// To be called whenever a copy of the task was acknowledged.
+  /// Must be called whenever a copy of `task` is acknowledged.
   void onAcked(BroadcastTask task) {
     BroadcastTask.Copy control = task.controlCopy();
     if (control.acked && control.appended && !task.queuedForCallback) {
@@ -74,7 +76,7 @@ final class CallbackScheduler {
     startReady();
   }
 
-  /// Makes `task` a tombstone without any effect, whatever it waits for.
+  /// Turns `task` into a tombstone without waiting for acknowledgements or running its callback.
   void ignore(BroadcastTask task) {
     task.ignored = true;
     task.queuedForCallback = true;

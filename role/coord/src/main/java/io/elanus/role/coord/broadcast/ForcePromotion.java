@@ -8,16 +8,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What a force promote does before its own callback (rule B-32). It begins once every channel has
-/// acknowledged the promotion: from there on the logs refuse copies of the lost primary, and every
-/// copy that came before is known here. A broadcast of which some copies came gets the others from
-/// this cluster, so each is whole or absent. A change of the replication that the lost primary had
-/// begun is dropped: it would undo the promotion.
+/// Completes partially replicated broadcasts before the callback of a force promotion runs (rule
+/// B-32).
 ///
-/// A restart finds the promotion unfinished and does all of this again; copies that are in the log
-/// already are not appended twice.
+/// The work starts when every channel has acknowledged the promotion. By then the WAL rejects
+/// messages of the former primary, and all earlier copies have been reported. Missing copies are
+/// appended locally, so every broadcast ends up complete or absent. A partial AlterReplicateConfig
+/// is ignored instead, because it would undo the promotion.
 ///
-/// Owned by: the broadcaster's loop.
+/// After a restart the procedure runs again; the WAL deduplicates the appends.
+///
+/// Confined to the broadcaster's event loop.
 final class ForcePromotion {
   private final AppendScheduler appends;
   private final CallbackScheduler callbacks;
@@ -30,7 +31,9 @@ final class ForcePromotion {
     this.loop = loop;
   }
 
-  /// `tasks` are all unfinished ones, by id. Repeated calls change nothing.
+  /// Starts the repair. Idempotent.
+  ///
+  /// @param tasks all unfinished tasks in id order
   void begin(BroadcastTask promotion, Collection<BroadcastTask> tasks) {
     if (promotion.equals(current)) {
       return;
@@ -49,7 +52,7 @@ final class ForcePromotion {
 
   private void complete(BroadcastTask task) {
     if (task.isAcked()) {
-      return; // Its callback waits for its turn.
+      return; // Already complete; its callback is queued or running.
     }
     if (task.body() instanceof Message.AlterReplicateConfig) {
       callbacks.ignore(task);

@@ -16,14 +16,14 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Which broadcast was made under which idempotency key, in every state until its tombstone goes
-/// (rules B-21, B-26). The message type is part of the key, so that two kinds of request under one
-/// client key never meet. So is the user: `<type>@<user>/<key>`, or `<type>/<key>` without one.
+/// Maps idempotency keys to broadcasts in any state, until their tombstones are evicted (rules
+/// B-21, B-26). The index key is `<type>@<user>/<key>`, or `<type>/<key>` without a user, so
+/// different operations and users never collide.
 ///
-/// There may be a million tombstones: of one that is done only the key and the id are here, and a
-/// retry reads the rest from the store.
+/// There may be a million tombstones, so only their keys and ids are kept in memory. A retry reads
+/// the rest from the metadata store.
 ///
-/// Owned by: the broadcaster's loop.
+/// Confined to the broadcaster's event loop.
 final class IdempotencyIndex {
   private final FencedStore store;
   private final Map<String, BroadcastTask> running = new HashMap<>();
@@ -33,7 +33,7 @@ final class IdempotencyIndex {
     this.store = store;
   }
 
-  /// Null when the message has no key.
+  /// Returns the index key, or null if the message has no idempotency key.
   static @Nullable String keyOf(MessageType type, Map<String, String> properties) {
     String key = properties.get(MessageHeader.IDEMPOTENCY_KEY);
     if (key == null || key.isEmpty()) {
@@ -54,8 +54,10 @@ final class IdempotencyIndex {
     return keyOf(message.type(), message.header().properties());
   }
 
-  /// What the broadcast under this key answers, once it is done; null when there was none. Fails
-  /// with 1100 when it was for another request.
+  /// Looks up the original broadcast of a request.
+  ///
+  /// @return its result once it has finished, or null if there is none. Fails with
+  ///   PARAMETER_INVALID if the request digests differ.
   @Nullable CompletableFuture<BroadcastResult> find(
       MessageType type, Map<String, String> properties) {
     String key = keyOf(type, properties);
@@ -104,7 +106,7 @@ final class IdempotencyIndex {
     }
     throw DbException.described(
         ErrorCode.SERVICE_UNAVAILABLE,
-        "the time for retries under this idempotency key ended just now; try again");
+        "the idempotency key expired during the lookup; retry the request");
   }
 
   private static boolean isSameRequest(WalMessage original, Map<String, String> properties) {
@@ -131,7 +133,7 @@ final class IdempotencyIndex {
     }
   }
 
-  /// The task failed before it was stored.
+  /// Removes the entry of a task that has finished or could not be persisted.
   void remove(BroadcastTask task) {
     String key = task.idempotencyKey();
     if (key != null) {
@@ -139,12 +141,12 @@ final class IdempotencyIndex {
     }
   }
 
-  /// A tombstone that was found in the store.
+  /// Indexes a new or recovered tombstone.
   void addTombstone(String key, BroadcastId id) {
     tombstones.put(key, id);
   }
 
-  /// Forgets the entry of this tombstone, not that of a later one under the same key.
+  /// Removes a tombstone's entry, unless a later broadcast has reused the key.
   void removeTombstone(String key, BroadcastId id) {
     tombstones.remove(key, id);
   }

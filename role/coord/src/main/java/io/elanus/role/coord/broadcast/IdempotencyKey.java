@@ -3,16 +3,17 @@ package io.elanus.role.coord.broadcast;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 
-/// A client's key of one request, scoped to the object that the request is about (rule B-20). Text:
-/// `<domain>:<scopeId>:<clientKey>`; the client key is the unbounded rest and may hold colons.
+/// A client's idempotency key, scoped to the object on which the request operates (rule B-20). It
+/// is encoded as `<domain>:<scopeId>:<clientKey>`; the client key may contain colons.
 ///
-/// Whoever gives a broadcast a key must hold the exclusive lock that covers the scoped object, and
-/// has to check limits that count the original before: they may refuse a retry, which the client
-/// repeats with the same key later. A failed original keeps answering within the window.
+/// The caller must hold an exclusive lock on the object that it changes (rule B-24). Limits that
+/// count the original request are checked before deduplication and may reject a retry, which the
+/// client should repeat later with the same key. If the original's job failed, retries keep
+/// returning that job until the key expires.
 ///
 /// Immutable.
 public final class IdempotencyKey {
-  /// Not idempotent.
+  /// The absence of a key: the request is not deduplicated.
   public static final IdempotencyKey NONE = new IdempotencyKey("");
 
   private static final int CLUSTER = 1;
@@ -31,15 +32,17 @@ public final class IdempotencyKey {
         : new IdempotencyKey(domain + ":" + scopeId + ":" + clientKey);
   }
 
-  /// Unique in the cluster; an empty `clientKey` gives [#NONE], here and below.
+  /// Returns a cluster-scoped key, or [#NONE] if `clientKey` is empty.
   public static IdempotencyKey inCluster(String clientKey) {
     return scoped(CLUSTER, 0, clientKey);
   }
 
+  /// Returns a database-scoped key, or [#NONE] if `clientKey` is empty.
   public static IdempotencyKey inDatabase(DatabaseId database, String clientKey) {
     return scoped(DATABASE, database.value(), clientKey);
   }
 
+  /// Returns a collection-scoped key, or [#NONE] if `clientKey` is empty.
   public static IdempotencyKey inCollection(CollectionId collection, String clientKey) {
     return scoped(COLLECTION, collection.value(), clientKey);
   }
@@ -48,7 +51,7 @@ public final class IdempotencyKey {
     return encoded.isEmpty();
   }
 
-  /// The stored form; empty for [#NONE].
+  /// Returns the stored form, which is empty for [#NONE].
   public String encoded() {
     return encoded;
   }

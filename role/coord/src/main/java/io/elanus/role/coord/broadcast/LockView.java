@@ -2,10 +2,13 @@ package io.elanus.role.coord.broadcast;
 
 import java.util.List;
 
-/// A resource key that somebody holds, for operators: the ids of the requests that hold it and of
-/// those that wait, in the order in which they will get it.
+/// A locked resource key, as shown on the management port.
 ///
 /// Immutable.
+///
+/// @param key `<domain>:<name>`
+/// @param heldBy request ids of the holders
+/// @param waitedForBy request ids of the waiters, in queue order
 public record LockView(
     String key, boolean heldExclusively, List<String> heldBy, List<String> waitedForBy) {
   public LockView {

@@ -4,10 +4,13 @@ import io.elanus.wire.message.ResourceKey;
 import java.time.Duration;
 import java.util.List;
 
-/// A request that can't broadcast yet: the keys it holds, the one that it waits for now, and for
-/// how long it has been waiting.
+/// A request that is blocked on a resource key, as shown on the management port.
 ///
 /// Immutable.
+///
+/// @param request the request id
+/// @param holds the keys acquired so far
+/// @param age time spent waiting
 public record LockWaitView(
     String request, List<ResourceKey> holds, ResourceKey waitsFor, Duration age) {
 

@@ -5,20 +5,20 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 
-/// The key set of a broadcast.
+/// Operations on the resource key set of a broadcast.
 ///
 /// Thread-safe: stateless.
 final class ResourceKeys {
   private ResourceKeys() {}
 
-  /// Sorted by domain and key, each once (exclusive wins), with a shared cluster key unless there
-  /// is a key of the cluster domain (rule B-10).
+  /// Returns `keys` sorted by domain and name, without duplicates (exclusive wins over shared).
+  /// Adds the shared cluster key unless a cluster key is present (rule B-10).
   static List<ResourceKey> normalize(Collection<ResourceKey> keys) {
     List<ResourceKey> sorted = new ArrayList<>(keys);
     if (keys.stream().noneMatch(key -> key.domain() == ResourceKey.Domain.CLUSTER)) {
       sorted.add(ResourceKey.sharedCluster());
     }
-    sorted.sort(null); // Of one name the exclusive key comes first.
+    sorted.sort(null); // For equal names, the exclusive key sorts first.
     List<ResourceKey> unique = new ArrayList<>(sorted.size());
     for (ResourceKey key : sorted) {
       if (unique.isEmpty() || !sameName(unique.getLast(), key)) {
@@ -32,7 +32,7 @@ final class ResourceKeys {
     return a.domain() == b.domain() && a.key().equals(b.key());
   }
 
-  /// Whether two normalized key sets exclude each other.
+  /// Returns whether two key sets have a name in common that at least one locks exclusively.
   static boolean conflict(List<ResourceKey> a, List<ResourceKey> b) {
     for (ResourceKey left : a) {
       for (ResourceKey right : b) {

@@ -10,15 +10,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Locks on resource keys. A request takes its keys one after another in their sorted order, so two
-/// requests can't wait for each other; waiters of a key are served first come first served, so a
-/// shared one never overtakes an exclusive one that came earlier (rule B-10).
+/// Asynchronous shared and exclusive locks on resource keys (rule B-10). Requests acquire their
+/// keys in sorted order, which prevents deadlock. Each key has a FIFO queue, so shared requests
+/// cannot starve an exclusive one.
 ///
-/// Owned by: the broadcaster's loop.
+/// Confined to the broadcaster's event loop.
 final class ResourceLockTable {
   private record Name(ResourceKey.Domain domain, String key) {}
 
-  /// Who holds a key and who waits for it. Present in the table only while somebody does.
+  /// The holders and waiters of one key. The entry is removed when it has neither.
   private static final class Entry {
     final ArrayDeque<Request> waiting = new ArrayDeque<>(2);
     final List<Request> holders = new ArrayList<>(1);
@@ -29,7 +29,7 @@ final class ResourceLockTable {
     }
   }
 
-  /// Keys held or waited for.
+  /// A request for a sorted list of keys, of which it holds a prefix.
   final class Request {
     private final List<ResourceKey> keys;
     private final String owner;
@@ -55,7 +55,7 @@ final class ResourceLockTable {
       return List.copyOf(keys.subList(0, held));
     }
 
-    /// The key that it waits for; there must be one.
+    /// Returns the key on which this request is blocked. Valid only while it is waiting.
     ResourceKey nextKey() {
       return keys.get(held);
     }
@@ -64,7 +64,7 @@ final class ResourceLockTable {
       return !released && held == keys.size();
     }
 
-    /// Frees what is held, leaves the queue; does nothing the second time.
+    /// Leaves the queue and releases the held keys in reverse order. Idempotent.
     void release() {
       if (released) {
         return;
@@ -89,14 +89,16 @@ final class ResourceLockTable {
     return new Name(key.domain(), key.key());
   }
 
-  /// Takes normalized `keys` in turn; `onGranted` runs once all are held, perhaps within the call.
+  /// Acquires the normalized `keys` in order. `onGranted` runs when all are held, possibly before
+  /// this method returns.
   Request acquire(List<ResourceKey> keys, String owner, Runnable onGranted) {
     Request request = new Request(keys, owner, onGranted);
     advance(request);
     return request;
   }
 
-  /// Takes all `keys` at once, or none: null when one is held or waited for by others.
+  /// Acquires all `keys` without waiting. Returns null, acquiring nothing, if any key has a
+  /// conflicting holder or a waiter.
   @Nullable Request tryAcquire(List<ResourceKey> keys, String owner) {
     for (ResourceKey key : keys) {
       Entry entry = entries.get(name(key));
@@ -106,7 +108,7 @@ final class ResourceLockTable {
     }
     Request request = new Request(keys, owner, () -> {});
     advance(request);
-    Invariant.check(request.holdsAll(), "keys %s were free and are not", keys);
+    Invariant.check(request.holdsAll(), "failed to acquire the free keys %s", keys);
     return request;
   }
 
@@ -133,7 +135,7 @@ final class ResourceLockTable {
     Name name = name(request.keys.get(request.held));
     Entry entry = entries.get(name);
     boolean removed = entry != null && entry.waiting.remove(request);
-    Invariant.check(removed, "%s does not wait for %s", request.owner, name);
+    Invariant.check(removed, "%s is not waiting for %s", request.owner, name);
     freed.add(name);
   }
 
@@ -149,8 +151,8 @@ final class ResourceLockTable {
     freed.add(name);
   }
 
-  /// Serves the waiters of freed keys. A granted waiter may release others before it returns; those
-  /// names queue up here instead of deepening the stack.
+  /// Grants released keys to their waiters. A grant callback may release further keys; these are
+  /// queued to avoid unbounded recursion.
   private void grantWaiters() {
     if (granting) {
       return;
@@ -188,12 +190,12 @@ final class ResourceLockTable {
     }
   }
 
-  /// Keys that somebody holds or waits for.
+  /// Returns the number of keys that have a holder or a waiter.
   int size() {
     return entries.size();
   }
 
-  /// Every key that somebody holds, by name (rule B-42).
+  /// Returns the locked keys in name order (rule B-42).
   List<LockView> views() {
     List<LockView> views = new ArrayList<>(entries.size());
     entries.forEach((name, entry) ->

@@ -18,27 +18,26 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Removes tombstones by age and by number, whichever comes first (rule B-15). When there are too
-/// many, those without an idempotency key go first, the oldest of them, some at a time. The age of
-/// a recovered tombstone starts anew (rule B-25). Keyed ones are counted per user, so that nobody
-/// can evict another user's keys.
+/// Evicts tombstones by age and by count (rule B-15). Above the count limit, the oldest tombstones
+/// without an idempotency key are evicted first. Keyed tombstones are counted per user, so one user
+/// cannot evict another's keys. Recovery resets a tombstone's age (rule B-25).
 ///
-/// Those of another cluster's broadcasts go by age only. Consumers acknowledge what they read again
-/// after a restart; such a copy of a forgotten broadcast would look like a new one.
+/// Tombstones of replicated broadcasts are evicted by age only. A restarted consumer acknowledges
+/// old copies again, and without the tombstone these would look like a new broadcast.
 ///
-/// Owned by: the broadcaster's loop.
+/// Confined to the broadcaster's event loop.
 final class TombstoneKeeper {
   private static final Logger log = LoggerFactory.getLogger(TombstoneKeeper.class);
 
-  /// Entries removed with one transaction, roughly; etcd takes 128 operations.
+  /// Approximate number of deletes per transaction; etcd allows 128 operations.
   private static final int BATCH_SIZE = 100;
 
-  /// Why a tombstone is kept. Stored numbers never change their meaning.
+  /// The retention class of a tombstone. The numbers are persisted and must not change.
   enum Kind {
     PLAIN(0),
-    /// Answers retries under an idempotency key.
+    /// A local broadcast with an idempotency key.
     KEYED(1),
-    /// Of another cluster's broadcast, with or without a key.
+    /// A replicated broadcast, with or without a key.
     REPLICATED(2);
 
     private final int number;
@@ -52,7 +51,7 @@ final class TombstoneKeeper {
     }
   }
 
-  /// `key` is that of the idempotency index, null for none.
+  /// A retained tombstone. `key` is its [IdempotencyIndex] key, or null.
   private record Tombstone(BroadcastId id, long addedNanos, @Nullable String key) {}
 
   private final BroadcasterDeps deps;
@@ -67,7 +66,7 @@ final class TombstoneKeeper {
   private final BiConsumer<String, BroadcastId> onEvicted;
   private boolean deleteInFlight;
 
-  /// `onEvicted` hears of each keyed one as soon as it no longer answers retries.
+  /// Creates a keeper that calls `onEvicted` for each keyed tombstone before deleting it.
   TombstoneKeeper(
       BroadcasterDeps deps,
       CoordConfig.Broadcasts config,
@@ -105,7 +104,7 @@ final class TombstoneKeeper {
     return plain.size() + keyedByUser.values().stream().mapToInt(ArrayDeque::size).sum();
   }
 
-  /// Whether `id` is the tombstone of another cluster's broadcast.
+  /// Returns whether `id` belongs to the tombstone of a replicated broadcast.
   boolean isReplicated(BroadcastId id) {
     return replicatedIds.contains(id);
   }
@@ -129,7 +128,7 @@ final class TombstoneKeeper {
     evictExpired();
   }
 
-  /// Plain ones leave a batch at a time, so that a steady flow costs few transactions.
+  /// Evicts plain tombstones in batches, so that a steady stream of DDL needs few transactions.
   private void evictExcess() {
     int batch = Math.min(BATCH_SIZE, Math.max(1, config.tombstoneMaxCount() / 16));
     for (int i = 0; i < batch && !plain.isEmpty(); i++) {
@@ -199,9 +198,9 @@ final class TombstoneKeeper {
               if (failure == null) {
                 deleteEvicted();
               } else {
-                // Kept for the next check; removing one late harms nobody.
+                // A late delete is harmless, so leave it to the next check.
                 pendingDeletes.addAll(batch);
-                log.atWarn().setCause(failure).log("tombstones not removed");
+                log.atWarn().setCause(failure).log("failed to delete tombstones");
               }
             },
             loop);

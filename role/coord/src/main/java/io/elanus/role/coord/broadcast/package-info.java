@@ -1,13 +1,16 @@
-/// Every DDL and DCL of the cluster is one broadcast: an atomic, recoverable append of one message
-/// to all its VChannels, then one callback that changes the catalog. See
-/// docs/internals/broadcast.md.
+/// Atomic broadcast of DDL and DCL: one message is appended to all its VChannels, then one callback
+/// applies it to the catalog. See docs/internals/broadcast.md.
 ///
-/// Reading order: [Broadcaster], [BroadcastHandle], [ResourceLockTable], [BroadcastTask],
-/// [AppendScheduler], [CallbackScheduler], [TombstoneKeeper], [IdempotencyIndex],
-/// [BroadcastTaskCodec]. Everything is owned by one loop.
+/// Callers lock resource keys with [Broadcaster#withResourceKeys] and send through the returned
+/// [BroadcastHandle]. They define the effect of each message type with an [AckCallback]. All state
+/// is confined to one event loop.
 ///
-/// Invariants: a persisted task completes; its callback runs after all copies are acknowledged, in
-/// control-channel order among tasks with conflicting keys; its keys are free only when it is done.
+/// Invariants:
+///
+/// - A persisted task eventually completes.
+/// - A callback runs only after all copies are acknowledged.
+/// - Callbacks with conflicting keys run in control channel order.
+/// - A task holds its locks until its callback has finished.
 @NullMarked
 package io.elanus.role.coord.broadcast;
 

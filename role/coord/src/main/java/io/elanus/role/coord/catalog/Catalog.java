@@ -31,11 +31,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
-/// The catalog in memory, and how it is stored (see [CatalogKeys]). Written by ack callbacks after
-/// their transaction is durable.
+/// The in-memory copy of the catalog; [CatalogKeys] describes its stored form. Ack callbacks update
+/// it after their transaction is durable.
 ///
-/// Thread-safe: readers use concurrent maps of immutable values; writers are on the broadcaster's
-/// loop. A name is entered before an old one is removed, so a renamed collection is always found.
+/// Thread-safe: readers use concurrent maps of immutable values; writes are confined to the
+/// broadcaster's event loop. A rename adds the new name before removing the old one, so the
+/// collection is always reachable.
 public final class Catalog implements CatalogView {
   /// A name within a database.
   private record Name(DatabaseId database, String name) implements Comparable<Name> {
@@ -46,7 +47,7 @@ public final class Catalog implements CatalogView {
     }
   }
 
-  /// Stored form of [#startPositions].
+  /// The stored form of [#startPositions(CollectionId)].
   record StartPositions(CollectionId collectionId, List<ChannelCheckpoint> channels) {
     StartPositions {
       channels = List.copyOf(channels);
@@ -70,21 +71,21 @@ public final class Catalog implements CatalogView {
   private final ConcurrentSkipListMap<CollectionId, LoadMeta> loads = new ConcurrentSkipListMap<>();
   private final ConcurrentSkipListMap<CollectionId, StartPositions> startPositions =
       new ConcurrentSkipListMap<>();
-  // Sizes of concurrent maps take a walk over them, so those that limits ask for are kept.
+  // Counting the entries of a submap takes linear time, so limit checks use these counters.
   private final ConcurrentSkipListMap<DatabaseId, Integer> collectionCounts =
       new ConcurrentSkipListMap<>();
   private final RbacCatalog rbac = new RbacCatalog();
   private final CatalogSize size = new CatalogSize();
   private volatile ReplicateConfig replication = ReplicateConfig.NONE;
 
-  /// Replaced as a whole: what one group loses the other has at the same moment.
+  /// Copy-on-write, so that a transfer between two groups is atomic for readers.
   private volatile SortedMap<String, ResourceGroupMeta> resourceGroups =
       new TreeMap<>(Map.of(ResourceGroupMeta.DEFAULT.name(), ResourceGroupMeta.DEFAULT));
 
   private volatile int collectionCount;
   private volatile long capacity;
 
-  /// Reads everything; makes the default database and what `defaults` wants when they are missing.
+  /// Loads the catalog, creating the default database and the RBAC defaults if they are missing.
   public CompletableFuture<Void> load(FencedStore store, RbacDefaults defaults) {
     return store
         .prefix(CatalogKeys.ROOT)
@@ -143,15 +144,17 @@ public final class Catalog implements CatalogView {
 
   // Reads.
 
+  /// Returns the estimate of the catalog's heap usage.
   public CatalogSize size() {
     return size;
   }
 
+  /// Returns the database, or null if it does not exist.
   public @Nullable DatabaseMeta database(String name) {
     return databases.get(name);
   }
 
-  /// The database of this name; error 800.
+  /// Returns the database, or throws DATABASE_NOT_FOUND.
   public DatabaseMeta requireDatabase(String name) {
     DatabaseMeta database = databases.get(name);
     if (database == null) {
@@ -160,7 +163,7 @@ public final class Catalog implements CatalogView {
     return database;
   }
 
-  /// By name.
+  /// Returns all databases in name order.
   public List<DatabaseMeta> databases() {
     return List.copyOf(databases.values());
   }
@@ -170,13 +173,13 @@ public final class Catalog implements CatalogView {
     return collections.get(id);
   }
 
-  /// By its own name, not by an alias.
+  /// Returns the collection with this name, or null. Does not resolve aliases.
   public @Nullable CollectionMeta collectionByName(DatabaseMeta database, String name) {
     CollectionId id = names.get(new Name(database.id(), name));
     return id == null ? null : collections.get(id);
   }
 
-  /// By name or alias.
+  /// Returns the collection with this name or alias, or null.
   public @Nullable CollectionMeta resolve(DatabaseMeta database, String nameOrAlias) {
     CollectionMeta direct = collectionByName(database, nameOrAlias);
     if (direct != null) {
@@ -186,7 +189,7 @@ public final class Catalog implements CatalogView {
     return alias == null ? null : collections.get(alias.collectionId());
   }
 
-  /// By name or alias; errors 800 and 100.
+  /// Resolves a name or alias, or throws DATABASE_NOT_FOUND or COLLECTION_NOT_FOUND.
   public CollectionMeta requireCollection(String databaseName, String nameOrAlias) {
     CollectionMeta meta = resolve(requireDatabase(databaseName), nameOrAlias);
     if (meta == null) {
@@ -195,7 +198,8 @@ public final class Catalog implements CatalogView {
     return meta;
   }
 
-  /// The name behind `nameOrAlias`, or itself when nothing is found; for resource keys.
+  /// Returns the name of the collection that `nameOrAlias` refers to, or the argument if there is
+  /// none.
   public String resolveName(String databaseName, String nameOrAlias) {
     DatabaseMeta database = databases.get(databaseName);
     CollectionMeta meta = database == null ? null : resolve(database, nameOrAlias);
@@ -207,7 +211,7 @@ public final class Catalog implements CatalogView {
     return List.copyOf(collections.values());
   }
 
-  /// Ordered by name.
+  /// Returns the database's collections in name order.
   public List<CollectionMeta> collectionsOf(DatabaseMeta database) {
     List<CollectionMeta> found = new ArrayList<>();
     for (CollectionId id : inDatabase(names, database).values()) {
@@ -230,6 +234,7 @@ public final class Catalog implements CatalogView {
     return collectionCounts.getOrDefault(database.id(), 0);
   }
 
+  /// Returns whether the database has no collections.
   public boolean isEmpty(DatabaseMeta database) {
     return inDatabase(names, database).isEmpty();
   }
@@ -238,11 +243,12 @@ public final class Catalog implements CatalogView {
     return collectionCount;
   }
 
-  /// Sum over all collections of shards times partitions.
+  /// Returns shards times partitions, summed over all collections.
   public long capacity() {
     return capacity;
   }
 
+  /// Returns the alias, or null if it does not exist.
   public @Nullable AliasMeta alias(DatabaseMeta database, String alias) {
     return aliasOf(database.id(), alias);
   }
@@ -251,12 +257,12 @@ public final class Catalog implements CatalogView {
     return aliases.get(new Name(database, alias));
   }
 
-  /// Of a database, ordered by name.
+  /// Returns the database's aliases in name order.
   public List<AliasMeta> aliases(DatabaseMeta database) {
     return List.copyOf(inDatabase(aliases, database).values());
   }
 
-  /// Of a collection, ordered.
+  /// Returns the collection's aliases in name order.
   public List<String> aliasesOf(CollectionId id) {
     return aliasesOf.getOrDefault(id, List.of());
   }
@@ -271,6 +277,7 @@ public final class Catalog implements CatalogView {
     return snapshots.getOrDefault(id, List.of());
   }
 
+  /// Returns the collection's snapshot with this name, or null.
   public @Nullable SnapshotMeta snapshot(CollectionId collection, String name) {
     for (SnapshotMeta snapshot : snapshots(collection)) {
       if (snapshot.name().equals(name)) {
@@ -280,7 +287,7 @@ public final class Catalog implements CatalogView {
     return null;
   }
 
-  /// The one with the pin `pinId`.
+  /// Returns the snapshot that has the pin, or null.
   public @Nullable SnapshotMeta pinnedSnapshot(long pinId) {
     for (List<SnapshotMeta> ofCollection : snapshots.values()) {
       for (SnapshotMeta snapshot : ofCollection) {
@@ -297,6 +304,7 @@ public final class Catalog implements CatalogView {
     return List.copyOf(fileResources.values());
   }
 
+  /// Returns the file resource, or null if it does not exist.
   public @Nullable FileResourceMeta fileResource(String name) {
     return fileResources.get(name);
   }
@@ -321,27 +329,30 @@ public final class Catalog implements CatalogView {
     return rbac;
   }
 
+  /// Returns the replication topology, including connection tokens.
   public ReplicateConfig replication() {
     return replication;
   }
 
-  /// Error 3000 with `rejection` when clusters replicate: objects in the store are each one's own.
+  /// Throws OPERATION_UNSUPPORTED with the message `rejection` if replication is configured. Guards
+  /// operations that refer to the object store, which is not replicated.
   public void requireNoReplication(String rejection) {
     if (replication.clusters().size() > 1) {
       throw DbException.of(ErrorCode.OPERATION_UNSUPPORTED, rejection);
     }
   }
 
+  /// Returns the resource group, or null if it does not exist.
   public @Nullable ResourceGroupMeta resourceGroup(String name) {
     return resourceGroups.get(name);
   }
 
-  /// Ordered by name.
+  /// Returns all resource groups in name order, including the default group.
   public List<ResourceGroupMeta> resourceGroups() {
     return List.copyOf(resourceGroups.values());
   }
 
-  // Writes, on the broadcaster's loop only.
+  // Writes, confined to the broadcaster's event loop.
 
   public void putResourceGroups(List<ResourceGroupMeta> changed) {
     SortedMap<String, ResourceGroupMeta> next = new TreeMap<>(resourceGroups);
@@ -372,7 +383,7 @@ public final class Catalog implements CatalogView {
     return (long) meta.shards() * meta.partitions().size();
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // One writer: the broadcaster's loop.
+  @SuppressWarnings("NonAtomicVolatileUpdate") // There is a single writer.
   void putCollection(CollectionMeta meta) {
     CollectionMeta before = collections.put(meta.id(), meta);
     if (before != null) {
@@ -389,7 +400,7 @@ public final class Catalog implements CatalogView {
     }
   }
 
-  @SuppressWarnings("NonAtomicVolatileUpdate") // One writer: the broadcaster's loop.
+  @SuppressWarnings("NonAtomicVolatileUpdate") // There is a single writer.
   private void subtractFromTotals(CollectionMeta meta) {
     collectionCount--;
     size.remove(meta);
@@ -419,7 +430,7 @@ public final class Catalog implements CatalogView {
     startPositions.put(meta.collectionId(), meta);
   }
 
-  /// Answers what the alias was before.
+  /// Returns the alias's previous value, or null if it is new.
   @Nullable AliasMeta putAlias(AliasMeta meta) {
     AliasMeta before = aliases.put(new Name(meta.databaseId(), meta.alias()), meta);
     if (before != null) {

@@ -4,7 +4,7 @@ import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import java.util.Collection;
 
-/// The catalog's answers to callers' mistakes, in the contract's shape (errors.md, section 5).
+/// Creates catalog errors with Milvus's codes and message formats, on which clients match.
 ///
 /// Thread-safe: stateless.
 public final class CatalogErrors {
@@ -33,17 +33,20 @@ public final class CatalogErrors {
         .asInput();
   }
 
+  /// Returns the error for a name that would be both an alias and a collection.
   public static DbException aliasConflict(String database, String name) {
     return DbException.withFields(
         ErrorCode.ALIAS_COLLECTION_NAME_CONFLICT, "database", database, "alias", name);
   }
 
+  /// Returns the error for an alias that already points to `collection`.
   public static DbException aliasAlreadyExists(String database, String alias, String collection) {
     return DbException.withFields(
             ErrorCode.ALIAS_ALREADY_EXIST, "database", database, "alias", alias)
         .inContext(alias + " is alias to another collection: " + collection);
   }
 
+  /// Returns the error for an operation that requires a released collection.
   public static DbException collectionLoaded(String collection, String message) {
     return DbException.withFields(ErrorCode.COLLECTION_LOADED, "collection", collection)
         .inContext(message);
@@ -53,11 +56,12 @@ public final class CatalogErrors {
     return DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "indexName", indexName);
   }
 
+  /// Returns the error for loading a collection that has no index.
   public static DbException noIndexOn(String collection) {
     return DbException.withFields(ErrorCode.INDEX_NOT_FOUND, "collection", collection);
   }
 
-  /// Names in the form in which the contract prints lists: `[a b]`.
+  /// Formats names as Milvus's messages do: `[a b]`.
   public static String formatList(Collection<String> names) {
     return "[" + String.join(" ", names) + "]";
   }

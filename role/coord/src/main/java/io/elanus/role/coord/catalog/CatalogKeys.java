@@ -4,13 +4,13 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.DatabaseId;
 import io.elanus.base.id.IndexId;
 
-/// Keys of the catalog in the metadata store; every value is the JSON of its record.
+/// The catalog's keys in the metadata store. Every value is a record encoded as JSON.
 ///
 /// | key | value |
 /// | --- | --- |
 /// | `catalog/database/<database id>` | DatabaseMeta |
-/// | `catalog/collection/<collection id>` | CollectionMeta, partitions included |
-/// | `catalog/start/<collection id>` | where each VChannel begins |
+/// | `catalog/collection/<collection id>` | CollectionMeta, including partitions |
+/// | `catalog/start/<collection id>` | Catalog.StartPositions |
 /// | `catalog/alias/<database id>/<alias>` | AliasMeta |
 /// | `catalog/index/<collection id>/<index id>` | IndexMeta |
 /// | `catalog/load/<collection id>` | LoadMeta |
@@ -55,7 +55,7 @@ final class CatalogKeys {
     return START_POSITIONS + id.value();
   }
 
-  /// Prefix of all aliases of a database.
+  /// Returns the key prefix of a database's aliases.
   static String aliases(DatabaseId database) {
     return ALIASES + database.value() + "/";
   }
@@ -64,7 +64,7 @@ final class CatalogKeys {
     return aliases(database) + alias;
   }
 
-  /// Prefix of all indexes of a collection.
+  /// Returns the key prefix of a collection's indexes.
   static String indexes(CollectionId collection) {
     return INDEXES + collection.value() + "/";
   }
@@ -73,7 +73,7 @@ final class CatalogKeys {
     return indexes(collection) + id.value();
   }
 
-  /// Prefix of all snapshots of a collection.
+  /// Returns the key prefix of a collection's snapshots.
   static String snapshots(CollectionId collection) {
     return SNAPSHOTS + collection.value() + "/";
   }

@@ -11,20 +11,22 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/// Estimates the heap of the catalog's databases, collections, indexes and snapshots. A catalog
-/// that outgrew the heap would also fail every restart.
+/// Estimates and limits the heap usage of databases, collections, indexes and snapshots. The limit
+/// matters because a catalog that outgrew the heap would also fail every restart.
 ///
 /// Thread-safe.
 public final class CatalogSize {
-  /// Other roles keep copies, and a start reads the stored form as well.
+  /// Accounts for the copies in other roles and for the encoded form read at startup.
   private static final long COPIES = 4;
 
   private long bytes;
 
+  /// Adds a catalog record or an in-flight [DdlRequest] to the estimate.
   public synchronized void add(Object entry) {
     bytes += weight(entry);
   }
 
+  /// Reverses [#add]. Ignores null.
   public synchronized void remove(@Nullable Object entry) {
     bytes -= entry == null ? 0 : weight(entry);
   }
@@ -54,7 +56,7 @@ public final class CatalogSize {
         COPIES * stored.length, JsonHeapEstimator.estimateBytes(stored, 0, stored.length));
   }
 
-  /// Throws error 3 if `request` would grow the catalog beyond `limitBytes`.
+  /// Throws MEMORY_LIMIT_EXCEEDED if `request` would grow the catalog beyond `limitBytes`.
   public synchronized void admit(DdlRequest request, long limitBytes) {
     if (grows(request) && bytes + weight(request) > limitBytes) {
       throw DbException.described(

@@ -9,17 +9,18 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Spreads VChannels over PChannels by fewest VChannels, those of unfinished creations included.
+/// Places new VChannels on the PChannels that have the fewest, counting in-flight creations.
 ///
-/// Owned by: the broadcaster's loop.
+/// Confined to the broadcaster's event loop.
 public final class ChannelPlacer {
   private final Map<PChannel, Integer> counts = new LinkedHashMap<>();
 
-  /// `pchannels` in index order, which breaks ties.
+  /// Creates a placer. The order of `pchannels` breaks ties.
   public ChannelPlacer(List<PChannel> pchannels) {
     pchannels.forEach(pchannel -> counts.put(pchannel, 0));
   }
 
+  /// Counts the VChannels of a created or recovered collection.
   public void add(CollectionMeta collection) {
     for (VChannel vchannel : collection.vchannels()) {
       counts.merge(vchannel.pchannel(), 1, Integer::sum);
@@ -32,10 +33,11 @@ public final class ChannelPlacer {
     }
   }
 
-  /// `shards` PChannels, different ones as far as there are enough. They count until [#release].
+  /// Reserves one PChannel per shard, all distinct if there are enough. They count as used until
+  /// [#release].
   public List<PChannel> reserve(int shards) {
     List<PChannel> order = new ArrayList<>(counts.keySet());
-    order.sort(Comparator.comparing(counts::get)); // Stable: ties stay in index order.
+    order.sort(Comparator.comparing(counts::get)); // Stable, so ties keep the index order.
     List<PChannel> chosen = new ArrayList<>(shards);
     for (int shard = 0; shard < shards; shard++) {
       PChannel pchannel = order.get(shard % order.size());
@@ -45,6 +47,7 @@ public final class ChannelPlacer {
     return chosen;
   }
 
+  /// Releases a reservation, whether or not the collection was created.
   public void release(List<PChannel> reserved) {
     reserved.forEach(pchannel -> counts.merge(pchannel, -1, Integer::sum));
   }

@@ -22,11 +22,12 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Makes every proxy forget what a DDL changed, before the DDL answers (rule R-11): also one that
-/// came just now, and one that is cut off from here but may well reach its clients. Only a proxy
-/// whose session has ended is left out, for it refuses its clients by itself; one that doesn't
-/// confirm for [#EVICTION_TIMEOUT] after it was first asked is dismissed, so that it delays DDL by
-/// a bound only.
+/// Invalidates the metadata cache of every proxy before a DDL responds (rule R-11).
+///
+/// This includes proxies that have just joined, and proxies that are partitioned from the
+/// coordinator but may still serve clients. A proxy whose session has expired is skipped because it
+/// rejects requests. A proxy that does not confirm within [#EVICTION_TIMEOUT] is evicted from the
+/// cluster, which bounds the delay.
 ///
 /// Thread-safe: stateless.
 public final class ProxyInvalidator {
@@ -46,17 +47,19 @@ public final class ProxyInvalidator {
     this.timeouts = Waits.unlessClosed(loop);
   }
 
-  /// Completes when no proxy uses what it knew before. Never fails.
+  /// Invalidates a collection or a database. Completes when every live proxy has confirmed; never
+  /// fails.
   public CompletableFuture<Void> invalidate(String database, List<String> names, CollectionId id) {
     return invalidate(new InvalidateCache(database, names, id));
   }
 
-  /// The same for who may log in.
+  /// Invalidates cached credentials and privileges.
   CompletableFuture<Void> invalidateRbac() {
     return invalidate(InvalidateCache.ACCESS);
   }
 
-  /// The same for all that proxies know: what an earlier coordinator changed, it may not have told.
+  /// Invalidates all cached metadata. Used at startup, because the previous coordinator may have
+  /// crashed between a change and its invalidation.
   public CompletableFuture<Void> invalidateEverything() {
     return invalidate(InvalidateCache.EVERYTHING);
   }
@@ -72,14 +75,16 @@ public final class ProxyInvalidator {
     return round.done();
   }
 
-  /// `evictionDeadlines` says until when each proxy that was asked may stay silent.
+  /// The state of one invalidation across retries. A proxy's eviction deadline is set when it is
+  /// first contacted.
   private record Round(
       InvalidateCache request,
       Set<NodeId> confirmed,
       Map<NodeId, Deadline> evictionDeadlines,
       CompletableFuture<Void> done) {}
 
-  /// Asks those that haven't confirmed, until all have. A late answer counts in the next round.
+  /// Sends the request until all proxies have confirmed. A late response counts in the next
+  /// attempt.
   private void send(Round round, int attempt) {
     Deadline deadline = Deadline.after(threads.clock(), RESPONSE_TIMEOUT);
     CallContext context = new CallContext(deadline, "invalidate-" + round.request().collectionId());
@@ -98,7 +103,7 @@ public final class ProxyInvalidator {
                 .addKeyValue("proxies", unconfirmed)
                 .addKeyValue("attempt", attempt + 1)
                 .setCause(failure)
-                .log("not every proxy confirmed the invalidation of its cache, asking again");
+                .log("some proxies did not confirm cache invalidation, retrying");
           }
           unconfirmed.stream()
               .filter(node ->

@@ -18,11 +18,12 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/// The catalog's part about access: users, roles, grants and privilege groups.
+/// The users, roles, grants and privilege groups of the [Catalog].
 ///
-/// Thread-safe: readers get an immutable snapshot; writers are on the broadcaster's loop.
+/// Thread-safe: readers get an immutable snapshot; writes are confined to the broadcaster's event
+/// loop.
 public final class RbacCatalog {
-  /// One kind of thing: its keys, its type, and how each is called.
+  /// The entities of one type, each stored under `prefix` plus its name.
   private record Table<T>(
       String prefix, Class<T> type, Function<T, String> name, TreeMap<String, T> entries) {
     Table(String prefix, Class<T> type, Function<T, String> name) {
@@ -38,7 +39,8 @@ public final class RbacCatalog {
       return true;
     }
 
-    /// A backup may name a thing twice, a transaction may not.
+    /// Deduplicates puts: a backup may list an entity twice, but a transaction must not repeat a
+    /// key.
     void write(ChangeSet<T> change, Txn.Builder txn) {
       TreeMap<String, T> put = new TreeMap<>();
       change.put().forEach(entry -> put.put(name.apply(entry), entry));
@@ -62,12 +64,12 @@ public final class RbacCatalog {
       new Table<>(CatalogKeys.PRIVILEGE_GROUPS, PrivilegeGroupMeta.class, PrivilegeGroupMeta::name);
   private List<PrivilegeGroupMeta> builtInGroups = List.of();
 
-  /// Keys of the grants that only the settings change, so no collection takes them along.
+  /// Grants defined by the settings. Renames and drops leave them unchanged.
   private Set<String> builtInGrantKeys = Set.of();
 
   private volatile AccessMeta current = AccessMeta.NONE;
 
-  /// Takes a stored value in, if it is about access.
+  /// Loads a stored entry. Returns false if `key` is not an RBAC key.
   boolean loadEntry(String key, byte[] value) {
     return users.loadEntry(key, value)
         || roles.loadEntry(key, value)
@@ -75,7 +77,7 @@ public final class RbacCatalog {
         || groups.loadEntry(key, value);
   }
 
-  /// Once all that is stored has been entered: answers what has to be stored too.
+  /// Publishes the loaded entries and returns the defaults that still have to be persisted.
   AlterAccess finishLoading(RbacDefaults defaults) {
     builtInGroups = defaults.groups();
     builtInGrantKeys = Set.copyOf(keys(defaults.builtInRolesChange().grants().put()));
@@ -103,12 +105,12 @@ public final class RbacCatalog {
         new AccessMeta(users.entries, roles.entries, grants.entries, groups.entries, builtInGroups);
   }
 
+  /// Returns an immutable snapshot of all RBAC metadata.
   public AccessMeta current() {
     return current;
   }
 
-  /// What becomes of the grants on a collection that gets another name; nothing for any other
-  /// change.
+  /// Returns the change that moves a renamed collection's grants; empty if it was not renamed.
   AlterAccess moveGrants(CollectionMeta before, CollectionMeta after) {
     if (before.name().equals(after.name()) && before.owner().equals(after.owner())) {
       return AlterAccess.NONE;
@@ -123,12 +125,13 @@ public final class RbacCatalog {
     return AlterAccess.ofGrants(new ChangeSet<>(moved, keys(grantsOn(before))));
   }
 
-  /// Grants on a collection end with it: a later one of its name is another.
+  /// Returns the change that revokes a dropped collection's grants, so that a later collection with
+  /// the same name does not inherit them.
   AlterAccess revokeGrants(CollectionMeta collection) {
     return AlterAccess.ofGrants(new ChangeSet<>(List.of(), keys(grantsOn(collection))));
   }
 
-  /// Grants in a database end with it too.
+  /// Returns the change that revokes the grants in a dropped database.
   AlterAccess revokeGrants(String database) {
     return AlterAccess.ofGrants(new ChangeSet<>(List.of(), keys(grantsIn(database).toList())));
   }
@@ -143,7 +146,7 @@ public final class RbacCatalog {
             grant.scope().database().equals(database) && !builtInGrantKeys.contains(grant.key()));
   }
 
-  /// A user may have the collection's name.
+  /// Excludes grants on a user who has the same name as the collection.
   private List<GrantMeta> grantsOn(CollectionMeta collection) {
     return grantsIn(collection.owner().databaseName())
         .filter(grant ->

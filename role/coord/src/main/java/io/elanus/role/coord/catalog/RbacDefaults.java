@@ -21,16 +21,16 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// What is there without anybody having asked for it: the first user, the default roles, and the
-/// roles and privilege groups of the settings.
+/// The predefined RBAC entities: the root user, the `admin` and `public` roles, and the built-in
+/// roles and privilege groups from the settings.
 ///
-/// Thread-safe: immutable.
+/// Immutable.
 public final class RbacDefaults {
   private final CoordConfig config;
   private final Supplier<UserMeta> root;
   private final Map<String, BuiltInRole> builtInRoles;
 
-  /// As the settings write a role.
+  /// The JSON form of a role in `builtinRoles.roles`.
   private record BuiltInRole(@Nullable List<Entry> privileges) {
     private record Entry(
         @JsonProperty("object_type") @Nullable String type,
@@ -53,7 +53,10 @@ public final class RbacDefaults {
 
   private record BuiltInRoles(Map<String, BuiltInRole> roles) {}
 
-  /// Error 1100 when the settings' roles can't be read.
+  /// Parses the built-in roles.
+  ///
+  /// @param root creates the root user; called only if it is not stored, because hashing is slow
+  /// @throws DbException PARAMETER_INVALID if `builtinRoles.roles` is malformed
   public RbacDefaults(CoordConfig config, Supplier<UserMeta> root) {
     this.config = config;
     this.root = root;
@@ -67,8 +70,7 @@ public final class RbacDefaults {
               ("{\"roles\":" + json + "}").getBytes(StandardCharsets.UTF_8), BuiltInRoles.class)
           .roles();
     } catch (DbException e) {
-      throw DbException.invalid("builtinRoles.roles is not JSON of roles: " + e.getMessage())
-          .causedBy(e);
+      throw DbException.invalid("builtinRoles.roles is malformed: " + e.getMessage()).causedBy(e);
     }
   }
 
@@ -76,12 +78,12 @@ public final class RbacDefaults {
     return config.groups().resolve();
   }
 
-  /// Roles that only the settings change.
+  /// Returns the names of the roles defined by the settings.
   public Set<String> builtInRoleNames() {
     return builtInRoles.keySet();
   }
 
-  /// What has to be stored because it isn't there. What users then change of it stays changed.
+  /// Returns the defaults to persist on the first start. Later changes to them are not reverted.
   AlterAccess missingDefaults(AccessMeta current) {
     List<UserMeta> users =
         current.users().containsKey(UserMeta.ROOT) ? List.of() : List.of(root.get());
@@ -108,7 +110,8 @@ public final class RbacDefaults {
         ChangeSet.none());
   }
 
-  /// The settings' roles, which are not stored: so they follow the settings.
+  /// Returns the roles and grants defined by the settings. They are never persisted, so they follow
+  /// the settings of each start.
   AlterAccess builtInRolesChange() {
     List<RoleMeta> roles = new ArrayList<>();
     List<GrantMeta> grants = new ArrayList<>();

@@ -6,34 +6,43 @@ import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.meta.LoadMeta;
 import io.elanus.wire.meta.PartitionMeta;
 
-/// Hears of catalog changes that trigger work. Called after the change is durable and visible in
-/// the [CatalogView], before the DDL answers. A call may be repeated (a callback that failed is run
-/// again) and may be lost (the coordinator stopped right after the change), so it is a hint: a part
-/// reconciles itself with the view when it starts.
+/// Receives catalog changes after they are durable and visible in the [CatalogView], and before the
+/// DDL responds.
 ///
-/// Called on the broadcaster's loop: must not block; start work on the part's own threads. What it
-/// throws is logged and makes the callback run again.
+/// Events are hints. They are repeated if the ack callback is retried and lost if the coordinator
+/// crashes, so a listener must reconcile with the catalog when it starts.
+///
+/// Called on the broadcaster's event loop; must not block. An exception is logged and causes a
+/// retry.
 public interface CatalogListener {
+  /// Called after a collection is created, including by a snapshot restore.
   default void collectionCreated(CollectionMeta collection) {}
 
-  /// Its name, schema or properties changed.
+  /// Called after a collection's name, schema or properties change.
   default void collectionAltered(CollectionMeta collection) {}
 
-  /// Its indexes and load are gone from the view too; no separate calls are made for them.
+  /// Called after a collection is dropped. Its indexes, snapshots and load configuration are
+  /// removed without separate events.
   default void collectionDropped(CollectionMeta collection) {}
 
+  /// Called after a partition is dropped; `collection` no longer contains it.
   default void partitionDropped(CollectionMeta collection, PartitionMeta partition) {}
 
+  /// Called after an index is defined on an existing collection.
   default void indexCreated(IndexMeta index) {}
 
+  /// Called with the new definition after an index's properties change.
   default void indexAltered(IndexMeta index) {}
 
+  /// Called after an index is dropped, explicitly or with its field.
   default void indexDropped(IndexMeta index) {}
 
+  /// Called after a snapshot of the collection is dropped.
   default void snapshotDropped(CollectionId collectionId) {}
 
-  /// A load began, or its partitions, fields or replicas changed.
+  /// Called after a load is requested or its partitions, fields or replicas change.
   default void loadChanged(LoadMeta load) {}
 
+  /// Called after the collection is released.
   default void loadDropped(CollectionId collectionId) {}
 }

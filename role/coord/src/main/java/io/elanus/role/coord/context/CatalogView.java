@@ -10,34 +10,33 @@ import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Read access to the catalog in memory. Every answer is a value that was current at some moment of
-/// the call; two calls may see a change in between.
+/// Read-only access to the in-memory catalog. Results are immutable, but the catalog may change
+/// between two calls.
 ///
-/// Thread-safe: reads concurrent maps, never blocks.
+/// Thread-safe and non-blocking.
 public interface CatalogView {
-  /// Null when the collection doesn't exist (any more).
+  /// Returns the collection, or null if it does not exist.
   @Nullable CollectionMeta collection(CollectionId id);
 
-  /// Every collection, ordered by id.
+  /// Returns all collections in id order.
   List<CollectionMeta> collections();
 
-  /// Index definitions of a collection, ordered by id; empty when there are none.
+  /// Returns the collection's index definitions in id order; empty for an unknown collection.
   List<IndexMeta> indexes(CollectionId id);
 
-  /// Snapshots of a collection, ordered by id; empty when there are none.
+  /// Returns the collection's snapshots in id order; empty for an unknown collection.
   List<SnapshotMeta> snapshots(CollectionId id);
 
-  /// Every file that analyzers use, ordered by name.
+  /// Returns all analyzer file resources in name order.
   List<FileResourceMeta> fileResources();
 
-  /// Null when the collection is not to be loaded.
+  /// Returns the collection's load configuration, or null if it is released.
   @Nullable LoadMeta load(CollectionId id);
 
-  /// Every load, ordered by collection id.
+  /// Returns all load configurations in collection id order.
   List<LoadMeta> loads();
 
-  /// Where each VChannel of the collection begins: position and tick of its CreateCollection
-  /// message, in shard order. A consumer without a later checkpoint starts there. Empty when it is
-  /// gone.
+  /// Returns the position and TimeTick of the CreateCollection message on each VChannel, in shard
+  /// order. A consumer without a checkpoint starts there. Empty for an unknown collection.
   List<ChannelCheckpoint> startPositions(CollectionId id);
 }

@@ -5,7 +5,7 @@ import io.elanus.base.config.Key;
 import io.elanus.base.config.Settings;
 import java.time.Duration;
 
-/// Settings of the coordinator, under Milvus' documented names.
+/// The coordinator's settings. The keys follow Milvus's names.
 ///
 /// Immutable.
 public record CoordConfig(
@@ -17,7 +17,10 @@ public record CoordConfig(
     PrivilegeGroupConfig groups) {
   public static final CoordConfig DEFAULT = bind(Settings.EMPTY);
 
-  /// From `settings` and the keys' defaults; error 1100 for a value that doesn't fit.
+  /// Reads the configuration, using defaults for missing keys.
+  ///
+  /// @throws io.elanus.base.error.DbException PARAMETER_INVALID if a value is malformed or out of
+  ///   range
   public static CoordConfig bind(Settings settings) {
     return new CoordConfig(
         ConfigBinder.bind(Channels.class, settings),
@@ -28,104 +31,109 @@ public record CoordConfig(
         ConfigBinder.bind(PrivilegeGroupConfig.class, settings));
   }
 
-  /// Physical channels: `<clusterPrefix>-<dmlPrefix>_<i>`.
+  /// The number and names of PChannels: `<clusterPrefix>-<dmlPrefix>_<i>`.
   public record Channels(
       @Key(
               value = "msgChannel.chanNamePrefix.cluster",
               defaultValue = "by-dev",
-              doc = "First part of every channel name.")
+              doc = "Prefix of all channel names. Also identifies the cluster in replication.")
           String clusterPrefix,
       @Key(
               value = "msgChannel.chanNamePrefix.rootCoordDml",
               defaultValue = "rootcoord-dml",
-              doc = "Second part of the names of physical channels.")
+              doc = "Prefix of PChannel names, after the cluster prefix.")
           String dmlPrefix,
       @Key(
               value = "rootCoord.dmlChannelNum",
               max = "4096",
               defaultValue = "16",
-              doc = "Physical channels of the cluster; may grow, never shrink.")
+              doc = "Number of PChannels. It may be increased but must not be decreased.")
           int count) {
     public String prefix() {
       return clusterPrefix + "-" + dmlPrefix;
     }
   }
 
-  /// How much the catalog may hold.
+  /// Limits on the number of catalog entities.
   public record Limits(
       @Key(
               value = "rootCoord.maxPartitionNum",
               defaultValue = "1024",
-              doc = "Partitions of a collection at most.")
+              doc = "Maximum number of partitions per collection.")
           int maxPartitions,
-      @Key(value = "rootCoord.maxDatabaseNum", defaultValue = "64", doc = "Databases at most.")
+      @Key(
+              value = "rootCoord.maxDatabaseNum",
+              defaultValue = "64",
+              doc = "Maximum number of databases.")
           int maxDatabases,
       @Key(
               value = "rootCoord.maxGeneralCapacity",
               defaultValue = "65536",
-              doc = "Sum over all collections of shards times partitions at most.")
+              doc = "Maximum of shards times partitions, summed over all collections.")
           int maxCapacity,
       @Key(
               value = "quotaAndLimits.limits.maxCollectionNum",
               defaultValue = "65536",
-              doc = "Collections of the cluster at most.")
+              doc = "Maximum number of collections in the cluster.")
           int maxCollections,
       @Key(
               value = "quotaAndLimits.limits.maxCollectionNumPerDB",
               defaultValue = "65536",
-              doc = "Collections of one database at most.")
+              doc = "Maximum number of collections per database.")
           int maxCollectionsPerDatabase,
       @Key(
               value = "quotaAndLimits.limits.maxResourceGroupNumOfQueryNode",
               defaultValue = "1024",
-              doc = "Resource groups at most, the default one included.")
+              doc = "Maximum number of resource groups, including the default group.")
           int maxResourceGroups) {}
 
-  /// Who may log in.
+  /// User account settings.
   public record Users(
-      @Key(value = "proxy.maxUserNum", defaultValue = "100", doc = "Users at most.") int maxUsers,
+      @Key(value = "proxy.maxUserNum", defaultValue = "100", doc = "Maximum number of users.")
+          int maxUsers,
       @Key(
               value = "common.security.defaultRootPassword",
               defaultValue = "Milvus",
-              doc = "Password that the user root has after the first start, which makes it.")
+              doc = "Initial password of the root user. Applies only to the first start.")
           String rootPassword) {}
 
-  /// What users may do by default.
+  /// Role settings and default grants.
   public record Roles(
-      @Key(value = "proxy.maxRoleNum", defaultValue = "10", doc = "Roles at most.") int maxRoles,
+      @Key(value = "proxy.maxRoleNum", defaultValue = "10", doc = "Maximum number of roles.")
+          int maxRoles,
       @Key(
               value = "common.security.enablePublicPrivilege",
               defaultValue = "true",
               doc =
-                  "Whether the first start lets everybody describe collections and indexes, and list"
-                      + " aliases.")
+                  "Whether the first start allows the public role to describe collections and"
+                      + " indexes and to list aliases.")
           boolean publicPrivileges,
       @Key(
               value = "builtinRoles.enable",
               defaultValue = "false",
-              doc = "Whether the roles of builtinRoles.roles are there.")
+              doc = "Whether to enable the roles defined in builtinRoles.roles.")
           boolean builtInEnabled,
       @Key(
               value = "builtinRoles.roles",
               defaultValue = "{}",
               doc =
-                  "Roles that only this setting changes, as JSON: {\"name\": {\"privileges\":"
-                      + " [{\"object_type\": \"Global\", \"object_name\": \"*\", \"privilege\":"
-                      + " \"CreateCollection\", \"db_name\": \"*\"}]}}.")
+                  "Roles that cannot be changed through the API, as JSON: {\"name\":"
+                      + " {\"privileges\": [{\"object_type\": \"Global\", \"object_name\": \"*\","
+                      + " \"privilege\": \"CreateCollection\", \"db_name\": \"*\"}]}}.")
           String builtInJson) {}
 
-  /// The Broadcaster.
+  /// Broadcast concurrency and tombstone retention.
   public record Broadcasts(
       @Key(
               value = "streaming.walBroadcaster.concurrencyRatio",
               defaultValue = "4",
-              doc = "Broadcasts appended at the same time, per CPU; never fewer than 256 in all.")
+              doc = "Concurrent broadcast appends per CPU. The total is at least 256.")
           int concurrencyRatio,
       @Key(
               value = "streaming.walBroadcaster.tombstone.checkInternal",
               unit = "s",
               defaultValue = "5m",
-              doc = "How often the age of tombstones is checked.",
+              doc = "Interval between checks for expired tombstones.",
               aliases = "streaming.walBroadcaster.tombstone.checkInterval")
           Duration tombstoneCheckInterval,
       @Key(
@@ -139,6 +147,6 @@ public record CoordConfig(
               min = "0",
               unit = "s",
               defaultValue = "24h",
-              doc = "Age at which a tombstone goes.")
+              doc = "Maximum age of a tombstone, and hence of an idempotency key.")
           Duration tombstoneMaxLifetime) {}
 }

@@ -2,7 +2,7 @@ package io.elanus.role.coord.context;
 
 import io.elanus.wire.service.TsoService;
 
-/// What a [SubCoordinator] is built from. `store` carries the coordinator's term with every write.
+/// The dependencies shared by all [SubCoordinator]s.
 ///
 /// Immutable.
 public record CoordinatorContext(

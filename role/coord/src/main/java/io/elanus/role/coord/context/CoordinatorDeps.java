@@ -14,10 +14,11 @@ import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.StreamingService;
 import io.micrometer.core.instrument.MeterRegistry;
 
-/// Everything that the coordinator gets from its process. `wal` routes appends to the owner of each
-/// PChannel; `leadership` says until when it may act.
+/// The dependencies that the host process supplies to the coordinator.
 ///
 /// Immutable.
+///
+/// @param wal routes each append to the owner of its PChannel
 public record CoordinatorDeps(
     Environment runtime,
     Stores stores,
@@ -26,24 +27,25 @@ public record CoordinatorDeps(
     Leadership leadership,
     CoordConfig config) {
 
-  /// Of the only coordinator that there can be.
+  /// Creates the dependencies of a coordinator without standbys.
   public CoordinatorDeps(
       Environment runtime, Stores stores, Nodes nodes, StreamingService wal, CoordConfig config) {
     this(runtime, stores, nodes, wal, Leadership.SOLE, config);
   }
 
-  /// Seams of the process.
+  /// Injected threads, time, randomness and telemetry.
   public record Environment(
       Threads threads, Clock clock, Rng rng, MeterRegistry metrics, Tracer tracer) {
-    /// Without traces.
+    /// Creates an environment without tracing.
     public Environment(Threads threads, Clock clock, Rng rng, MeterRegistry metrics) {
       this(threads, clock, rng, metrics, Tracer.NONE);
     }
   }
 
+  /// The metadata store and the object store.
   public record Stores(MetaStore meta, ObjectStore objects) {}
 
-  /// Links to the other roles.
+  /// Clients for the nodes of the other roles.
   public record Nodes(
       NodeLinks<StreamingService> streaming,
       NodeLinks<DelegatorService> delegators,

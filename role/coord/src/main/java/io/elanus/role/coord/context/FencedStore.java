@@ -15,16 +15,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/// The metadata store as the active coordinator writes it: every transaction compares the
-/// coordinator's term, so that a deposed one can't write (rules R-20, B-33).
+/// A view of the metadata store in which every write is conditional on the coordinator's term, so a
+/// deposed coordinator cannot write (rules R-20, B-33). Reads are not fenced.
 ///
-/// Thread-safe: the term is taken once before use.
+/// Thread-safe. [#acquireTerm] must complete before the first write.
 public final class FencedStore {
   static final String TERM_KEY = "coord/term";
   private static final int ID_DIGITS = 20;
 
-  /// Largest value to store, with room for what a record gains later: etcd refuses requests above
-  /// 1.5 MB.
+  /// Maximum value size. It leaves headroom for records to grow below etcd's 1.5 MiB request limit.
   public static final int MAX_VALUE_BYTES = 1 << 20;
 
   private final MetaStore store;
@@ -36,13 +35,15 @@ public final class FencedStore {
     this.store = store;
   }
 
-  /// An id within a key: of fixed width, so that ranges are in numeric order.
+  /// Zero-pads a non-negative id so that keys sort in numeric order.
   public static String idInKey(long id) {
     String digits = Long.toString(id);
     return "0".repeat(ID_DIGITS - digits.length()) + digits;
   }
 
-  /// Becomes the active coordinator under the next term; answers it. Every earlier one is deposed.
+  /// Increments the stored term, which deposes all earlier coordinators.
+  ///
+  /// @return the new term. Fails with SERVICE_UNAVAILABLE if another coordinator wins the race.
   public CompletableFuture<Long> acquireTerm() {
     return store
         .get(TERM_KEY)
@@ -56,7 +57,7 @@ public final class FencedStore {
               .txn(txn.build())
               .thenApply(result -> {
                 if (!result.succeeded()) {
-                  throw deposedError("another coordinator took term " + next);
+                  throw deposedError("another coordinator acquired term " + next);
                 }
                 term = next;
                 termValue = value;
@@ -77,19 +78,21 @@ public final class FencedStore {
     return term;
   }
 
-  /// True once a write was refused because a later coordinator is active.
+  /// Returns whether a write has been rejected because a later term exists.
   public boolean isDeposed() {
     return lost.isDone();
   }
 
-  /// Fails once this coordinator [#isDeposed]; never completes otherwise.
+  /// Returns a future that fails when [#isDeposed] becomes true. It never completes normally.
   public CompletableFuture<Void> lost() {
     return lost;
   }
 
-  /// Applies `txn` under this coordinator's term; `txn` must not have compares of its own, and may
-  /// be committed again. Error 2 (SERVICE_UNAVAILABLE) when deposed: then nothing was written and
-  /// nothing will be.
+  /// Commits a transaction under this coordinator's term.
+  ///
+  /// @param txn must have no compares; it is not modified and may be committed again
+  /// @return completes when the write is durable. Fails with SERVICE_UNAVAILABLE, having written
+  ///   nothing, if the coordinator is deposed.
   public CompletableFuture<Void> commit(Txn.Builder txn) {
     return commit(txn.build());
   }
@@ -97,7 +100,7 @@ public final class FencedStore {
   private CompletableFuture<Void> commit(Txn changes) {
     if (isDeposed() || term == 0) {
       return CompletableFuture.failedFuture(
-          deposedError(term == 0 ? "no term taken" : "term " + term + " is over"));
+          deposedError(term == 0 ? "no term acquired" : "term " + term + " is over"));
     }
     List<Compare> ownTerm = List.of(new Compare.Value(TERM_KEY, termValue));
     return store
@@ -111,9 +114,12 @@ public final class FencedStore {
         });
   }
 
-  /// Applies `bulk` and `last`: as one transaction when that can hold both, otherwise `bulk` in
-  /// several, its puts before its deletes, and then `last`. After a failure a part may be applied;
-  /// both may be committed again. Goes on from one to the next on `executor`.
+  /// Commits a change that may be too large for one transaction. After a failure a prefix may have
+  /// been applied, and the call may be repeated.
+  ///
+  /// @param bulk split across transactions if necessary, puts before deletes
+  /// @param last committed atomically in the final transaction
+  /// @param executor starts each transaction after the first
   public CompletableFuture<Void> commit(Txn.Builder bulk, Txn.Builder last, Executor executor) {
     List<Txn> txns = TxnSplitter.split(bulk.build(), last.build());
     CompletableFuture<Void> committed = commit(txns.getFirst());
@@ -123,24 +129,27 @@ public final class FencedStore {
     return committed;
   }
 
+  /// Writes one key as by [#commit(Txn.Builder)].
   public CompletableFuture<Void> put(String key, byte[] value) {
     return commit(Txn.builder().put(key, value));
   }
 
+  /// Deletes one key as by [#commit(Txn.Builder)].
   public CompletableFuture<Void> delete(String key) {
     return commit(Txn.builder().delete(key));
   }
 
+  /// Returns the entry for `key`, if present.
   public CompletableFuture<Optional<KeyValue>> get(String key) {
     return store.get(key);
   }
 
-  /// At most `limit` entries of `range`, in key order.
+  /// Returns up to `limit` entries of `range` in key order.
   public CompletableFuture<RangeResult> range(KeyRange range, int limit) {
     return store.range(range, limit);
   }
 
-  /// Every entry whose key starts with `prefix`, in key order.
+  /// Returns all entries whose key starts with `prefix`, in key order.
   public CompletableFuture<RangeResult> prefix(String prefix) {
     return store.range(KeyRange.prefix(prefix));
   }

@@ -1,13 +1,13 @@
 package io.elanus.role.coord.context;
 
-/// Whether this coordinator may still act, by its own clock (rule T-02).
+/// The coordinator's leader lease, as measured by its local clock (rule T-02).
 ///
 /// Thread-safe.
 @FunctionalInterface
 public interface Leadership {
-  /// Of the only coordinator that there can be.
+  /// The permanent leadership of a coordinator without standbys.
   Leadership SOLE = () -> true;
 
-  /// False from the moment on from which a successor could be active.
+  /// Returns false as soon as a successor could be active.
   boolean isHeld();
 }

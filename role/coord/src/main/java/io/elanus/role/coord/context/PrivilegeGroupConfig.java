@@ -8,62 +8,67 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Other members for the built-in privilege groups; what is empty stays as documented.
+/// Overrides for the members of the built-in privilege groups. A group whose setting is empty keeps
+/// its default members.
 ///
 /// Immutable.
 public record PrivilegeGroupConfig(
     @Key(
             value = "common.security.rbac.overrideBuiltInPrivilegeGroups.enabled",
             defaultValue = "false",
-            doc = "Whether the settings below count, which redefine the built-in privilege groups.")
+            doc =
+                "Whether the common.security.rbac.*.privileges settings override the built-in"
+                    + " privilege groups.")
         boolean overrideEnabled,
     @Key(
             value = "common.security.rbac.cluster.readonly.privileges",
             defaultValue = "",
-            doc = "Privileges of the group ClusterReadOnly, with commas between them.")
+            doc = "Comma-separated privileges of the ClusterReadOnly group.")
         String clusterReadOnly,
     @Key(
             value = "common.security.rbac.cluster.readwrite.privileges",
             defaultValue = "",
-            doc = "Privileges of the group ClusterReadWrite, with commas between them.")
+            doc = "Comma-separated privileges of the ClusterReadWrite group.")
         String clusterReadWrite,
     @Key(
             value = "common.security.rbac.cluster.admin.privileges",
             defaultValue = "",
-            doc = "Privileges of the group ClusterAdmin, with commas between them.")
+            doc = "Comma-separated privileges of the ClusterAdmin group.")
         String clusterAdmin,
     @Key(
             value = "common.security.rbac.database.readonly.privileges",
             defaultValue = "",
-            doc = "Privileges of the group DatabaseReadOnly, with commas between them.")
+            doc = "Comma-separated privileges of the DatabaseReadOnly group.")
         String databaseReadOnly,
     @Key(
             value = "common.security.rbac.database.readwrite.privileges",
             defaultValue = "",
-            doc = "Privileges of the group DatabaseReadWrite, with commas between them.")
+            doc = "Comma-separated privileges of the DatabaseReadWrite group.")
         String databaseReadWrite,
     @Key(
             value = "common.security.rbac.database.admin.privileges",
             defaultValue = "",
-            doc = "Privileges of the group DatabaseAdmin, with commas between them.")
+            doc = "Comma-separated privileges of the DatabaseAdmin group.")
         String databaseAdmin,
     @Key(
             value = "common.security.rbac.collection.readonly.privileges",
             defaultValue = "",
-            doc = "Privileges of the group CollectionReadOnly, with commas between them.")
+            doc = "Comma-separated privileges of the CollectionReadOnly group.")
         String collectionReadOnly,
     @Key(
             value = "common.security.rbac.collection.readwrite.privileges",
             defaultValue = "",
-            doc = "Privileges of the group CollectionReadWrite, with commas between them.")
+            doc = "Comma-separated privileges of the CollectionReadWrite group.")
         String collectionReadWrite,
     @Key(
             value = "common.security.rbac.collection.admin.privileges",
             defaultValue = "",
-            doc = "Privileges of the group CollectionAdmin, with commas between them.")
+            doc = "Comma-separated privileges of the CollectionAdmin group.")
         String collectionAdmin) {
 
-  /// All built-in groups, in their documented order; error 1100 for a privilege that isn't known.
+  /// Returns the groups of [Privileges#BUILT_IN], in order, with the overrides applied.
+  ///
+  /// @throws DbException PARAMETER_INVALID if an override names an unknown privilege
   public List<PrivilegeGroupMeta> resolve() {
     if (!overrideEnabled) {
       return Privileges.BUILT_IN;
@@ -96,7 +101,7 @@ public record PrivilegeGroupConfig(
     for (String member : members) {
       if (!Privileges.isKnown(member)) {
         throw DbException.invalid(
-            "privilege [%s] of the group %s is not known".formatted(member, group.name()));
+            "unknown privilege [%s] in group %s".formatted(member, group.name()));
       }
     }
     return members;

@@ -6,15 +6,16 @@ import io.elanus.wire.meta.CollectionMeta;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// The jobs that bring the rows of snapshots into new collections.
+/// The jobs that copy a snapshot's rows into a new collection.
 ///
-/// Called on the broadcaster's loop.
+/// Called on the broadcaster's event loop.
 public interface RestoreJobs {
-  /// Adds the job to the transaction that makes its collection. What it answers runs once that is
-  /// durable. May be repeated.
+  /// Adds a restore job to the transaction that creates its collection. Idempotent.
+  ///
+  /// @return the action that starts the job, to be run after `txn` is committed
   Supplier<CompletableFuture<Void>> begin(
       CollectionMeta collection, Restore restore, Txn.Builder txn);
 
-  /// Whether a job that has not ended needs the snapshot.
+  /// Returns whether an unfinished job reads the snapshot.
   boolean isRestoring(long snapshotId);
 }

@@ -2,16 +2,17 @@ package io.elanus.role.coord.context;
 
 import java.util.concurrent.CompletableFuture;
 
-/// A part of the coordinator that follows the catalog: segments and indexes, loads. Constructed
-/// with a [CoordinatorContext]; started when TSO, catalog, channels and broadcaster serve.
+/// A coordinator component that keeps its own state and follows the catalog: DataCoord, QueryCoord
+/// or ImportCoord. It is constructed from a [CoordinatorContext] and started after the TSO and the
+/// catalog.
 ///
 /// Thread-safe.
 public interface SubCoordinator extends CatalogListener, AutoCloseable {
-  /// Reads the part's own state from the store and reconciles it with the catalog. Catalog events
-  /// may arrive from before the call on.
+  /// Loads the component's state and reconciles it with the catalog. Catalog events may arrive
+  /// before or during this call.
   CompletableFuture<Void> start();
 
-  /// Stops all work; idempotent.
+  /// Stops all work. Idempotent.
   @Override
   void close();
 }

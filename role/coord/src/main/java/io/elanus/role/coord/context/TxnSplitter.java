@@ -6,10 +6,9 @@ import io.elanus.engine.storage.meta.Txn;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Cuts a change into transactions that every metadata store takes: etcd's default is 128
-/// operations and 1.5 MB.
+/// Splits a change into transactions within etcd's default limits of 128 operations and 1.5 MiB.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class TxnSplitter {
   private static final int MAX_OPERATIONS = 100;
 
@@ -20,7 +19,8 @@ final class TxnSplitter {
 
   private TxnSplitter() {}
 
-  /// The puts of `bulk`, its deletes, and `last` as a whole, in this order.
+  /// Returns transactions with the puts of `bulk`, then its deletes, then `last`, which is never
+  /// split.
   static List<Txn> split(Txn bulk, Txn last) {
     TxnSplitter splitter = new TxnSplitter();
     bulk.puts().forEach(put -> splitter.add(List.of(put), List.of()));

@@ -1,7 +1,9 @@
-/// What the parts of the coordinator share: the read side of the catalog ([CatalogView]), its
-/// events ([CatalogListener]), writes fenced by the coordinator's term ([FencedStore]),
-/// dependencies and settings. Depends on no other package of the coordinator, so that parts don't
-/// import each other.
+/// Types shared by the coordinator's components: read access to the catalog ([CatalogView]), its
+/// events ([CatalogListener]), term-fenced writes ([FencedStore]), dependencies ([CoordinatorDeps])
+/// and settings ([CoordConfig]).
+///
+/// This package depends on no other coordinator package. All of the coordinator's metadata writes
+/// go through [FencedStore].
 @NullMarked
 package io.elanus.role.coord.context;
 

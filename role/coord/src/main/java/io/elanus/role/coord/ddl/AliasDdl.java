@@ -15,10 +15,10 @@ import io.elanus.wire.service.DdlRequest.CreateAlias;
 import io.elanus.wire.service.DdlRequest.DropAlias;
 import java.util.concurrent.CompletableFuture;
 
-/// Create, alter and drop aliases. All hold their database exclusively, so a name can't become a
-/// collection and an alias at the same time.
+/// Creates, alters and drops aliases. Each operation locks the database exclusively, so a name
+/// cannot concurrently become both a collection and an alias.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class AliasDdl {
   private final Catalog catalog;
   private final DdlRunner runner;

@@ -29,9 +29,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Changes of a collection's properties and fields.
+/// Alters collection and field properties, and adds fields.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class AlterCollectionDdl {
   private static final int MAX_FIELDS = 64;
   private static final String FIELD_DESCRIPTION = "field.description";
@@ -139,7 +139,7 @@ final class AlterCollectionDdl {
     if (!enable) {
       throw DbException.invalid("dynamic schema cannot supported to be disabled");
     }
-    // Rows written before have no dynamic part, so the field has to take nulls.
+    // Existing rows have no dynamic values, so the field must be nullable.
     FieldSchema field = SchemaAssembler.dynamicField(meta.schema().nextFieldId(), true);
     return planAlter(meta, meta.withSchema(SchemaAssembler.withField(meta.schema(), field)), true);
   }
@@ -280,7 +280,8 @@ final class AlterCollectionDdl {
     }
   }
 
-  /// Refuses a field that a collection with rows can't get. Functions fill theirs, others are null.
+  /// Checks that `field` can be added to a collection with existing rows. It must be nullable
+  /// unless a function computes it.
   static void checkNewField(FieldSchema field, CollectionSchema schema) {
     String name = field.name();
     checkFieldCount(schema, 1);

@@ -26,10 +26,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// The catalog service: DDL through the broadcaster, look-ups from memory.
+/// Dispatches DDL requests to their handlers and serves catalog reads from memory.
 ///
-/// Thread-safe: DDL runs on the broadcaster's loop, look-ups read concurrent maps and answer
-/// inline.
+/// Thread-safe: DDL runs on the broadcaster's event loop, catalog reads on the calling thread.
 final class CatalogServiceImpl implements CatalogService {
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -52,7 +51,7 @@ final class CatalogServiceImpl implements CatalogService {
   private final FileResourceDdl files;
   private final ImportCoord jobs;
 
-  /// What it takes from the coordinator besides the catalog.
+  /// The collaborators that [RootCoord] supplies.
   record Surroundings(
       RbacDdl access,
       ReplicationDdl replication,
@@ -101,7 +100,7 @@ final class CatalogServiceImpl implements CatalogService {
       return CompletableFuture.failedFuture(notServing());
     }
     try {
-      // Imports and snapshots use their collection before they lock it.
+      // Verify early as well: imports and snapshots use their collection before locking it.
       runner.verifyBindings(context.caller());
     } catch (DbException e) {
       return CompletableFuture.failedFuture(e);

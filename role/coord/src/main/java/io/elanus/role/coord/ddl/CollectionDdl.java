@@ -37,9 +37,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Create, drop, truncate and rename collections.
+/// Creates, drops, truncates and renames collections.
 ///
-/// Thread-safe: checks run on the broadcaster's loop, which owns the reservations.
+/// Thread-safe: validation and reservations are confined to the broadcaster's event loop.
 final class CollectionDdl {
   private static final String MAX_COLLECTIONS = "database.max.collections";
   private static final int DEFAULT_KEY_PARTITIONS = 16;
@@ -50,7 +50,7 @@ final class CollectionDdl {
   private final ChannelPlacer placer;
   private final CoordConfig config;
 
-  // What unfinished creations will take.
+  // Reserved by in-flight creations, so that together they cannot exceed the limits.
   private int reservedCollections;
   private long reservedCapacity;
 
@@ -109,8 +109,9 @@ final class CollectionDdl {
     return reserve(draft, options);
   }
 
-  /// The plan of a new collection like that of the snapshot; the names' keys are held. One that was
-  /// `exported` is not in the catalog.
+  /// Plans a new collection with the definition stored in `snapshot`. The caller holds the locks.
+  ///
+  /// @param exported whether the snapshot is outside the catalog, so the message must carry it
   DdlPlan restore(SnapshotMeta snapshot, boolean exported, String databaseName, String name) {
     DatabaseMeta database = catalog.requireDatabase(databaseName);
     if (catalog.alias(database, name) != null) {
@@ -135,7 +136,7 @@ final class CollectionDdl {
 
   private record Source(SnapshotMeta snapshot, boolean exported) {}
 
-  /// What a collection will be, but for its ids. Its rows come from `source`, if there is one.
+  /// A collection before its ids are allocated. `source` is null unless it is being restored.
   private record Draft(
       DatabaseMeta database,
       CollectionSchema schema,
@@ -143,7 +144,7 @@ final class CollectionDdl {
       List<String> partitions,
       @Nullable Source source) {
 
-    /// For the collection, its partitions, and with a snapshot the job and the indexes.
+    /// Counts the ids for the collection, its partitions, and a restore's job and indexes.
     int idCount() {
       return 1 + partitions.size() + (source == null ? 0 : 1 + source.snapshot().indexes().size());
     }
@@ -224,7 +225,7 @@ final class CollectionDdl {
         ErrorCode.COLLECTION_NUM_LIMIT, "dbName", database.name(), "limit", limit);
   }
 
-  /// Error 250 when `added` more shard-partitions would be too many.
+  /// Throws GENERAL_CAPACITY_EXCEEDED if `added` more shard-partition pairs would exceed the limit.
   static void checkCapacity(Catalog catalog, CoordConfig config, long added) {
     long total = catalog.capacity() + added;
     int limit = config.limits().maxCapacity();

@@ -19,13 +19,15 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Create, alter and drop databases.
+/// Creates, alters and drops databases.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class DatabaseDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
   private final CoordConfig config;
+
+  /// In-flight creations, which count against the database limit.
   private int reserved;
 
   DatabaseDdl(Catalog catalog, DdlRunner runner, CoordConfig config) {

@@ -3,17 +3,20 @@ package io.elanus.role.coord.ddl;
 import io.elanus.role.coord.broadcast.BroadcastMessage;
 import java.util.function.LongFunction;
 
-/// What the check of a DDL under its locks came to.
+/// The outcome of validating a DDL request under its locks.
 ///
 /// Immutable.
 sealed interface DdlPlan {
   NoOp NO_OP = new NoOp();
 
-  /// The catalog is as asked for: success without a broadcast.
+  /// The catalog is already in the requested state, so the request succeeds without a broadcast.
   record NoOp() implements DdlPlan {}
 
-  /// A broadcast. `message` gets the first of `idCount` new ids, which follow one another;
-  /// `onFinished` runs once the broadcast has ended, well or not.
+  /// A change to broadcast.
+  ///
+  /// @param idCount number of consecutive ids to allocate; may be 0
+  /// @param message builds the message from the first allocated id
+  /// @param onFinished runs on the event loop after success or failure, to release reservations
   record Change(int idCount, LongFunction<BroadcastMessage> message, Runnable onFinished)
       implements DdlPlan {}
 

@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Checks of properties (limits-and-defaults.md, section 6).
+/// Validates database, collection and index properties against the state of the catalog.
 ///
 /// Thread-safe: stateless.
 final class DdlPropertyRules {
@@ -25,7 +25,7 @@ final class DdlPropertyRules {
 
   private DdlPropertyRules() {}
 
-  /// Values of an index's properties.
+  /// Checks the values of the alterable index properties.
   static void checkIndexProperties(Map<String, String> set) {
     for (String key : List.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE)) {
       String value = set.getOrDefault(key, "true");
@@ -37,7 +37,7 @@ final class DdlPropertyRules {
     WarmupPolicy.check(set.getOrDefault(PropertyKeys.WARMUP, "sync"), "invalid warmup params");
   }
 
-  /// An index with this property has to be one that knows it.
+  /// Checks that the offset cache is enabled only on a BITMAP index.
   static void checkOffsetCache(Map<String, String> buildParams) {
     if (Booleans.isTrue(buildParams.get(IndexParamKeys.OFFSET_CACHE))
         && !"BITMAP".equals(buildParams.get(IndexParamKeys.INDEX_TYPE))) {
@@ -52,7 +52,7 @@ final class DdlPropertyRules {
     return key.equals(PropertyKeys.WARMUP) || key.startsWith(PropertyKeys.WARMUP + ".");
   }
 
-  /// Error 104: how data is held in memory can change only while it isn't.
+  /// Throws COLLECTION_LOADED for properties that affect how loaded data is held in memory.
   static void checkAlterableWhileLoaded(
       CollectionMeta meta, Map<String, String> set, List<String> deleteKeys) {
     if (set.containsKey(PropertyKeys.MMAP) || set.containsKey(PropertyKeys.LAZY_LOAD)) {
@@ -75,7 +75,8 @@ final class DdlPropertyRules {
     }
   }
 
-  /// Error 702: vector indexes are built for the mode.
+  /// Checks changes of partition key isolation and query mode. Vector indexes depend on both, so an
+  /// existing one causes INDEX_DUPLICATE.
   static void checkIndexModes(
       CollectionMeta meta, Map<String, String> after, List<IndexMeta> indexes) {
     if (changes(meta, after, PropertyKeys.PARTITION_KEY_ISOLATION)) {
@@ -122,7 +123,7 @@ final class DdlPropertyRules {
     }
   }
 
-  /// A level by number or name; null when it is neither.
+  /// Parses a level by number or case-insensitive name. Returns null if it is unknown.
   static @Nullable ConsistencyLevel parseConsistencyLevel(String value) {
     for (ConsistencyLevel level : ConsistencyLevel.values()) {
       if (value.equals(Integer.toString(level.number()))

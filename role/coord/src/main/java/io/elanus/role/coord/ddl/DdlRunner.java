@@ -30,11 +30,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/// The way of every DDL: take its keys, check it against the catalog, broadcast what follows.
+/// Runs the steps common to all DDL: lock, deduplicate, validate and broadcast.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class DdlRunner {
-  /// An alias may move between the look-up of the keys and the grant; then the keys are taken anew.
+  /// Bounds the retries when an alias keeps moving between resolving the keys and acquiring them.
   private static final int MAX_RELOCKS = 16;
 
   private final Catalog catalog;
@@ -59,16 +59,17 @@ final class DdlRunner {
     this.addressing = addressing;
   }
 
-  /// Returns the heap that the memory budget allows the catalog.
+  /// Returns the limit on the catalog's estimated heap usage.
   long maxCatalogBytes() {
     return maxCatalogBytes;
   }
 
-  /// `keys` is asked again once they are held: different ones mean that a name has moved meanwhile.
-  /// `check` runs with the keys held and throws what the caller is told. At the deadline the caller
-  /// is told so; a broadcast that has begun goes on. A request that was broadcast under the
-  /// client's idempotency key before is answered as it was then, without a check: names may have
-  /// moved since.
+  /// Runs one operation. A retry with a known idempotency key returns the original response without
+  /// validation, because the catalog has changed since.
+  ///
+  /// @param check validates the request with the locks held; its exception fails the request
+  /// @return completes when the change is visible on all proxies. Fails with DEADLINE_EXCEEDED at
+  ///   the deadline, but a broadcast that has started still completes.
   CompletableFuture<DdlReply> run(
       CallContext context,
       DdlRequest request,
@@ -99,7 +100,7 @@ final class DdlRunner {
         check);
   }
 
-  /// The failure without wrappers; a loop that refuses steps is a coordinator that has ended.
+  /// Unwraps a failure and reports a rejection by the event loop as a closed coordinator.
   private static CompletableFuture<DdlReply> translateFailure(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return CompletableFuture.failedFuture(
@@ -135,7 +136,7 @@ final class DdlRunner {
             broadcaster.executor());
   }
 
-  /// Only a force promote runs on a secondary cluster, and only there.
+  /// A force promotion requires a secondary cluster; all other operations require a primary.
   private CompletableFuture<BroadcastHandle> lock(Ddl ddl, List<ResourceKey> keys) {
     return ddl.request() instanceof DdlRequest.AlterReplication alter && alter.forcePromote()
         ? broadcaster.withSecondaryClusterResourceKey(ddl.context())
@@ -161,14 +162,14 @@ final class DdlRunner {
       }
       case DdlPlan.Change change -> {
         CompletableFuture<DdlReply> reply = broadcast(context, handle, change, properties);
-        catalog.size().add(ddl.request()); // Concurrent creations count before they are applied.
+        catalog.size().add(ddl.request()); // Count creations while they are in flight.
         yield reply.whenComplete((_, _) -> catalog.size().remove(ddl.request()));
       }
     };
   }
 
-  /// Throws error 109 if a name no longer resolves to the id that the proxy authorized. While the
-  /// DDL's locks are held, the names that it acts on cannot move.
+  /// Throws COLLECTION_SCHEMA_MISMATCH if a name no longer resolves to the id that the proxy
+  /// authorized. The names cannot move while the DDL's locks are held.
   void verifyBindings(Caller caller) {
     caller
         .bindings()
@@ -194,7 +195,7 @@ final class DdlRunner {
     return meta == null ? Caller.ABSENT : meta.id().value();
   }
 
-  /// The answer when the catalog is as asked for.
+  /// Returns the response to a request that changes nothing.
   CompletableFuture<DdlReply> noOpReply(CallContext context) {
     return tso.allocTimestamp(context, new AllocTimestamp(1, null))
         .thenApply(range -> new DdlReply(range.first()));
@@ -219,13 +220,13 @@ final class DdlRunner {
             broadcaster.executor())
         .whenCompleteAsync(
             (_, _) -> {
-              handle.close(); // Frees the keys when there was no broadcast.
+              handle.close(); // Releases the locks if the broadcast never started.
               change.onFinished().run();
             },
             broadcaster.executor());
   }
 
-  /// Of a request that was broadcast before.
+  /// Builds the response to a deduplicated request.
   private static DdlReply replyOf(BroadcastResult original) {
     return replyOf(original, Objects.requireNonNull(original.duplicated()));
   }
@@ -252,7 +253,7 @@ final class DdlRunner {
             : null);
   }
 
-  /// Of a message that goes to no shard.
+  /// Routes a message that does not target a collection's shards.
   BroadcastMessage route(Message.Broadcast message) {
     return addressing.route(message, List.of());
   }

@@ -16,10 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Takes fields out of collections. Their stored columns stay until a compaction: nothing finds
-/// them, for no field gets the id of another.
+/// Drops fields. Their columns remain in segments until compaction, but are unreachable because
+/// field ids are never reused.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class DropFieldDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -124,7 +124,8 @@ final class DropFieldDdl {
         "cannot drop function " + name + ": it would leave no vector field in the collection");
   }
 
-  /// The next version without these fields, their struct and the function that computes them.
+  /// Returns the next schema version without the fields, their struct and the function that
+  /// computes them.
   private static CollectionSchema without(
       CollectionSchema schema, List<FieldSchema> dropped, String noVectorFieldError) {
     List<FieldSchema> fields = new ArrayList<>(schema.fields());

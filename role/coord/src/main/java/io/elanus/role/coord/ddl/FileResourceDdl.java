@@ -29,19 +29,20 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/// Adds and removes the files that analyzers use. What a client's file holds is copied when it is
-/// added, to where nobody else writes: the terms of a collection never change, whatever becomes of
-/// the file. A copy that the catalog doesn't name is garbage.
+/// Adds and removes analyzer file resources, such as dictionaries.
 ///
-/// Adding and removing take all of the cluster for themselves, so no collection is being made with
-/// a resource that goes.
+/// Adding a resource copies the client's file to a reserved directory, so later changes to the file
+/// cannot affect tokenization. Copies that the catalog does not reference are garbage collected.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Both operations lock the cluster exclusively. A removal therefore waits for all pending schema
+/// changes, including recovered ones, and needs no reference counts.
+///
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class FileResourceDdl {
-  /// The whole file is in memory while it is copied, and where it is used.
+  /// The whole file is held in memory when it is copied and when it is used.
   private static final int MAX_BYTES = 64 << 20;
 
-  /// A dictionary takes about this many times the size of its file.
+  /// Approximate ratio of a dictionary's heap usage to its file size.
   private static final int DICTIONARY_EXPANSION = 20;
 
   private static final int MAX_NAME_LENGTH = 1024;
@@ -100,9 +101,7 @@ final class FileResourceDdl {
     }
     if (request.name().length() > MAX_NAME_LENGTH) {
       throw DbException.invalid(
-          "length of a file resource's name",
-          "at most " + MAX_NAME_LENGTH,
-          request.name().length());
+          "file resource name length", "at most " + MAX_NAME_LENGTH, request.name().length());
     }
     String path = validatePath(request.path());
     long size =
@@ -110,13 +109,13 @@ final class FileResourceDdl {
     if (size > MAX_BYTES) {
       throw DbException.of(
           ErrorCode.PARAMETER_TOO_LARGE,
-          path + " has " + size + " bytes, a file resource at most " + MAX_BYTES);
+          path + " has " + size + " bytes, but the limit for a file resource is " + MAX_BYTES);
     }
     long memoryLimit = runner.maxCatalogBytes() / DICTIONARY_EXPANSION;
     if (size > memoryLimit) {
       throw DbException.described(
           ErrorCode.MEMORY_LIMIT_EXCEEDED,
-          "%s has %d bytes, but there is memory for a file resource of %d; raise %s"
+          "%s has %d bytes, but the memory budget allows a file resource of %d; raise %s"
               .formatted(path, size, memoryLimit, MemoryBudget.SETTING));
     }
     return objects.get(path);
@@ -134,7 +133,7 @@ final class FileResourceDdl {
           .causedBy(e);
     }
     if (SnapshotDirectory.isReserved(path)) {
-      throw DbException.invalid("file resource path " + path + " is the server's own");
+      throw DbException.invalid("file resource path " + path + " is in a reserved directory");
     }
     return path;
   }
@@ -173,7 +172,7 @@ final class FileResourceDdl {
     return DdlPlan.change(runner.route(new Message.RemoveFileResource(name)));
   }
 
-  /// Snapshots may have fields that their collection lost.
+  /// Includes snapshots, which may contain fields that have since been dropped.
   private boolean isUsed(FileResourceMeta resource, CollectionMeta collection) {
     List<CollectionMeta> versions = new ArrayList<>(List.of(collection));
     catalog.snapshots(collection.id()).forEach(snapshot -> versions.add(snapshot.collection()));
@@ -182,8 +181,10 @@ final class FileResourceDdl {
         .anyMatch(field -> field.files().containsValue(resource.contentPath()));
   }
 
-  /// The schema with the files that there are now; with the resources' keys held. Error 1100 when
-  /// one is gone since the request was made, or has another content.
+  /// Binds the schema's file references to the current copies. The caller must hold its DDL locks.
+  ///
+  /// @throws DbException PARAMETER_INVALID if a resource was removed or its content has changed
+  ///   since the proxy resolved it
   CollectionSchema bindResources(CollectionSchema schema) {
     return schema.withFields(schema.fields().stream().map(this::bindResources).toList());
   }
@@ -197,7 +198,11 @@ final class FileResourceDdl {
           FileResourceMeta resource = catalog.fileResource(name);
           if (resource == null || !resource.hasSameContentAs(content)) {
             throw DbException.invalid(
-                "file resource " + name + " of field " + field.name() + " is gone or has changed");
+                "file resource "
+                    + name
+                    + " of field "
+                    + field.name()
+                    + " was removed or has changed");
           }
           files.put(name, resource.contentPath());
         });
@@ -208,7 +213,7 @@ final class FileResourceDdl {
     String content = request.contentPath();
     if (!content.startsWith(FileResourceMeta.DIRECTORY)) {
       return CompletableFuture.failedFuture(
-          DbException.invalid(content + " is the content of no file resource"));
+          DbException.invalid(content + " is not a file resource"));
     }
     return CompletableFuture.supplyAsync(
         () -> {

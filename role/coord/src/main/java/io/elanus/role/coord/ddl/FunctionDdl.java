@@ -20,10 +20,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Adds, changes and drops functions that embed texts: stored rows keep the vectors that they have.
-/// Adds other functions with the field that they fill, of stored rows too.
+/// Adds, alters and drops functions. Changing a text embedding function leaves stored vectors
+/// unchanged. Other functions can only be added together with their output field, which is also
+/// computed for existing rows.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class FunctionDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -70,7 +71,7 @@ final class FunctionDdl {
     };
   }
 
-  /// Fields may have been dropped since the request was checked.
+  /// A field may have been dropped since the proxy validated the request.
   private static void requireFields(CollectionSchema schema, List<String> names) {
     for (String name : names) {
       if (schema.field(name) == null) {
@@ -138,7 +139,7 @@ final class FunctionDdl {
       CollectionMeta before, @Nullable FunctionSchema old, @Nullable FunctionSchema added) {
     List<FunctionSchema> functions = new ArrayList<>(before.schema().functions());
     if (old != null) {
-      // What is stored of others is made of the rows here, and would be missing.
+      // The stored output of other functions must stay consistent with their input.
       if (old.type() != FunctionType.TEXT_EMBEDDING) {
         throw DbException.invalid("function " + old.name() + " can't be altered or dropped");
       }

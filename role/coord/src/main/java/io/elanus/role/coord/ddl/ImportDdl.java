@@ -20,10 +20,10 @@ import io.elanus.wire.service.DdlRequest.Import;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/// Starts imports. What counts the original too comes before its look-up: the name must lead to the
-/// collection (rule B-23), and there must be room for one more job (rule B-24).
+/// Starts, commits and aborts imports. The collection name (rule B-23) and the job limit (rule
+/// B-24) are checked before deduplication, so both can reject a retry.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class ImportDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -55,8 +55,8 @@ final class ImportDdl {
         });
   }
 
-  /// What the job's state allows is seen before the broadcast, and after it: it may have failed
-  /// meanwhile.
+  /// Commits or aborts a job. Its state is checked again after the broadcast because the job may
+  /// have failed concurrently.
   CompletableFuture<DdlReply> end(CallContext context, EndImport request) {
     return imports
         .validateEnd(request.jobId(), request.commit())
@@ -112,7 +112,7 @@ final class ImportDdl {
               new Import("", "", request.partition(), request.files(), request.options())),
           () -> check(request, createdJobId));
     } catch (DbException e) {
-      return CompletableFuture.failedFuture(e); // Dropped this moment.
+      return CompletableFuture.failedFuture(e); // The collection was dropped concurrently.
     }
   }
 

@@ -27,13 +27,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Index definitions: one a field, save JSON fields, which have one a path (indexes.md, sections 1,
-/// 5 and 6).
+/// Creates, alters and drops index definitions. A field has at most one index, except that a JSON
+/// field may have one per path.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class IndexDdl {
 
-  /// Properties that AlterIndex may change and that duplicates are not told apart by.
+  /// Properties that AlterIndex may change. They are ignored when comparing definitions.
   private static final Set<String> ALTERABLE_PROPERTIES =
       Set.of(PropertyKeys.MMAP, IndexParamKeys.OFFSET_CACHE, PropertyKeys.WARMUP);
 
@@ -106,7 +106,7 @@ final class IndexDdl {
                         HybridTs.ZERO))));
   }
 
-  /// The field, or the dynamic one when the name is a key in it.
+  /// Returns the named field, or the dynamic field if the request indexes one of its keys.
   private static FieldSchema fieldOf(CollectionMeta meta, CreateIndex request) {
     FieldSchema field = meta.schema().field(request.field());
     if (field == null && request.buildParams().containsKey(IndexParamKeys.JSON_PATH)) {
@@ -118,7 +118,7 @@ final class IndexDdl {
     return field;
   }
 
-  /// The JSON path of an index, empty for other fields.
+  /// Returns the indexed JSON path, or an empty string if there is none.
   private static String pathOf(FieldSchema field, Map<String, String> params) {
     return field.type() == DataType.JSON ? params.getOrDefault(IndexParamKeys.JSON_PATH, "") : "";
   }

@@ -26,9 +26,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What is to be loaded (rpcs.md, section 4). Loading itself goes on after the DDL has answered.
+/// Validates load and release requests and records the load configuration. QueryCoord loads the
+/// segments asynchronously.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class LoadDdl {
   private static final String COLLECTION_REPLICAS = "collection.replica.number";
   private static final String DATABASE_REPLICAS = "database.replica.number";
@@ -105,7 +106,8 @@ final class LoadDdl {
     return ids;
   }
 
-  /// Empty for all fields; otherwise what a read can't do without must be among them.
+  /// Resolves the fields to load; empty means all. An explicit list must include all key fields and
+  /// a vector field.
   private static List<FieldId> fieldsOf(CollectionMeta meta, List<String> names) {
     if (names.isEmpty()) {
       return List.of();
@@ -154,8 +156,9 @@ final class LoadDdl {
     }
   }
 
-  /// The resource group of each replica: as asked for; else as loaded; else by the collection's
-  /// properties, the database's, then one replica in the default group.
+  /// Returns the resource group of each replica. In order of precedence, it uses the request, the
+  /// current load, the collection's properties, the database's properties, or one replica in the
+  /// default group.
   private List<String> groupsOf(Load request, CollectionMeta meta, @Nullable LoadMeta current) {
     int replicas = request.replicas();
     List<String> requested = request.groups();
@@ -181,11 +184,11 @@ final class LoadDdl {
     try {
       return value == null ? 1 : Integer.parseInt(value);
     } catch (NumberFormatException e) {
-      return 1; // Such a property is stored and echoed but says nothing.
+      return 1; // A malformed property is stored but has no effect.
     }
   }
 
-  /// Of the collection, else of its database.
+  /// Returns the collection's property, falling back to the database's.
   private @Nullable String property(CollectionMeta meta, String collectionKey, String databaseKey) {
     String value = meta.options().properties().get(collectionKey);
     DatabaseMeta database = catalog.database(meta.owner().databaseName());

@@ -16,9 +16,9 @@ import io.elanus.wire.service.DdlRequest.CreatePartition;
 import io.elanus.wire.service.DdlRequest.DropPartition;
 import java.util.concurrent.CompletableFuture;
 
-/// Create and drop partitions.
+/// Creates and drops partitions.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class PartitionDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -30,7 +30,7 @@ final class PartitionDdl {
     this.config = config;
   }
 
-  /// Error 1100: `disable <action> if partition key mode is used`.
+  /// Throws PARAMETER_INVALID if the collection has a partition key, which rules out `action`.
   static void checkNoPartitionKey(CollectionMeta meta, String action) {
     if (SchemaAssembler.hasPartitionKey(meta.schema())) {
       throw DbException.invalid("disable " + action + " if partition key mode is used");

@@ -16,17 +16,16 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Changes who may log in and what each may do. All hold the same key, so each sees what the last
-/// one left.
+/// Runs changes of users, roles, grants and privilege groups. They all lock the same key and are
+/// therefore serialized.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class RbacDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
   private final UserRules users;
   private final RoleRules roles;
 
-  /// `builtInRoles` are those of the settings.
   RbacDdl(Catalog catalog, DdlRunner runner, CoordConfig config, Set<String> builtInRoles) {
     this.catalog = catalog;
     this.runner = runner;

@@ -10,9 +10,9 @@ import io.elanus.wire.service.CatalogService.DdlReply;
 import io.elanus.wire.service.DdlRequest.AlterReplication;
 import java.util.concurrent.CompletableFuture;
 
-/// Changes which clusters copy whose log; see docs/internals/replication.md.
+/// Changes the replication topology, including force promotion. See docs/internals/replication.md.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class ReplicationDdl {
   private final Catalog catalog;
   private final DdlRunner runner;
@@ -26,8 +26,8 @@ final class ReplicationDdl {
     this.tso = tso;
   }
 
-  /// What is in force already is a success on every cluster, so that a change can be sent to all
-  /// clusters, and be repeated.
+  /// Applies a topology. One that is already in effect succeeds even on a secondary, so a client
+  /// can send the same request to all clusters and retry it.
   CompletableFuture<DdlReply> alter(CallContext context, AlterReplication request) {
     CompletableFuture<DdlReply> reply =
         request.forcePromote()

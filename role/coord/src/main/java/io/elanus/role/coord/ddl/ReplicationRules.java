@@ -12,10 +12,12 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a replication of clusters may look like: one source, which every other cluster copies.
-/// Cluster `localClusterId` with `pchannels` is this one. Errors 1100 and 1101.
+/// Validates a replication topology, which must be a star: one primary that replicates to all other
+/// clusters. Violations throw PARAMETER_INVALID or PARAMETER_MISSING.
 ///
 /// Immutable.
+///
+/// @param pchannels the PChannels of the local cluster
 record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
   void check(ReplicateConfig before, ReplicateConfig after) {
     if (after.clusters().isEmpty()) {
@@ -27,13 +29,13 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
     int channelCount = after.clusters().getFirst().pchannels().size();
     for (Cluster cluster : after.clusters()) {
       checkCluster(cluster);
-      require(ids.add(cluster.id()), "cluster is there twice: " + cluster.id());
-      require(uris.add(cluster.connection().uri()), "two clusters have the URI of " + cluster.id());
+      require(ids.add(cluster.id()), "duplicate cluster id: " + cluster.id());
+      require(uris.add(cluster.connection().uri()), "duplicate URI in cluster " + cluster.id());
       require(
           cluster.pchannels().size() == channelCount,
-          "every cluster needs as many pchannels as the others: " + cluster.id());
+          "all clusters must have the same number of pchannels: " + cluster.id());
       for (PChannel pchannel : cluster.pchannels()) {
-        require(channels.add(pchannel), "pchannel is there twice: " + pchannel);
+        require(channels.add(pchannel), "duplicate pchannel: " + pchannel);
       }
       checkCompatible(before.cluster(cluster.id()), cluster);
     }
@@ -49,8 +51,8 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
 
   private static void checkCluster(Cluster cluster) {
     String id = cluster.id();
-    require(!id.isEmpty(), "cluster without an id");
-    require(id.chars().noneMatch(Character::isWhitespace), "cluster id has white space: " + id);
+    require(!id.isEmpty(), "cluster id is empty");
+    require(id.chars().noneMatch(Character::isWhitespace), "cluster id contains whitespace: " + id);
     require(isUri(cluster.connection().uri()), "cluster has no valid URI: " + id);
     require(!cluster.pchannels().isEmpty(), "cluster has no pchannels: " + id);
   }
@@ -63,7 +65,7 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
     }
   }
 
-  /// A cluster stays what it was, but for pchannels that are added at the end.
+  /// Checks that an existing cluster is unchanged except for appended PChannels.
   private static void checkCompatible(@Nullable Cluster before, Cluster after) {
     if (before == null) {
       return;
@@ -72,15 +74,16 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
     require(
         after.pchannels().size() >= kept
             && after.pchannels().subList(0, kept).equals(before.pchannels()),
-        "pchannels of a cluster can only be added to: " + after.id());
+        "pchannels can only be appended to a cluster: " + after.id());
     require(
         before.connection().equals(after.connection()),
-        "the connection of a cluster can't change: " + after.id());
+        "the connection of a cluster cannot change: " + after.id());
   }
 
   private void checkLocalCluster(ReplicateConfig after) {
     Cluster local = after.cluster(localClusterId);
-    require(local != null, "this cluster is not among the clusters: " + localClusterId);
+    require(
+        local != null, "the configuration does not include the local cluster: " + localClusterId);
     if (local != null && !Set.copyOf(local.pchannels()).equals(Set.copyOf(pchannels))) {
       throw DbException.invalid("pchannels of " + localClusterId, pchannels, local.pchannels());
     }
@@ -98,22 +101,23 @@ record ReplicationRules(String localClusterId, List<PChannel> pchannels) {
           "unknown cluster in " + link.source() + " -> " + link.target());
       require(
           link.source().equals(source) && !link.target().equals(source),
-          "only one cluster can be copied, by all others: " + link.source());
-      require(targets.add(link.target()), "cluster is copied to twice: " + link.target());
+          "the topology must have a single source cluster: " + link.source());
+      require(targets.add(link.target()), "duplicate replication target: " + link.target());
     }
-    require(targets.size() == ids.size() - 1, "every cluster has to copy " + source);
+    require(targets.size() == ids.size() - 1, "all other clusters must replicate from " + source);
   }
 
-  /// What a force promote makes of `before`: this cluster alone.
+  /// Returns the topology after a force promotion, which contains only the local cluster.
   ReplicateConfig promote(ReplicateConfig before, ReplicateConfig requested) {
     require(
         requested.links().isEmpty()
             && requested.clusters().size() == 1
             && requested.clusters().getFirst().id().equals(localClusterId),
-        "force promote takes a configuration of this cluster alone: " + localClusterId);
+        "force promote requires a configuration with only the local cluster: " + localClusterId);
     Cluster local = before.cluster(localClusterId);
     if (local == null) {
-      throw DbException.invalid("this cluster is not among the clusters: " + localClusterId);
+      throw DbException.invalid(
+          "the configuration does not include the local cluster: " + localClusterId);
     }
     return new ReplicateConfig(List.of(local), List.of());
   }

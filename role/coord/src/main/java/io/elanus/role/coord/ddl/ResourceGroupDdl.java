@@ -21,9 +21,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Changes of resource groups, and of the groups that replicas are in (ops.md, section 6).
+/// Creates, updates and drops resource groups, and transfers nodes and replicas between them.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class ResourceGroupDdl {
   private final Catalog catalog;
   private final ResourceGroupManager groups;
@@ -62,7 +62,7 @@ final class ResourceGroupDdl {
     String name = create.name();
     ResourceGroupMeta existing = catalog.resourceGroup(name);
     if (existing != null) {
-      // The default group is always there, made with the configuration that it had first.
+      // The default group always exists; compare with its initial configuration.
       ResourceGroupMeta original = existing.isDefault() ? ResourceGroupMeta.DEFAULT : existing;
       if (original.config().equals(create.config())) {
         return DdlPlan.NO_OP;

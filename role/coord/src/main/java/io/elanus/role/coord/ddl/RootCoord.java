@@ -34,8 +34,8 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// The catalog with all that belongs to it, wired: [#register] the callbacks, [#load] the image,
-/// then [#setServing].
+/// Wires the catalog, its ack callbacks and the DDL handlers. Call [#register] and
+/// [#createService], then [#load], then [#setServing].
 ///
 /// Thread-safe once serving.
 public final class RootCoord {
@@ -53,7 +53,9 @@ public final class RootCoord {
   private final CompletableFuture<Void> proxyCachesInvalidated = new CompletableFuture<>();
   private volatile boolean serving;
 
-  /// `pchannels` in index order; the first carries the control channel.
+  /// Creates an instance with an empty catalog.
+  ///
+  /// @param pchannels all PChannels in index order; the first carries the control channel
   public RootCoord(CoordinatorDeps deps, FencedStore store, List<PChannel> pchannels) {
     this.deps = deps;
     this.store = store;
@@ -67,17 +69,19 @@ public final class RootCoord {
     return catalog;
   }
 
-  /// Which nodes serve a load, as resource groups say.
+  /// Returns the mapping from a load configuration to the QueryNodes of its resource groups.
   public ReplicaNodes replicaNodes() {
     return groups;
   }
 
-  /// Before the first broadcast only.
+  /// Adds a listener. Must be called before the first broadcast.
   public void addListener(CatalogListener listener) {
     listeners.add(listener);
   }
 
-  /// Registers the catalog's callbacks; `loop` is the broadcaster's.
+  /// Registers the catalog's ack callbacks.
+  ///
+  /// @param loop the broadcaster's event loop
   public void register(AckCallbacks registry, Loop loop, RestoreJobs restores) {
     ProxyInvalidator proxies =
         new ProxyInvalidator(deps.nodes().proxies(), deps.runtime().threads(), loop);
@@ -87,14 +91,15 @@ public final class RootCoord {
         .thenRun(() -> proxyCachesInvalidated.complete(null));
   }
 
-  /// Completes when no proxy uses what it cached before this coordinator served. The last one may
-  /// have ended after a change was durable and before the proxies knew; until they do, no DDL may
-  /// be answered, for the answer can tell of that change (rule R-11).
+  /// Returns a future that completes when all proxies have dropped what they cached under earlier
+  /// coordinators. A predecessor may have crashed between committing a change and invalidating
+  /// caches. No DDL may respond before then, because its response could acknowledge that change
+  /// (rule R-11).
   public CompletableFuture<Void> whenProxyCachesInvalidated() {
     return proxyCachesInvalidated;
   }
 
-  /// Reads the catalog; before the broadcaster recovers.
+  /// Loads the catalog. Must complete before the broadcaster recovers.
   public CompletableFuture<Void> load() {
     return catalog
         .load(store, defaults)
@@ -103,7 +108,8 @@ public final class RootCoord {
         .thenCompose(_ -> groups.load());
   }
 
-  /// A first start without authorization creates root too, and the setting applies only then.
+  /// The setting applies only to the first start, which creates root even if authorization is
+  /// disabled.
   private void warnIfRootPasswordIsIgnored() {
     String publicDefault = ConfigBinder.defaults(CoordConfig.Users.class).rootPassword();
     UserMeta root = catalog.rbac().current().users().get(UserMeta.ROOT);
@@ -125,8 +131,10 @@ public final class RootCoord {
         UserMeta.ROOT, Bcrypt.hash(password, isDefault ? Bcrypt.MIN_COST : Bcrypt.COST), "");
   }
 
-  /// The service over `broadcaster`; refuses with error 1 until [#setServing], and as soon as a
-  /// successor may have changed the catalog: what it answered then would stay in caches.
+  /// Creates the catalog service. It fails with SERVICE_NOT_READY before [#setServing] and after
+  /// the leader lease expires, because proxies would cache its stale responses.
+  ///
+  /// @param maxCatalogBytes limit on the estimated heap usage of the catalog
   public CatalogService createService(
       Broadcaster broadcaster,
       Tso tso,
@@ -172,13 +180,15 @@ public final class RootCoord {
     return deps.config().channels().clusterPrefix();
   }
 
-  /// Whether the cluster copies another one now.
+  /// Returns the cluster's current replication role.
   public ClusterRole role() {
     return catalog.replication().sourceOf(clusterId()) == null
         ? ClusterRole.PRIMARY
         : ClusterRole.SECONDARY;
   }
 
+  /// Enables or disables the catalog service. Enabling it for the first time invalidates all proxy
+  /// caches.
   public void setServing(boolean enabled) {
     serving = enabled;
     if (enabled) {

@@ -15,9 +15,9 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Turns the schema of a request into that of the catalog: field ids from 100 in order, structs
-/// with their members behind other fields, the dynamic field last. Repeats the checks that protect
-/// the catalog; the proxy makes them first.
+/// Turns a requested schema into a catalog schema. Field ids are assigned from 100: first to
+/// ordinary fields, then to structs and their members, and last to the dynamic field. Repeats those
+/// of the proxy's checks on which the catalog's integrity depends.
 ///
 /// Thread-safe: stateless.
 final class SchemaAssembler {
@@ -104,7 +104,7 @@ final class SchemaAssembler {
     }
   }
 
-  /// `schema` with one more field, in front of the dynamic field, and the next version.
+  /// Returns the next schema version, with `added` inserted before the dynamic field.
   static CollectionSchema withField(CollectionSchema schema, FieldSchema added) {
     return withField(schema, added, schema.functions());
   }
@@ -117,7 +117,8 @@ final class SchemaAssembler {
     return schema.nextVersion(fields, schema.structs(), functions);
   }
 
-  /// `schema` with one more array of structs, in front of the dynamic field, and the next version.
+  /// Returns the next schema version, with a struct array's members inserted before the dynamic
+  /// field.
   static CollectionSchema withStruct(
       CollectionSchema schema, StructSchema added, List<FieldSchema> members) {
     long id = schema.nextFieldId().value();
@@ -135,7 +136,8 @@ final class SchemaAssembler {
     return schema.fields().stream().anyMatch(field -> field.flags().partitionKey());
   }
 
-  /// What makes the collection need a field; null when nothing does.
+  /// Returns the kind of key that `field` is, as worded in error messages, or null if it is not a
+  /// key.
   static @Nullable String keyRoleOf(FieldSchema field) {
     if (field.isPrimaryKey()) {
       return "primary key";

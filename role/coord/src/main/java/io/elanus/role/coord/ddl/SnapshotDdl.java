@@ -38,17 +38,19 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
-/// Creates, drops and restores snapshots of collections. What a new one holds is found out before
-/// any lock is taken, for that takes a flush; then it becomes part of the catalog in one broadcast.
-/// So does a restored collection, with its indexes and the job that brings in its rows.
+/// Creates, drops, exports and restores collection snapshots.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Capturing a snapshot requires a flush, so it happens before any lock is acquired; one broadcast
+/// then adds the snapshot to the catalog. A restore creates the collection, its indexes and the job
+/// that copies its rows in one broadcast.
+///
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class SnapshotDdl {
-  /// Encoded. One transaction of the metadata store holds it twice, as a message and as a value,
-  /// and etcd takes 1.5 MiB.
+  /// Maximum encoded size. One transaction may hold a snapshot twice, as a message and as a catalog
+  /// value, and etcd allows 1.5 MiB.
   private static final int MAX_BYTES = 600_000;
 
-  /// The paths of an exported one are longer.
+  /// Larger than [#MAX_BYTES] because an exported snapshot has longer paths.
   private static final int MAX_RESTORED_BYTES = 700_000;
 
   private final Catalog catalog;
@@ -61,7 +63,7 @@ final class SnapshotDdl {
   private final Tso tso;
   private final SnapshotPinDdl pins;
 
-  /// Snapshots that are being exported, with how many times.
+  /// The number of running exports by snapshot id.
   private final Map<Long, Integer> exporting = new ConcurrentSkipListMap<>();
 
   SnapshotDdl(
@@ -82,8 +84,9 @@ final class SnapshotDdl {
     this.pins = new SnapshotPinDdl(catalog, runner, outside.clock());
   }
 
-  /// Where clients' files are, who waits for them, whose ids must not meet those of other clusters,
-  /// and what tells when pins end.
+  /// The services needed for exports, restores and pins.
+  ///
+  /// @param blocking runs object store I/O
   record Outside(ObjectStore objects, Executor blocking, Tso tso, Clock clock) {}
 
   CompletableFuture<DdlReply> alter(CallContext context, Snapshots request) {
@@ -147,7 +150,7 @@ final class SnapshotDdl {
     if (bytes > limit) {
       throw DbException.of(
           ErrorCode.RESOURCE_INSUFFICIENT,
-          "the description of snapshot "
+          "the metadata of snapshot "
               + snapshot.name()
               + " and its "
               + snapshot.contents().segments().size()
@@ -170,7 +173,7 @@ final class SnapshotDdl {
     }
   }
 
-  /// Success when there is none of that name.
+  /// Drops a snapshot. Succeeds if it does not exist.
   private CompletableFuture<DdlReply> drop(CallContext context, DropSnapshot request) {
     return runner.run(
         context,
@@ -199,7 +202,8 @@ final class SnapshotDdl {
     return DdlPlan.change(runner.route(new Message.DropSnapshot(collection.id(), snapshot.id())));
   }
 
-  /// The keys of both collections: the snapshot can't be dropped before the job is known.
+  /// Locks the source as well as the target, so the snapshot cannot be dropped before the job is
+  /// registered.
   private CompletableFuture<DdlReply> restore(CallContext context, RestoreSnapshot request) {
     return runner.run(
         context,
@@ -239,7 +243,8 @@ final class SnapshotDdl {
         });
   }
 
-  /// The snapshot can't be dropped meanwhile.
+  /// Copies a snapshot to a directory in the object store. DropSnapshot is rejected while this
+  /// runs.
   CompletableFuture<SnapshotExported> export(ExportSnapshot request) {
     CollectionMeta collection = require(request.collectionId());
     SnapshotMeta snapshot = require(catalog, collection, request.name());
@@ -280,7 +285,7 @@ final class SnapshotDdl {
     return new SnapshotList(found);
   }
 
-  /// Error 2600 when there is none of that name.
+  /// Returns the snapshot, or throws SNAPSHOT_NOT_FOUND.
   static SnapshotMeta require(Catalog catalog, CollectionMeta collection, String name) {
     SnapshotMeta snapshot = catalog.snapshot(collection.id(), name);
     if (snapshot == null) {

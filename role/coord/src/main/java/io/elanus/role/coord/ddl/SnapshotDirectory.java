@@ -13,17 +13,16 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.OptionalLong;
 
-/// A snapshot with all its files in a folder of the object store, where nothing else lies
-/// (docs/internals/format/snapshot-directory.md). It needs neither its collection nor its server
-/// any more.
+/// A self-contained export of a snapshot in an object store directory. It can be restored without
+/// the source collection or server. See docs/internals/format/snapshot-directory.md.
 ///
-/// Confined to the caller, which it blocks.
+/// Not thread-safe. Reading and writing block on I/O.
 final class SnapshotDirectory {
   private static final String MANIFEST = "/snapshot.json";
   private static final int VERSION = 1;
   private static final int CHUNK_BYTES = 8 << 20;
 
-  /// What garbage collection and the server itself look at.
+  /// Top-level directories that the server manages and garbage collects.
   private static final List<String> RESERVED_DIRECTORIES =
       List.of("segments", "indexes", "deltas", "file-resources");
 
@@ -32,7 +31,7 @@ final class SnapshotDirectory {
   private final ObjectStore objects;
   private final String root;
 
-  /// Paths of the snapshot's files are relative to the folder.
+  /// The content of `snapshot.json`. File paths are relative to the directory.
   private record Manifest(int version, SnapshotMeta snapshot) {}
 
   private SnapshotDirectory(ObjectStore objects, String directory) {
@@ -40,7 +39,8 @@ final class SnapshotDirectory {
     this.root = directory;
   }
 
-  /// Error 1100 for a folder that isn't the client's to choose.
+  /// Returns the directory at `path`, or throws PARAMETER_INVALID if the path is empty, reserved or
+  /// a URL.
   static SnapshotDirectory of(ObjectStore objects, String path) {
     String directory = path.endsWith("/") ? path.substring(0, path.length() - 1) : path;
     if (directory.isEmpty()
@@ -48,12 +48,15 @@ final class SnapshotDirectory {
         || isReserved(directory)
         || topDirectory(directory).equals(IMPORT_DIRECTORY)) {
       throw DbException.invalid(
-          "'" + path + "' is no folder for snapshots: give a new one in the server's object store");
+          "'"
+              + path
+              + "' is not a valid snapshot directory: use a new directory in the server's"
+              + " object store");
     }
     return new SnapshotDirectory(objects, directory);
   }
 
-  /// Whether what lies there is nobody's but the server's.
+  /// Returns whether `path` is in a directory that the server manages.
   static boolean isReserved(String path) {
     return RESERVED_DIRECTORIES.contains(topDirectory(path));
   }
@@ -62,7 +65,7 @@ final class SnapshotDirectory {
     return path.contains("/") ? path.substring(0, path.indexOf('/')) : path;
   }
 
-  /// What [#uri] answered leads here.
+  /// Returns the directory for a result of [#uri] or a plain path.
   static SnapshotDirectory ofUri(ObjectStore objects, String uri) {
     return of(
         objects, uri.endsWith(MANIFEST) ? uri.substring(0, uri.length() - MANIFEST.length()) : uri);
@@ -72,8 +75,10 @@ final class SnapshotDirectory {
     return root + MANIFEST;
   }
 
-  /// Files that are there already are not copied again: their content never changes. The manifest
-  /// comes last. Error 1100 for a folder that holds another collection's.
+  /// Copies the snapshot's files, then writes the manifest. Files are immutable, so those already
+  /// present are skipped.
+  ///
+  /// @throws DbException PARAMETER_INVALID if the directory holds an export of another collection
   void write(SnapshotMeta snapshot) {
     if (objects.size(uri()).isPresent()) {
       CollectionMeta existing = read().collection();
@@ -83,7 +88,7 @@ final class SnapshotDirectory {
                 + root
                 + "' holds a snapshot of collection "
                 + existing.name()
-                + ": give a new one");
+                + ": use a new directory");
       }
     }
     for (SegmentMeta segment : snapshot.contents().segments()) {
@@ -138,7 +143,11 @@ final class SnapshotDirectory {
     if (manifest.version() != VERSION) {
       throw DbException.of(
           ErrorCode.OPERATION_UNSUPPORTED,
-          uri() + " has version " + manifest.version() + ", this server reads " + VERSION);
+          uri()
+              + " has version "
+              + manifest.version()
+              + ", but this server supports version "
+              + VERSION);
     }
     return manifest.snapshot().relocate(path -> root + "/" + path);
   }

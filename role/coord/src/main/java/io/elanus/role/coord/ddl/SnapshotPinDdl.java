@@ -18,12 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// Lets readers of a snapshot's files keep it from being dropped. Pins that have run out go with
-/// the next change of the snapshot's pins.
+/// Pins and unpins snapshots. A pin prevents DropSnapshot while a client reads the files. Expired
+/// pins are removed lazily by the next pin or unpin.
 ///
-/// Thread-safe: checks run on the broadcaster's loop.
+/// Thread-safe: validation runs on the broadcaster's event loop.
 final class SnapshotPinDdl {
-  /// They are part of the snapshot's entry in the catalog.
+  /// Bounded because pins are stored in the snapshot's catalog entry.
   private static final int MAX_PINS = 1000;
 
   private final Catalog catalog;
@@ -76,7 +76,7 @@ final class SnapshotPinDdl {
         });
   }
 
-  /// Success when there is no such pin (any more).
+  /// Removes a pin. Succeeds if it does not exist.
   CompletableFuture<DdlReply> unpin(CallContext context, UnpinSnapshotData request) {
     SnapshotMeta pinned = catalog.pinnedSnapshot(request.pinId());
     if (pinned == null) {

@@ -1,11 +1,12 @@
-/// The catalog: databases, collections, partitions, aliases, index definitions, loads.
+/// Locking and validation of DDL and DCL. [RootCoord] is the entry point. [CatalogServiceImpl]
+/// dispatches each request to a handler such as [CollectionDdl], which passes its [DdlLocks], its
+/// [DdlIdempotency] and a validation step to [DdlRunner]. Validation returns a [DdlPlan].
 ///
-/// Reading order: [io.elanus.role.coord.catalog.Catalog] (the image in memory and its stored form),
-/// [CatalogServiceImpl] (the service), [DdlRunner] (lock, check, broadcast), the `…Ddl` classes
-/// (checks of each call), [io.elanus.role.coord.catalog.CatalogCallbacks] (the only writers of the
-/// catalog).
+/// Handlers never modify the catalog; only ack callbacks do. All validation must happen here,
+/// because a persisted broadcast can no longer fail.
 ///
-/// Invariant: the catalog changes in ack callbacks only, on the broadcaster's loop.
+/// A new operation needs a handler method, a case in [CatalogServiceImpl] and, if it has a new
+/// message type, a callback in the `catalog` package.
 @NullMarked
 package io.elanus.role.coord.ddl;
 

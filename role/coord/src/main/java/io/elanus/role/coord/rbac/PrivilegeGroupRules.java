@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What follows from requests about privilege groups (rbac.md, section 7); null for nothing.
+/// Validates privilege group requests and computes their changes. Invalid requests throw
+/// PARAMETER_INVALID.
 ///
 /// Thread-safe: stateless.
 public final class PrivilegeGroupRules {
   private PrivilegeGroupRules() {}
 
+  /// Returns the change that creates an empty group with an unused name.
   public static AlterAccess create(AccessMeta current, DdlRequest.CreatePrivilegeGroup request) {
     String name = request.group();
     if (current.groups().containsKey(name)) {
@@ -29,7 +31,7 @@ public final class PrivilegeGroupRules {
     return put(new PrivilegeGroupMeta(name, List.of()));
   }
 
-  /// A grant of the name would mean either.
+  /// Rejects the name of a built-in privilege or group, because a grant of it would be ambiguous.
   static void checkNotBuiltIn(String name) {
     if (Privileges.isKnown(name)) {
       throw DbException.invalid(
@@ -42,6 +44,8 @@ public final class PrivilegeGroupRules {
     return AlterAccess.ofGroups(ChangeSet.of(group));
   }
 
+  /// Returns the change that drops a group, or null if it does not exist. The group must not be
+  /// granted to any role.
   public static @Nullable AlterAccess drop(
       AccessMeta current, DdlRequest.DropPrivilegeGroup request) {
     String name = request.group();
@@ -58,13 +62,13 @@ public final class PrivilegeGroupRules {
     return AlterAccess.ofGroups(ChangeSet.without(name));
   }
 
-  /// The first single privilege that a name stands for, which says the level of a group; null for a
-  /// group without any.
+  /// Returns the first individual privilege that `name` expands to, which determines a group's
+  /// level, or null for an empty group.
   static @Nullable String firstPrivilegeOf(AccessMeta current, String name) {
     return firstPrivilegeOf(current, name, new HashSet<>());
   }
 
-  /// `visited` are the groups on the way here: groups may contain each other.
+  /// Tracks `visited` groups because groups may contain each other.
   private static @Nullable String firstPrivilegeOf(
       AccessMeta current, String name, Set<String> visited) {
     PrivilegeGroupMeta group = current.group(name);
@@ -93,7 +97,8 @@ public final class PrivilegeGroupRules {
     return levels.size();
   }
 
-  /// Adds privileges to a group or takes them out.
+  /// Returns the change that adds or removes members, or null for a no-op. All members must have
+  /// the same privilege level.
   public static @Nullable AlterAccess alter(
       AccessMeta current, DdlRequest.OperatePrivilegeGroup request) {
     PrivilegeGroupMeta group = current.groups().get(request.group());

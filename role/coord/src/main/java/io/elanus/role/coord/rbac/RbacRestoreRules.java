@@ -16,11 +16,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Adds what a backup holds of users and roles, all or nothing (rbac.md, section 9).
+/// Validates a RestoreRBAC request, which is accepted or rejected as a whole.
 ///
-/// Thread-safe: stateless.
+/// Immutable.
 public record RbacRestoreRules(UserRules users, RoleRules roles) {
-  /// Null when the backup is empty.
+  /// Returns the change that adds the backup's entities, or null if it is empty.
+  ///
+  /// @throws DbException PARAMETER_INVALID if an entity exists or a reference is unknown,
+  ///   QUOTA_EXCEEDED above the user or role limit
   public @Nullable AlterAccess restore(AccessMeta current, DdlRequest.RestoreRBAC backup) {
     if (backup.isEmpty()) {
       return null;

@@ -17,11 +17,15 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What follows from requests about roles and what is granted to them; null for nothing. Roles of
-/// the settings (`builtInRoles`) can't be changed or dropped.
+/// Validates role and grant requests and computes their changes.
 ///
-/// Thread-safe: stateless.
+/// Immutable.
+///
+/// @param builtInRoles roles defined by the settings; changing one fails with
+///   PRIVILEGE_NOT_PERMITTED
 public record RoleRules(int maxRoles, Set<String> builtInRoles) {
+  /// Returns the change that creates a role. Throws PARAMETER_INVALID if it exists, or
+  /// QUOTA_EXCEEDED at the role limit.
   public AlterAccess create(AccessMeta current, DdlRequest.CreateRole request) {
     if (current.roles().containsKey(request.role())) {
       throw DbException.invalid("role [%s] already exists".formatted(formatRole(request)));
@@ -30,7 +34,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     return AlterAccess.ofRoles(ChangeSet.of(new RoleMeta(request.role(), request.description())));
   }
 
-  /// The documented text shows the role as it stands in the request.
+  /// Formats the role in protobuf text format, as Milvus's error message does.
   private static String formatRole(DdlRequest.CreateRole request) {
     String name = "name:\"" + request.role() + "\"";
     return request.description().isEmpty()
@@ -47,6 +51,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     }
   }
 
+  /// Returns the change that sets the description of an existing role.
   public AlterAccess alter(AccessMeta current, DdlRequest.AlterRole request) {
     checkMutable(request.role(), "altered");
     if (!current.roles().containsKey(request.role())) {
@@ -55,7 +60,8 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     return AlterAccess.ofRoles(ChangeSet.of(new RoleMeta(request.role(), request.description())));
   }
 
-  /// Takes the role from its users, and with `force` its grants from the role.
+  /// Returns the change that drops a role and removes it from its users. A role with grants
+  /// requires `force`.
   public AlterAccess drop(AccessMeta current, DdlRequest.DropRole request) {
     String role = request.role();
     checkMutable(role, "dropped");
@@ -89,7 +95,8 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     }
   }
 
-  /// Grants or revokes; what already is so is no change.
+  /// Returns the change that grants or revokes a privilege and its related privileges, or null for
+  /// a no-op.
   public @Nullable AlterAccess grant(AccessMeta current, DdlRequest.OperatePrivilege request) {
     GrantMeta requested = request.grant();
     current.requireRole(requested.role());
@@ -123,7 +130,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
         : AlterAccess.ofGrants(new ChangeSet<>(put, dropped));
   }
 
-  /// The first version's: one privilege of the object's type.
+  /// The v1 API accepts only an individual privilege that matches the object type.
   private static void checkV1Grant(AccessMeta current, GrantMeta grant) {
     String privilege = grant.privilege();
     String type = grant.scope().objectType();
@@ -142,6 +149,7 @@ public record RoleRules(int maxRoles, Set<String> builtInRoles) {
     }
   }
 
+  /// The v2 API also accepts a group, whose level must match the grant's scope.
   private static void checkV2Grant(AccessMeta current, GrantMeta grant) {
     String name = grant.privilege();
     PrivilegeGroupMeta group = current.group(name);

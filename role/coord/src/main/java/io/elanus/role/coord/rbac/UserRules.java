@@ -11,10 +11,12 @@ import java.util.List;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What follows from requests about users, their roles among it; null for nothing.
+/// Validates user and role membership requests and computes their changes.
 ///
-/// Thread-safe: stateless.
+/// Immutable.
 public record UserRules(int maxUsers) {
+  /// Returns the change that creates a user. Throws PARAMETER_INVALID if the user exists, or
+  /// QUOTA_EXCEEDED at the user limit.
   public AlterAccess create(AccessMeta current, DdlRequest.CreateCredential request) {
     if (current.users().containsKey(request.username())) {
       throw DbException.invalid("user already exists: " + request.username());
@@ -37,6 +39,8 @@ public record UserRules(int maxUsers) {
     }
   }
 
+  /// Returns the change of a user's password or description, or null for a replay-only request.
+  /// Throws PARAMETER_INVALID for an unknown user.
   public @Nullable AlterAccess update(AccessMeta current, DdlRequest.UpdateCredential request) {
     if (request.equals(
         DdlRequest.UpdateCredential.replayOnly(request.username(), request.description()))) {
@@ -56,6 +60,8 @@ public record UserRules(int maxUsers) {
             before.roles()));
   }
 
+  /// Returns the change that deletes a user, or null for an unknown user. Throws
+  /// PRIVILEGE_NOT_PERMITTED for root.
   public @Nullable AlterAccess delete(AccessMeta current, DdlRequest.DeleteCredential request) {
     if (request.username().equals(UserMeta.ROOT)) {
       throw DbException.of(ErrorCode.PRIVILEGE_NOT_PERMITTED, "root user cannot be deleted");
@@ -65,7 +71,8 @@ public record UserRules(int maxUsers) {
         : null;
   }
 
-  /// Gives a role to a user, or takes it away.
+  /// Returns the change that adds a user to a role or removes the user from it, or null for a
+  /// no-op.
   public @Nullable AlterAccess operateRole(AccessMeta current, DdlRequest.OperateUserRole request) {
     current.requireRole(request.role());
     if (!request.add() && !current.users().containsKey(request.username())) {

@@ -12,20 +12,20 @@ import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Gives nodes to resource groups. A node stays in its group until that has more than its limit, or
-/// another one has fewer nodes than it requests:
+/// Assigns QueryNodes to resource groups. A node moves only if its group exceeds its `limits` or
+/// another group is below its `requests`.
 ///
-/// | who | gets a node from, or gives it to |
+/// | case | the other group, in order of preference |
 /// | --- | --- |
-/// | new node | the group that misses most, else that with most room below its limit |
-/// | group that misses some | one above its limit, else one of its `transfer_from`, else the one with most to spare |
-/// | group above its limit | one that misses some, else one of its `transfer_to`, else the one with most room |
+/// | new node | largest deficit, most headroom |
+/// | group below its requests | above its limit, in `transfer_from`, most spare nodes |
+/// | group above its limit | has a deficit, in `transfer_to`, most headroom |
 ///
-/// What nobody has room for is in the default group. Of equal groups the older one counts first.
+/// Nodes that fit nowhere go to the default group. The older group wins ties.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class NodeAssignment {
-  /// More than there are nodes: what comes first decides before any number of nodes does.
+  /// The weight of one preference level. It exceeds any node count, so counts only break ties.
   private static final long TIER = 1L << 32;
 
   private final List<ResourceGroupMeta> groups;
@@ -38,8 +38,9 @@ public final class NodeAssignment {
     groups.forEach(group -> assigned.put(group.name(), new TreeSet<>()));
   }
 
-  /// The nodes of each group, by its name, when the nodes `liveNodes` are there and `before` is
-  /// where they were. Every group is in it.
+  /// Computes the next assignment from the previous one, `before`.
+  ///
+  /// @return the nodes by group name, with an entry for every group
   public static Map<String, List<NodeId>> rebalance(
       List<ResourceGroupMeta> groups, List<NodeId> liveNodes, Map<String, List<NodeId>> before) {
     NodeAssignment next = new NodeAssignment(groups);
@@ -108,7 +109,8 @@ public final class NodeAssignment {
     return assigned.computeIfAbsent(group.name(), _ -> new TreeSet<>());
   }
 
-  /// Nodes have no labels, so a group that asks for some gets none; the default one never asks.
+  /// Nodes have no labels, so a group with a label filter gets none. The default group ignores its
+  /// filter.
   private static boolean acceptsNodes(ResourceGroupMeta group) {
     return group.isDefault() || group.config().nodeLabels().isEmpty();
   }
@@ -129,7 +131,7 @@ public final class NodeAssignment {
     return Math.max(0, nodesOf(group).size() - group.config().limits());
   }
 
-  /// The oldest group of the highest rank above 0.
+  /// Returns the oldest group with the highest positive rank, or null if no rank is positive.
   private @Nullable ResourceGroupMeta highestRanked(ToLongFunction<ResourceGroupMeta> rank) {
     ResourceGroupMeta best = null;
     long highest = 0;

@@ -20,15 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 
-/// Resource groups as they are now, with the nodes that are up. Which node is in which group is
-/// stored whenever it changes, and a coordinator starts from that: made anew it could be another
-/// assignment, and segments would move for nothing.
+/// Tracks which live QueryNodes belong to which resource group. Membership is persisted because
+/// recomputing it after a failover could give a different result and move segments needlessly.
 ///
-/// Thread-safe: reads concurrent maps; the assignment of nodes is replaced as a whole.
+/// Thread-safe: the membership is replaced atomically.
 public final class ResourceGroupManager implements ReplicaNodes {
   static final String NODES_KEY = "coord/group-nodes";
 
-  /// More than there are nodes in any cluster.
+  /// A sanity limit above any realistic node count.
   private static final int MAX_REPLICAS = 1024;
 
   private final Catalog catalog;
@@ -45,7 +44,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
     this.store = store;
   }
 
-  /// Takes over which nodes the groups had under the last coordinator.
+  /// Loads the membership that the previous coordinator persisted.
   public CompletableFuture<Void> load() {
     return store
         .get(NODES_KEY)
@@ -56,6 +55,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
             }));
   }
 
+  /// Returns the group, or throws RESOURCE_GROUP_NOT_FOUND.
   public ResourceGroupMeta require(String name) {
     ResourceGroupMeta group = catalog.resourceGroup(name);
     if (group == null) {
@@ -64,14 +64,14 @@ public final class ResourceGroupManager implements ReplicaNodes {
     return group;
   }
 
-  /// Nodes by the name of their group; every group is in it.
+  /// Returns the current nodes by group name, with an entry for every group.
   public Map<String, List<NodeId>> nodes() {
     return refresh().nodes();
   }
 
-  /// The groups with the nodes that they have.
+  /// Returns the membership, recomputing it if the groups or the live nodes have changed.
   Membership refresh() {
-    // Read within the update: who read earlier must not undo what was decided since.
+    // Read the inputs inside the update, so that a stale read cannot undo a newer assignment.
     Membership current =
         membership.updateAndGet(
             before -> before.next(catalog.resourceGroups(), queryNodes.nodes()));
@@ -79,8 +79,8 @@ public final class ResourceGroupManager implements ReplicaNodes {
     return current;
   }
 
-  /// One write at a time, so that an older one can't come last. After a failed one, the next call
-  /// tries again.
+  /// Keeps at most one write in flight so that writes cannot be reordered. The next call retries a
+  /// failed write.
   private void persist() {
     if (membership.get().nodes().equals(persisted) || !persisting.compareAndSet(false, true)) {
       return;
@@ -94,15 +94,15 @@ public final class ResourceGroupManager implements ReplicaNodes {
           }
           persisting.set(false);
           if (failure == null) {
-            persist(); // What was decided meanwhile.
+            persist(); // The membership may have changed during the write.
           }
         });
   }
 
-  /// The stored form: nodes by the name of their group.
+  /// The stored form: nodes by group name.
   record GroupNodes(Map<String, List<NodeId>> nodes) {}
 
-  /// Which nodes the groups have, by name, and what that was decided from.
+  /// Nodes by group name, and the inputs from which they were computed.
   record Membership(
       List<ResourceGroupMeta> groups, List<NodeId> liveNodes, Map<String, List<NodeId>> nodes) {
     private static Membership restored(Map<String, List<NodeId>> nodes) {
@@ -119,9 +119,13 @@ public final class ResourceGroupManager implements ReplicaNodes {
     }
   }
 
-  /// The resource group of each of `replicas` replicas, ordered, when all go to the groups
-  /// `groupNames`: none for the default one, one for all, or one for each. `checkCapacity` refuses
-  /// more replicas than the group has nodes; while no node is up yet, a load waits for the first.
+  /// Returns the resource group of each replica, sorted by name.
+  ///
+  /// @param groupNames empty for the default group, one group for all replicas, or one per replica
+  /// @param checkCapacity whether to reject more replicas than a group has nodes. Skipped while no
+  ///   QueryNode is alive, so that a load can wait for the first one.
+  /// @throws DbException PARAMETER_INVALID, RESOURCE_GROUP_NOT_FOUND or
+  ///   RESOURCE_GROUP_NODE_NOT_ENOUGH
   public List<String> placeReplicas(int replicas, List<String> groupNames, boolean checkCapacity) {
     if (replicas > MAX_REPLICAS) {
       throw DbException.invalid("replica number", "at most " + MAX_REPLICAS, replicas);
@@ -162,7 +166,7 @@ public final class ResourceGroupManager implements ReplicaNodes {
     return new GroupAssignment(group, Collections.frequency(placed, group), nodes);
   }
 
-  /// Loaded replicas by resource group and collection.
+  /// Returns the number of replicas by group name and collection name.
   public Map<String, Map<String, Integer>> replicaCounts() {
     Map<String, Map<String, Integer>> replicas = new TreeMap<>();
     for (LoadMeta load : catalog.loads()) {

@@ -18,12 +18,13 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Describes resource groups: their nodes, the replicas in them, and which nodes replicas are on
-/// their way from.
+/// Describes resource groups: their nodes, their replicas, and the nodes that still serve replicas
+/// of another group.
 ///
 /// Thread-safe.
 public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, QueryCoord loads) {
-  /// One by name, or all when it is empty.
+  /// Describes the named group, or all groups if `name` is empty. Fails with
+  /// RESOURCE_GROUP_NOT_FOUND.
   public CompletableFuture<ResourceGroupList> find(String name) {
     return loads
         .servingNodes()
@@ -52,7 +53,7 @@ public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, Q
         });
   }
 
-  /// By load, the nodes that serve it and are in none of its groups.
+  /// Returns, for each load, the nodes that serve it but belong to none of its groups.
   private Map<LoadMeta, TreeSet<NodeId>> misplacedNodes(
       Map<CollectionId, SortedSet<NodeId>> servingNodes, Map<String, List<NodeId>> nodes) {
     Map<LoadMeta, TreeSet<NodeId>> misplacedNodes =

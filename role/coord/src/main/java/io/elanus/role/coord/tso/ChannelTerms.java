@@ -4,24 +4,24 @@ import io.elanus.base.id.PChannel;
 import io.elanus.wire.service.TsoService.ChannelTerm;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The highest term of each PChannel. A term is raised here before a node is asked to open under
-/// it, so every timestamp that the new owner gets was granted after the old one's last tick (rule
-/// W-04).
+/// The highest term of each PChannel. A term is raised here before the new owner opens the channel,
+/// so all its timestamps are greater than the previous owner's last TimeTick (rule W-04).
 ///
-/// Thread-safe: a concurrent map whose values only grow.
+/// Thread-safe.
 public final class ChannelTerms {
   private final ConcurrentHashMap<PChannel, Long> terms = new ConcurrentHashMap<>();
 
+  /// Raises the channel's term to at least `term`.
   public void raise(PChannel pchannel, long term) {
     terms.merge(pchannel, term, Math::max);
   }
 
-  /// The highest term known; 0 when the channel was never assigned.
+  /// Returns the highest known term, or 0 if the channel was never assigned.
   public long term(PChannel pchannel) {
     return terms.getOrDefault(pchannel, 0L);
   }
 
-  /// False once a higher term exists.
+  /// Returns whether no higher term than the owner's exists.
   public boolean isCurrent(ChannelTerm owner) {
     return owner.term() >= term(owner.pchannel());
   }

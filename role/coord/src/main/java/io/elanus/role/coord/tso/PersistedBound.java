@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// A number that is durable before anything below it is handed out: after a restart everything from
-/// the persisted bound on is unused. Stored as decimal text.
+/// A durable, exclusive upper bound for an allocator, stored as a decimal string. Only values below
+/// it are allocated, so a restart can safely continue from the bound.
 ///
-/// One write is in flight at a time and serves all who wait. A failed write is repeated for as long
-/// as somebody waits, unless the coordinator is deposed.
+/// At most one write is in flight, shared by all waiters. A failed write is retried until it
+/// succeeds or the coordinator is deposed.
 ///
-/// Thread-safe: `bound` is volatile and only grows; the rest is guarded by `lock`.
+/// Thread-safe: `bound` is volatile and monotonic; all other state is guarded by `lock`.
 final class PersistedBound {
   private static final Logger log = LoggerFactory.getLogger(PersistedBound.class);
   private static final ExponentialBackoff BACKOFF =
@@ -48,8 +48,7 @@ final class PersistedBound {
   @GuardedBy("lock")
   private int failures;
 
-  /// `boundFor` maps a number that is needed to the bound to persist, which has to be at least
-  /// that.
+  /// Creates a bound. `boundFor` adds headroom: it maps the required bound to the one to persist.
   PersistedBound(
       String key, FencedStore store, Threads threads, Loop loop, LongUnaryOperator boundFor) {
     this.key = key;
@@ -59,7 +58,7 @@ final class PersistedBound {
     this.boundFor = boundFor;
   }
 
-  /// What an earlier coordinator persisted; 0 when nothing.
+  /// Reads the bound that the previous coordinator persisted, or 0 if there is none.
   CompletableFuture<Long> load() {
     return store
         .get(key)
@@ -69,12 +68,13 @@ final class PersistedBound {
                 .orElse(0L));
   }
 
-  /// Exclusive: numbers below it may be handed out.
+  /// Returns the current durable bound.
   long bound() {
     return bound;
   }
 
-  /// Completes once the bound is at least `needed`; error 1 when the coordinator is deposed.
+  /// Raises the bound to at least `needed`. Fails with SERVICE_NOT_READY if the coordinator is
+  /// deposed.
   CompletableFuture<Void> extend(long needed) {
     CompletableFuture<Void> future;
     boolean start;
@@ -143,7 +143,10 @@ final class PersistedBound {
         DbException.described(ErrorCode.SERVICE_NOT_READY, "coordinator deposed").causedBy(cause);
     abandoned.values().forEach(future -> future.completeExceptionally(deposed));
     if (abandoned.isEmpty()) {
-      log.atWarn().addKeyValue("key", key).setCause(cause).log("bound not persisted, retrying");
+      log.atWarn()
+          .addKeyValue("key", key)
+          .setCause(cause)
+          .log("failed to persist allocation bound, retrying");
       threads.timers().after(BACKOFF.delay(attempt), Waits.unlessClosed(loop), this::write);
     }
   }

@@ -21,19 +21,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/// The timestamp oracle (rules T-01 to T-03) and the id allocator.
+/// The timestamp oracle (rules T-01 to T-03) and id allocator.
 ///
-/// A grant is one compare-and-set of the last timestamp: max(last + 1, wall clock) on, so a clock
-/// that steps back is waited out on the logical part, and more than 2^18 grants in a millisecond
-/// carry into the physical part. Nothing at or above the persisted bound is granted; the bound is
-/// moved ahead before it is reached. A start grants from the old bound on, so nothing is granted
-/// twice. A coordinator that may no longer lead grants nothing, so its timestamps end before those
-/// of its successor begin.
+/// An allocation is one compare-and-set and starts at `max(last + 1, wall clock)`. If the clock
+/// steps back, the logical counter keeps increasing; more than 2^18 timestamps in a millisecond
+/// carry into the physical time.
 ///
-/// Ids come from ranges persisted the same way. The first id of a cluster is a hybrid timestamp, so
-/// that ids of different clusters don't collide by habit.
+/// Timestamps stay below a [PersistedBound] that is kept about three seconds ahead, and a restart
+/// continues from that bound. Allocation stops when the leader lease expires, so a coordinator's
+/// timestamps all precede those of its successor.
 ///
-/// Thread-safe: atomics; a grant within the bound never blocks and answers inline.
+/// Ids use a second persisted bound. A cluster's first id is a hybrid timestamp, which makes
+/// collisions between clusters unlikely.
+///
+/// Thread-safe. An allocation below the bound does no I/O and returns a completed future.
 public final class Tso implements TsoService, AutoCloseable {
   private static final String TIMESTAMP_KEY = "tso/timestamp";
   private static final String ID_KEY = "tso/id";
@@ -76,10 +77,10 @@ public final class Tso implements TsoService, AutoCloseable {
             TIMESTAMP_KEY, store, threads, loop, needed -> Math.max(needed, now()) + WINDOW);
     this.idRange = new PersistedBound(ID_KEY, store, threads, loop, needed -> needed + ID_RANGE);
     FunctionCounter.builder("milvus_rootcoord_timestamp_calls", calls, LongAdder::sum)
-        .description("Calls for timestamps.")
+        .description("Number of successful timestamp allocation calls.")
         .register(metrics);
     FunctionCounter.builder("milvus_rootcoord_timestamp_granted", granted, LongAdder::sum)
-        .description("Timestamps granted.")
+        .description("Number of allocated timestamps.")
         .register(metrics);
   }
 
@@ -87,7 +88,8 @@ public final class Tso implements TsoService, AutoCloseable {
     return clock.wallMs() << HybridTs.LOGICAL_BITS;
   }
 
-  /// Reads the persisted bounds and moves them ahead; nothing is granted before this completes.
+  /// Loads and extends the persisted bounds. Allocations fail with SERVICE_NOT_READY until this
+  /// completes.
   public CompletableFuture<Void> start() {
     CompletableFuture<Void> timestamps =
         window
@@ -113,7 +115,7 @@ public final class Tso implements TsoService, AutoCloseable {
         });
   }
 
-  /// Moves the bound while nobody asks, so that the first caller after a pause doesn't wait.
+  /// Extends the window while idle, so that the next caller does not wait for a write.
   private void extendWindowIfLow() {
     if (now() + WINDOW / 2 > window.bound()) {
       extendWindow();
@@ -146,8 +148,8 @@ public final class Tso implements TsoService, AutoCloseable {
       if (first < 0) {
         return waitForWindow(context, request, -first);
       }
-      // Both are asked after the grant: were they before, a new owner, or a new coordinator, could
-      // have got a smaller timestamp in between.
+      // Check the term and the lease after allocating. If they were checked first, a new owner or
+      // coordinator could obtain a smaller timestamp in between.
       if (owner != null && !terms.isCurrent(owner)) {
         return CompletableFuture.failedFuture(deposedOwner(owner));
       }
@@ -161,7 +163,8 @@ public final class Tso implements TsoService, AutoCloseable {
     return CompletableFuture.failedFuture(notServing());
   }
 
-  /// The first of `count` timestamps, or the needed bound, negated, when they don't fit.
+  /// Returns the first of `count` timestamps, or the negated required bound if they exceed the
+  /// window.
   private long tryGrant(int count) {
     while (true) {
       long previous = last.get();
@@ -192,7 +195,7 @@ public final class Tso implements TsoService, AutoCloseable {
         ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", owner.pchannel(), "term", owner.term());
   }
 
-  /// Nothing was granted: the caller may ask the coordinator that leads next.
+  /// Returns the error that makes callers retry with the next leader.
   private DbException notServing() {
     return DbException.described(
         ErrorCode.SERVICE_NOT_READY,
@@ -219,13 +222,15 @@ public final class Tso implements TsoService, AutoCloseable {
     return Waits.until(context.deadline(), threads, Waits.unlessClosed(loop), ids);
   }
 
-  /// Makes the next ids larger than those that other clusters have handed out by now, for none
-  /// hands them out faster than hybrid timestamps pass. Needed when their data is taken over.
+  /// Advances the next id to the current hybrid timestamp before data of another cluster is
+  /// adopted. That exceeds the other cluster's ids, because ids are consumed more slowly than
+  /// timestamps advance.
   public CompletableFuture<Void> advanceIdsToNow() {
     long from = now();
     return idRange.extend(from + 1).thenRun(() -> nextId.accumulateAndGet(from, Math::max));
   }
 
+  /// Returns the first of `count` ids, or the negated required bound if they exceed the range.
   private long tryTakeIds(int count) {
     while (true) {
       long first = nextId.get();

@@ -1,5 +1,8 @@
-/// The timestamp oracle and the id allocator: [Tso], over bounds that are persisted ahead
-/// ([PersistedBound]); [ChannelTerms] knows which owner of a PChannel may still publish ticks.
+/// Timestamp and id allocation. [Tso] is the entry point. [ChannelTerms] lets it deny TimeTicks to
+/// the former owner of a PChannel.
+///
+/// Timestamps increase strictly and ids are never reused, across restarts, failovers and clock
+/// changes (rule T-02), because both stay below a [PersistedBound].
 @NullMarked
 package io.elanus.role.coord.tso;
 

@@ -35,9 +35,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// What outlives a coordinator: the store and the WAL; and broadcasters over it, one after another.
+/// Runs successive broadcasters on a shared metadata store and a fake WAL. Test messages have a
+/// numeric name and three targets; their callback stores the key `effect/<name>`.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class BroadcastFixture {
   static final VChannel CONTROL = PChannel.of("c", 0).controlChannel();
   static final CallContext CONTEXT = CallContext.background("test");
@@ -65,7 +66,7 @@ final class BroadcastFixture {
     return new MemoryMetaStore(leases.clock(), leases.timers());
   }
 
-  /// A coordinator's life: nothing of it runs any more once its threads aren't pumped.
+  /// One coordinator process. It makes progress only while the test drives its `threads`.
   final class Instance {
     final TestThreads threads;
     final List<String> applied = new ArrayList<>();
@@ -113,7 +114,7 @@ final class BroadcastFixture {
     private AckCallback.Effect apply(Message.DropPartition message, AckedBroadcast acked) {
       String name = nameOf(message);
       if (name.equals(failingCallback)) {
-        throw new IllegalStateException("told to fail");
+        throw new IllegalStateException("injected failure");
       }
       return new AckCallback.Effect(
           Txn.builder().put("effect/" + name, new byte[] {1}),
@@ -133,7 +134,7 @@ final class BroadcastFixture {
           });
     }
 
-    /// Broadcasts as a step of `span`.
+    /// Broadcasts the message `name` as a child of `span`.
     CompletableFuture<BroadcastResult> send(Span span, String collection, String name) {
       return broadcaster
           .withResourceKeys(CONTEXT.withSpan(span), LockPattern.COLLECTION.of("d", collection))
@@ -144,7 +145,7 @@ final class BroadcastFixture {
       return broadcaster.withResourceKeys(CONTEXT, LockPattern.COLLECTION.of("d", collection));
     }
 
-    /// Broadcasts `name` under the key of `collection`.
+    /// Locks `collection` and broadcasts the message `name`.
     CompletableFuture<BroadcastResult> send(String collection, String name) {
       return send(collection, message(name, false));
     }
@@ -188,7 +189,7 @@ final class BroadcastFixture {
     return stored(BroadcastTaskCodec.PREFIX).stream().map(BroadcastTaskCodec::decode).toList();
   }
 
-  /// Makes of every stored task what a coordinator wrote that kept the message in all of them.
+  /// Rewrites all stored tasks in format version 1, which kept the message inside the tombstone.
   void rewriteInVersion1() {
     for (KeyValue task : stored(BroadcastTaskCodec.PREFIX)) {
       byte[] current = task.value();

@@ -20,7 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 class BroadcastGroupCommitTest {
   private static final int BROADCASTS = 64;
 
-  /// Watchers are notified after a synced write, so all events of one see the same stored revision.
+  /// Counts synced writes. Watchers run after the sync, so all events of one write see the same
+  /// revision.
   private record SyncedWrites(MetaStore store, Set<Long> revisions) implements WatchListener {
     @Override
     public void onEvents(List<WatchEvent> events) {
@@ -45,7 +46,7 @@ class BroadcastGroupCommitTest {
       for (int i = 1; i <= BROADCASTS; i++) {
         instance.send("c" + i, Integer.toString(i));
       }
-      // A slow disk: everything else that can run does so before each write.
+      // Simulate a slow disk by running all other work before each write.
       for (int round = 0; round < 4 * BROADCASTS; round++) {
         fixture.meta.hold();
         threads.pump();

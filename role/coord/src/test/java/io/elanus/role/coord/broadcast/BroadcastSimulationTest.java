@@ -19,10 +19,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Broadcasts of random keys over random interleavings, lost appends, lost store answers and
-/// crashes, each run from one seed. At the end: what was answered happened, once; what is in the
-/// WAL is there on every target and in the catalog; conflicting changes came in control-channel
-/// order; no key is stuck.
+/// Runs seeded random broadcasts under failed appends, lost store responses and crashes. Checks
+/// that successful broadcasts happened exactly once, that each is complete or absent, that
+/// conflicting callbacks ran in control channel order, and that no lock leaked.
 class BroadcastSimulationTest {
   private static final int SEEDS = 60;
   private static final int COLLECTIONS = 4;
@@ -51,9 +50,7 @@ class BroadcastSimulationTest {
     }
 
     private BroadcastFixture.Instance startInstance() {
-      BroadcastFixture.Instance next =
-          fixture.new Instance(new TestThreads(new Rng(rng.nextLong()))).recover();
-      return next;
+      return fixture.new Instance(new TestThreads(new Rng(rng.nextLong()))).recover();
     }
 
     void run() {
@@ -114,9 +111,9 @@ class BroadcastSimulationTest {
       assertThat(fixture.keys("effect/")).as("effects, seed %d", seed).isEqualTo(effects);
       sent.forEach((name, future) -> {
         if (future.isDone() && !future.isCompletedExceptionally()) {
-          assertThat(copies).as("answered, seed %d", seed).containsKey(name);
+          assertThat(copies).as("succeeded, seed %d", seed).containsKey(name);
         } else if (future.isCompletedExceptionally()) {
-          assertThat(copies).as("refused, seed %d", seed).doesNotContainKey(name);
+          assertThat(copies).as("rejected, seed %d", seed).doesNotContainKey(name);
         }
       });
       checkOrder();
@@ -132,7 +129,7 @@ class BroadcastSimulationTest {
       for (String collection : new TreeSet<>(collectionOf.values())) {
         List<String> expected =
             onControl.stream().filter(name -> collection.equals(collectionOf.get(name))).toList();
-        // A callback may run in two lives: once more after a crash that came before its answer.
+        // A callback may run again after a crash, so keep only its first run.
         List<String> seen = new ArrayList<>();
         for (String name : applied) {
           if (collection.equals(collectionOf.get(name)) && !seen.contains(name)) {

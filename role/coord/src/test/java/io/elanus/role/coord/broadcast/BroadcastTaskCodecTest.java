@@ -7,8 +7,9 @@ import io.elanus.engine.storage.meta.LeaseId;
 import java.util.Base64;
 import org.junit.jupiter.api.Test;
 
+/// Pins the stored format of broadcast tasks.
 class BroadcastTaskCodecTest {
-  /// The creation of the alias "latest", as version 2 stored it before the first append.
+  /// A pending task of version 2 that creates the alias "latest", before its first append.
   private static final String PENDING =
       """
       AgEA0AIBNR1ieS1kZXYtcm9vdGNvb3JkLWRtbF8wX3ZjY2hhbgAAAAAAAAAA//////////8AwAF7ImlkIjo0NTU1

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
+/// Tests the phases, recovery and idempotency of local broadcasts.
 class BroadcasterTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
 
@@ -281,7 +282,7 @@ class BroadcasterTest {
     BroadcastTaskView stuck = instance.threads.await(instance.broadcaster.tasks()).getFirst();
     assertThat(stuck.phase()).isEqualTo(BroadcastTaskView.Phase.CALLBACK);
     assertThat(stuck.progress().callbackRetries()).isGreaterThan(3);
-    assertThat(stuck.progress().lastError()).isEqualTo("told to fail");
+    assertThat(stuck.progress().lastError()).isEqualTo("injected failure");
     assertThat(stuck.age()).isGreaterThanOrEqualTo(Duration.ofSeconds(5));
     assertThat(instance.threads.await(instance.broadcaster.heldLocks()))
         .contains(new LockView("COLLECTION_NAME:d/a", true, List.of("test"), List.of("test")));
@@ -414,7 +415,7 @@ class BroadcasterTest {
     second.threads.await(second.broadcaster.ack(CONTEXT, copies.get(2), new MessageId(1)));
   }
 
-  /// "Done" for a task that is not known (yet) would lose the acknowledgement.
+  /// Reporting success for a task that this broadcaster cannot know would lose the acknowledgement.
   @Test
   void rejectsAckBeforeRecoveryAndWhenDeposed() {
     BroadcastFixture.Instance old = start();
@@ -471,7 +472,7 @@ class BroadcasterTest {
 
   @Test
   void recoveryRejectsNewerMessageFormat() {
-    // Version, state and keyed take a byte each, the message's length two.
+    // The message starts at offset 5, after version, state, kind and its two-byte length.
     assertRejectsNewerVersion(
         "broadcast task", stored -> stored[5] = 4, "WAL message", "version 4");
   }

@@ -20,14 +20,14 @@ import io.elanus.wire.service.StreamingService.AppendRequest;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/// The primary cluster `p` as the world's cluster `s` sees it, whose broadcasts come copy by copy;
-/// and the consumers of `s`, which acknowledge them.
+/// Plays the primary cluster `p`, whose broadcasts a test delivers copy by copy to the fixture's
+/// cluster `s`. Also plays the consumers of `s` that acknowledge them.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class FakePrimaryCluster {
   private static final List<PChannel> PCHANNELS = List.of(PChannel.of("c", 0), PChannel.of("c", 1));
 
-  /// The world's cluster copies `p`.
+  /// The topology in which `s` replicates from `p`.
   static final ReplicateConfig SECONDARY =
       new ReplicateConfig(
           List.of(
@@ -35,7 +35,7 @@ final class FakePrimaryCluster {
               cluster("s", PCHANNELS)),
           List.of(new ReplicateConfig.Link("p", "s")));
 
-  /// The world's cluster is alone.
+  /// The topology that contains only `s`.
   static final ReplicateConfig PROMOTED =
       new ReplicateConfig(List.of(cluster("s", PCHANNELS)), List.of());
 
@@ -51,13 +51,14 @@ final class FakePrimaryCluster {
         id, new ReplicateConfig.Connection("http://" + id, ""), pchannels);
   }
 
-  /// Makes the world's cluster a secondary one, or, with `forcePromote`, a primary one again.
+  /// Returns the broadcast that changes the topology to `after`.
   static BroadcastMessage alter(ReplicateConfig after, boolean forcePromote) {
     return new BroadcastRouter(PCHANNELS)
         .route(new Message.AlterReplicateConfig(after, forcePromote), List.of());
   }
 
-  /// The copies of a broadcast under the key of `collection`, the control channel's first.
+  /// Returns the copies of a replicated broadcast, the control channel's first. It locks
+  /// `collection`, or the cluster if that is empty.
   List<WalMessage> broadcast(long id, String collection, BroadcastMessage message) {
     BroadcastHeader header =
         new BroadcastHeader(
@@ -81,7 +82,7 @@ final class FakePrimaryCluster {
         message.body());
   }
 
-  /// Appends copies to the world's log and has them acknowledged to `instance`.
+  /// Appends the copies to the secondary's WAL and acknowledges them.
   void deliver(BroadcastFixture.Instance instance, WalMessage... copies) {
     for (WalMessage copy : copies) {
       append(copy);
@@ -89,12 +90,12 @@ final class FakePrimaryCluster {
     }
   }
 
-  /// Appends a copy to the world's log; throws when that refuses it.
+  /// Appends a copy to the secondary's WAL; throws if it is rejected.
   void append(WalMessage copy) {
     fixture.wal.append(CONTEXT, new AppendRequest(copy.vchannel(), List.of(copy), false)).join();
   }
 
-  /// Acknowledges the copy of this broadcast on this VChannel, as it is in the log.
+  /// Finds `copy` in the WAL and acknowledges it with its position there.
   void acknowledge(BroadcastFixture.Instance instance, WalMessage copy) {
     instance.threads.await(acknowledgeAsync(instance, copy));
   }
@@ -112,7 +113,7 @@ final class FakePrimaryCluster {
     throw new AssertionError(copy + " is not in the log");
   }
 
-  /// Acknowledges every copy in the log that waits for its consumer.
+  /// Acknowledges every copy in the WAL that requires it.
   void acknowledgeAll(BroadcastFixture.Instance instance) {
     for (WalMessage read : List.copyOf(fixture.wal.log())) {
       if (read.header().requiresConsumerAck()) {

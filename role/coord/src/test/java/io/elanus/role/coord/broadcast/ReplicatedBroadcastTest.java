@@ -18,13 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/// Broadcasts of a primary cluster on a secondary one, and what becomes of them when that is
-/// promoted by force.
+/// Tests replicated broadcasts on a secondary cluster and their repair by force promotion.
 class ReplicatedBroadcastTest {
   private final BroadcastFixture fixture = new BroadcastFixture();
   private final FakePrimaryCluster primary = new FakePrimaryCluster(fixture);
 
-  /// A coordinator of a secondary cluster.
+  /// Starts a coordinator and makes its cluster a secondary.
   private BroadcastFixture.Instance secondary() {
     BroadcastFixture.Instance instance = fixture.new Instance().recover();
     CompletableFuture<BroadcastResult> copies =

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/// Tests key normalization, mutual exclusion and fairness (rule B-10).
 class ResourceLockTableTest {
   private static final ResourceKey SHARED = ResourceKey.sharedDatabase("d");
   private static final ResourceKey EXCLUSIVE = ResourceKey.exclusiveDatabase("d");

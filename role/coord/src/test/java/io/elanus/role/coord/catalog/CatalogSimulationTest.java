@@ -42,9 +42,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// DDL of every kind from many clients at once, over few names, in random interleavings, with lost
-/// appends and crashes; each run from one seed. At the end the catalog in memory is what the store
-/// holds, and is consistent in itself.
+/// Runs seeded, concurrent DDL on a few names under failed appends and crashes. Checks that the
+/// in-memory catalog is consistent and equals the stored one.
 class CatalogSimulationTest {
   private static final int SEEDS = 40;
 
@@ -83,7 +82,7 @@ class CatalogSimulationTest {
           instance.threads.step();
         }
         if (rng.nextInt(40) == 0) {
-          sent.clear(); // Nobody hears of what a crash cut off.
+          sent.clear(); // Requests in flight during a crash never complete.
           instance = startInstance();
         }
       }
@@ -121,7 +120,7 @@ class CatalogSimulationTest {
       };
     }
 
-    /// A field that uses whatever files there are now; they may go before its collection is made.
+    /// Returns a field that uses all current file resources, which may be removed concurrently.
     private FieldSchema textField() {
       Map<String, String> files = new TreeMap<>();
       for (FileResourceMeta resource : instance.coordinator.catalogView().fileResources()) {
@@ -132,14 +131,10 @@ class CatalogSimulationTest {
 
     private void check() {
       for (CompletableFuture<DdlReply> future : sent) {
-        assertThat(future).as("answered, seed %d", seed).isDone();
-        future.handle((_, failure) -> {
-          if (failure != null) {
-            Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-            assertThat(cause).isInstanceOf(DbException.class);
-          }
-          return 0;
-        });
+        assertThat(future).as("completed, seed %d", seed).isDone();
+        if (future.isCompletedExceptionally()) {
+          assertThat(future.exceptionNow()).isInstanceOf(DbException.class);
+        }
       }
       assertThat(instance.coordinator.lost()).isNotDone();
       CatalogView image = instance.coordinator.catalogView();
@@ -156,7 +151,7 @@ class CatalogSimulationTest {
         for (FieldSchema field : meta.schema().fields()) {
           assertThat(image.fileResources())
               .extracting(FileResourceMeta::contentPath)
-              .as("files of collections stay, seed %d", seed)
+              .as("referenced file resources exist, seed %d", seed)
               .containsAll(field.files().values());
         }
         LoadMeta load = image.load(meta.id());
@@ -170,7 +165,9 @@ class CatalogSimulationTest {
       for (int i = 0; i < 4; i++) {
         CollectionMeta found = instance.find(DB, "n" + i);
         if (found != null && !found.name().equals("n" + i)) {
-          assertThat(names).as("alias beside a name, seed %d", seed).doesNotContain("n" + i);
+          assertThat(names)
+              .as("alias is not a collection name, seed %d", seed)
+              .doesNotContain("n" + i);
           assertThat(instance.view(found.name()).aliases()).contains("n" + i);
         }
       }

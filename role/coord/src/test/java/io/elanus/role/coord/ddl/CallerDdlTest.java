@@ -27,7 +27,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// DDL of authenticated users: bound names, and idempotency keys per user.
+/// Tests DDL of authenticated users: the name bindings from authorization, and per-user idempotency
+/// keys.
 final class CallerDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private Instance instance = fixture.start();
@@ -51,7 +52,8 @@ final class CallerDdlTest {
     return context;
   }
 
-  /// The bindings are valid when `request` arrives; `ahead` get the locks before it.
+  /// Asserts that `request` fails when the `ahead` requests invalidate its bindings while it waits
+  /// for locks.
   private void assertRejected(CallContext context, DdlRequest request, DdlRequest... ahead) {
     var earlier = Arrays.stream(ahead).map(instance::send).toList();
     CompletableFuture<DdlReply> reply = instance.coordinator.catalog().ddl(context, request);

@@ -11,12 +11,13 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
+/// Tests what readers of the catalog observe during an update.
 class CatalogTest {
   private static ResourceGroupMeta.Config nodes(int requests, int limits) {
     return ResourceGroupMeta.Config.EMPTY.withNodes(requests, limits);
   }
 
-  /// Reads the catalog whenever the next of the changed groups is taken.
+  /// The list reads the catalog on every element access, like a concurrent reader.
   @Test
   void whatOneGroupLosesTheOtherHasAtTheSameMoment() {
     Catalog catalog = new Catalog();

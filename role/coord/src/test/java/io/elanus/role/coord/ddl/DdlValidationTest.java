@@ -49,6 +49,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests the effects and errors of database, collection, alias, partition, index and load DDL.
 class DdlValidationTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final CoordinatorFixture.Instance instance = fixture.start();

@@ -31,6 +31,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests dropping fields, struct arrays and function outputs.
 class DropFieldDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final Instance instance = fixture.start();

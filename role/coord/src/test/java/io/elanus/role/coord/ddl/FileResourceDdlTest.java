@@ -14,6 +14,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.role.coord.fixture.CoordinatorFixture;
 import io.elanus.role.coord.fixture.CoordinatorFixture.Instance;
+import io.elanus.wire.message.Message;
 import io.elanus.wire.meta.FileResourceMeta;
 import io.elanus.wire.service.CatalogService.FilePart;
 import io.elanus.wire.service.CatalogService.ListFileResources;
@@ -21,11 +22,13 @@ import io.elanus.wire.service.CatalogService.ReadFile;
 import io.elanus.wire.service.DdlRequest;
 import io.elanus.wire.service.DdlRequest.AddFileResource;
 import io.elanus.wire.service.DdlRequest.RemoveFileResource;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests adding, referencing and removing analyzer file resources.
 class FileResourceDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -54,7 +57,7 @@ class FileResourceDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     fixture.objects.put("words/a.txt", "other".getBytes(UTF_8));
-    instance.ddl(new AddFileResource("x", "words/a.txt")); // As asked for.
+    instance.ddl(new AddFileResource("x", "words/a.txt")); // No-op.
 
     for (Instance current : new Instance[] {instance, fixture.start()}) {
       FileResourceMeta resource = list(current).getFirst();
@@ -66,7 +69,7 @@ class FileResourceDdlTest {
 
     fixture.start().ddl(new RemoveFileResource("x"));
     Instance last = fixture.start();
-    last.ddl(new RemoveFileResource("x")); // As asked for.
+    last.ddl(new RemoveFileResource("x")); // No-op.
     assertThat(list(last)).isEmpty();
   }
 
@@ -104,7 +107,7 @@ class FileResourceDdlTest {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     instance.ddl(collectionUsing("c", list(instance).getFirst()));
-    instance.ddl(collectionUsing("c", list(instance).getFirst())); // The same collection.
+    instance.ddl(collectionUsing("c", list(instance).getFirst())); // No-op.
 
     Instance next = fixture.start();
     assertThat(next.expectFailure(new RemoveFileResource("x")))
@@ -122,7 +125,7 @@ class FileResourceDdlTest {
     FileResourceMeta first = list(instance).getFirst();
     instance.ddl(new RemoveFileResource("x"));
     assertThat(instance.expectFailure(collectionUsing("c", first)))
-        .hasMessageContaining("file resource x of field text is gone or has changed");
+        .hasMessageContaining("file resource x of field text was removed or has changed");
 
     instance.ddl(new AddFileResource("x", "words/b.txt"));
     assertThat(instance.expectFailure(collectionUsing("c", first)))
@@ -137,8 +140,28 @@ class FileResourceDdlTest {
         .containsEntry("x", content);
   }
 
+  /// The pending collection is not in the catalog yet; only its recovered locks protect the file.
   @Test
-  void addedFieldsHoldTheirResources() {
+  void recoveredPendingCollectionKeepsResourceInUse() {
+    Instance first = fixture.start();
+    first.ddl(new AddFileResource("x", "words/a.txt"));
+    fixture.wal.failBefore(copy -> copy.body() instanceof Message.CreateCollection);
+    first.send(collectionUsing("c", list(first).getFirst()));
+    first.threads.pump();
+
+    Instance second = fixture.start();
+    var removal = second.send(new RemoveFileResource("x"));
+    second.threads.advance(Duration.ofSeconds(1));
+    assertThat(second.find(DB, "c")).isNull();
+    assertThat(removal).isNotDone();
+
+    fixture.wal.failBefore(_ -> false);
+    assertThatThrownBy(() -> second.threads.await(removal, Duration.ofSeconds(20)))
+        .hasMessageContaining("still in use");
+  }
+
+  @Test
+  void addedFieldKeepsResourceInUse() {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     instance.ddl(newCollection("c"));
@@ -171,7 +194,8 @@ class FileResourceDdlTest {
     assertThat(first.last()).isFalse();
     assertThat(second.last()).isTrue();
     assertThat(second.bytes()).containsExactly(0, 0, 0, 0, 7);
-    assertThatThrownBy(() -> read(instance, "large", 0)).hasMessageContaining("no file resource");
+    assertThatThrownBy(() -> read(instance, "large", 0))
+        .hasMessageContaining("is not a file resource");
   }
 
   private static FilePart read(Instance instance, String content, long offset) {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests adding, altering and dropping functions.
 class FunctionDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
   private final Instance instance = fixture.start();

@@ -22,7 +22,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// A DDL under a client's idempotency key runs once, whatever has become of its names (rule B-41).
+/// Tests that DDL with an idempotency key runs once, even after renames and drops (rule B-41).
 final class IdempotentDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -50,7 +50,7 @@ final class IdempotentDdlTest {
     assertThat(next.find(DB, "b")).isNotNull();
   }
 
-  /// The last coordinator may have ended between the change and the proxies' confirmation of it.
+  /// The first coordinator crashes after the commit, before the proxies confirm the invalidation.
   @Test
   void retryAfterFailoverWaitsForCacheInvalidation() {
     Instance first = fixture.start();
@@ -104,7 +104,7 @@ final class IdempotentDdlTest {
         .hasMessageContaining("used for another request")
         .extracting("code")
         .isEqualTo(ErrorCode.PARAMETER_INVALID);
-    // Its locks are free, and another kind of request under the key is its own.
+    // The locks were released, and the key is still free for a different message type.
     instance.ddl(newCollection("b"));
     ddl(instance, "k", drop("b"));
     assertThat(instance.find(DB, "b")).isNull();

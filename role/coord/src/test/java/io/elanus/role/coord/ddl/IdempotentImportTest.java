@@ -29,7 +29,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/// Imports under a client's key: scoped to the collection, whatever its name is (rules B-23, B-24).
+/// Tests that the idempotency keys of imports are scoped to the collection id (rules B-23, B-24).
 final class IdempotentImportTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -100,7 +100,7 @@ final class IdempotentImportTest {
             DB, "a", "", List.of(List.of("import/1.json")), Map.of("timeout", "5s"));
     long job = ddl(instance, "k", shortTimeout).jobId();
 
-    // Nothing works on the job here, so it is under way until its time is up.
+    // There is no DataNode, so the job stays active until it times out.
     assertThatThrownBy(() -> ddl(instance, "k", shortTimeout))
         .hasMessageContaining("The number of jobs has reached the limit");
     instance.threads.advance(Duration.ofSeconds(6));

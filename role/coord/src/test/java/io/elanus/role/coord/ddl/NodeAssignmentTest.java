@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests the assignment of QueryNodes to resource groups.
 class NodeAssignmentTest {
   private static final String DEFAULT = ResourceGroupMeta.DEFAULT.name();
 
@@ -57,7 +58,7 @@ class NodeAssignmentTest {
     rebalance(5, 6, 7);
     assertThat(assignment).isEqualTo(Map.of("a", nodes(5), "b", nodes(6), DEFAULT, nodes(7)));
 
-    rebalance(1, 6, 7); // 5 died and 1 came.
+    rebalance(1, 6, 7); // Node 5 left and node 1 joined.
 
     assertThat(assignment).isEqualTo(Map.of("a", nodes(1), "b", nodes(6), DEFAULT, nodes(7)));
     rebalance(6, 7);

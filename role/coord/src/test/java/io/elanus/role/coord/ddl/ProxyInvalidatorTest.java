@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests cache invalidation with slow, failing and new proxies (rule R-11).
 class ProxyInvalidatorTest {
   private static final NodeId HEALTHY = new NodeId(1);
   private static final NodeId FAULTY = new NodeId(2);

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests topology validation, the secondary role and force promotion.
 class ReplicationDdlTest {
   private static final Cluster OWN = cluster("by-dev", 16);
   private static final Cluster OTHER = cluster("other", 16);
@@ -94,7 +95,7 @@ class ReplicationDdlTest {
     assertThat(early.exceptionNow()).hasMessageContaining("cluster is not secondary");
     alter(SECONDARY, false);
     CompletableFuture<DdlReply> notAlone = alter(SECONDARY, true);
-    assertThat(notAlone.exceptionNow()).hasMessageContaining("this cluster alone");
+    assertThat(notAlone.exceptionNow()).hasMessageContaining("only the local cluster");
 
     assertThat(alter(ALONE, true)).isCompleted();
     int before = fixture.wal.log().size();
@@ -134,29 +135,30 @@ class ReplicationDdlTest {
     Cluster sameChannels = new Cluster("other", OTHER.connection(), OWN.pchannels());
 
     ErrorCode invalid = ErrorCode.PARAMETER_INVALID;
-    assertRejected(config(List.of(OTHER)), invalid, "this cluster is not among");
+    assertRejected(config(List.of(OTHER)), invalid, "does not include the local cluster");
     assertRejected(config(List.of(cluster("by-dev", 8))), invalid, "pchannels of by-dev");
-    assertRejected(config(List.of(OWN, cluster("", 16))), invalid, "without an id");
-    assertRejected(config(List.of(OWN, cluster("a b", 16))), invalid, "white space");
-    assertRejected(config(List.of(OWN, OWN)), invalid, "cluster is there twice");
+    assertRejected(config(List.of(OWN, cluster("", 16))), invalid, "cluster id is empty");
+    assertRejected(config(List.of(OWN, cluster("a b", 16))), invalid, "whitespace");
+    assertRejected(config(List.of(OWN, OWN)), invalid, "duplicate cluster id");
     assertRejected(config(List.of(OWN, noUri)), invalid, "no valid URI");
-    assertRejected(config(List.of(OWN, sameUri)), invalid, "two clusters have the URI");
-    assertRejected(config(List.of(OWN, sameChannels)), invalid, "pchannel is there twice");
+    assertRejected(config(List.of(OWN, sameUri)), invalid, "duplicate URI");
+    assertRejected(config(List.of(OWN, sameChannels)), invalid, "duplicate pchannel");
     assertRejected(config(List.of(OWN, cluster("other", 0))), invalid, "no pchannels");
-    assertRejected(config(List.of(OWN, cluster("other", 8))), invalid, "as many pchannels");
+    assertRejected(config(List.of(OWN, cluster("other", 8))), invalid, "same number of pchannels");
     assertRejected(config(List.of(OWN), out), invalid, "unknown cluster");
-    assertRejected(config(List.of(OWN, OTHER), out, out), invalid, "copied to twice");
-    assertRejected(config(List.of(OWN, OTHER, third), out), invalid, "every cluster has to copy");
+    assertRejected(config(List.of(OWN, OTHER), out, out), invalid, "duplicate replication target");
+    assertRejected(
+        config(List.of(OWN, OTHER, third), out), invalid, "all other clusters must replicate");
     assertRejected(
         config(List.of(OWN, OTHER, third), out, new Link("other", "third")),
         invalid,
-        "only one cluster can be copied");
+        "single source cluster");
 
     assertThat(alter(config(List.of(OWN, OTHER), out), false)).isCompleted();
     assertRejected(config(List.of()), ErrorCode.PARAMETER_MISSING, "no clusters");
     Cluster moved = new Cluster("other", new Connection("http://new", ""), OTHER.pchannels());
     assertRejected(config(List.of(OWN, moved), out), invalid, "connection of a cluster");
     Cluster renamed = new Cluster("other", OTHER.connection(), third.pchannels());
-    assertRejected(config(List.of(OWN, renamed), out), invalid, "can only be added to");
+    assertRejected(config(List.of(OWN, renamed), out), invalid, "can only be appended");
   }
 }

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/// Tests resource group DDL and the placement of nodes and replicas.
 class ResourceGroupDdlTest {
   private static final String DEFAULT = ResourceGroupMeta.DEFAULT.name();
   private static final NodeId N1 = new NodeId(1);

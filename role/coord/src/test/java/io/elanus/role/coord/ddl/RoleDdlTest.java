@@ -43,6 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
+/// Tests roles, grants, privilege groups and RBAC restore.
 class RoleDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -373,7 +374,7 @@ class RoleDdlTest {
     instance.ddl(new CreateRole("reader", ""));
     instance.ddl(grant("Search", "default", "c"));
 
-    instance.proxies.unresponsive = true; // So the rename goes on for a while.
+    instance.proxies.unresponsive = true; // Keeps the rename in flight.
     CompletableFuture<DdlReply> renamed = instance.send(rename("c", "d"));
     CompletableFuture<DdlReply> dropped = instance.send(new DropRole("reader", true));
     instance.threads.pump();
@@ -386,7 +387,7 @@ class RoleDdlTest {
     assertThat(grants(instance)).isEmpty();
   }
 
-  /// Four roles that may do everything with the collection `c`: 140 grants.
+  /// Returns a backup with more grants on collection `c` than fit in one transaction.
   private static RestoreRBAC largeBackup() {
     List<RoleMeta> roles = new ArrayList<>();
     List<GrantMeta> grants = new ArrayList<>();
@@ -400,7 +401,7 @@ class RoleDdlTest {
     return new RestoreRBAC(List.of(), roles, grants, List.of());
   }
 
-  /// Grants of the large backup by the object that they are on.
+  /// Counts the large backup's grants by object name.
   private static Map<String, Long> largeGrants(Instance instance) {
     return access(instance).grants().values().stream()
         .filter(grant -> grant.role().startsWith("r"))

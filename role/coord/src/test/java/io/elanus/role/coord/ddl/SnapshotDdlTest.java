@@ -38,6 +38,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests creating, pinning, exporting and restoring snapshots.
 class SnapshotDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -49,7 +50,7 @@ class SnapshotDdlTest {
     return new DdlRequest.DropSnapshot(DB, collection, name);
   }
 
-  /// Every shard stores what it has.
+  /// Creates a snapshot, reporting the flush checkpoints that it waits for.
   private static DdlReply snapshot(Instance instance, String collection, String name) {
     CompletableFuture<DdlReply> reply = instance.send(create(collection, name));
     checkpointAllShards(instance, collection);
@@ -122,7 +123,7 @@ class SnapshotDdlTest {
         .hasMessageContaining("snapshot not found[snapshot=t]")
         .extracting("code")
         .isEqualTo(ErrorCode.SNAPSHOT_NOT_FOUND);
-    instance.ddl(dropSnapshot("a", "t")); // As asked for.
+    instance.ddl(dropSnapshot("a", "t")); // No-op.
     instance.ddl(rename("a", "renamed"));
     assertThat(list(instance, "renamed", "s").getFirst().collection()).isEqualTo("renamed");
   }
@@ -167,7 +168,7 @@ class SnapshotDdlTest {
     pin(instance, "s", 60);
     assertThat(first).isPositive().isNotEqualTo(second);
     instance.ddl(new DdlRequest.UnpinSnapshotData(second));
-    instance.ddl(new DdlRequest.UnpinSnapshotData(second)); // As asked for.
+    instance.ddl(new DdlRequest.UnpinSnapshotData(second)); // No-op.
     instance.ddl(rename("a", "b"));
 
     Instance next = fixture.start();
@@ -258,7 +259,7 @@ class SnapshotDdlTest {
 
     instance.ddl(new DdlRequest.RestoreExternalSnapshot(uri, DB, "b"));
 
-    // Its automatic keys may come from another cluster.
+    // Ids must advance, because the snapshot's auto-generated keys may come from another cluster.
     assertThat(new HybridTs(instance.collection("b").id().value()).physicalMs())
         .isGreaterThanOrEqualTo(before.physicalMs());
     assertThat(instance.coordinator.catalogView().indexes(instance.collection("b").id()))

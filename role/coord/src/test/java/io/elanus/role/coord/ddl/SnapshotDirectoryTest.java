@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests writing and reading exported snapshots.
 class SnapshotDirectoryTest {
   private final DataCoordFixture fixture = new DataCoordFixture(1);
   private final MemoryObjectStore objects = fixture.objects;
@@ -47,7 +48,7 @@ class SnapshotDirectoryTest {
     SnapshotMeta snapshot = snapshot();
     SnapshotDirectory directory = SnapshotDirectory.of(objects, "backups/monday/");
     directory.write(snapshot);
-    directory.write(snapshot); // Nothing new.
+    directory.write(snapshot); // Idempotent.
     objects.deleteAll("segments/");
     objects.deleteAll("deltas/");
 

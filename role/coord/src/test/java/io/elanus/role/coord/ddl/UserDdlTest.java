@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests creating, updating and deleting users.
 class UserDdlTest {
   private final CoordinatorFixture fixture = new CoordinatorFixture();
 
@@ -106,7 +107,7 @@ class UserDdlTest {
     assertThat(fixture.wal.log()).hasSize(sent);
   }
 
-  /// Its hash has another salt each time.
+  /// The proxy hashes the password with a new salt on each attempt.
   @Test
   void idempotentRetryIgnoresPasswordHash() {
     Instance instance = fixture.start();

@@ -29,6 +29,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
+/// Tests that timestamps and ids stay unique and monotonic (rule T-02).
 class TsoTest {
   private static final PChannel CHANNEL = PChannel.of("c", 0);
   private static final CallContext CONTEXT = CallContext.background("test");
@@ -75,7 +76,7 @@ class TsoTest {
     held.set(false);
 
     assertThat(tso.allocTimestamp(CONTEXT, new AllocTimestamp(1, null))).isCompletedExceptionally();
-    // Its successor goes on above everything that it granted.
+    // The successor continues above all earlier timestamps.
     assertThat(alloc(open(), 1).isAfter(last)).isTrue();
   }
 
@@ -123,7 +124,7 @@ class TsoTest {
     int all = 1 << HybridTs.LOGICAL_BITS;
     HybridTs last = HybridTs.ZERO;
 
-    // 20 s of timestamps while the clock stands still: the window of 3 s moves many times.
+    // Allocate 20 s of timestamps with a frozen clock, which extends the 3 s window repeatedly.
     for (int i = 0; i < 20_000; i++) {
       HybridTs first = alloc(tso, all);
       assertThat(first.isAfter(last)).isTrue();
