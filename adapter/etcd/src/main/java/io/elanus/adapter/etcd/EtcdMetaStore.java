@@ -95,7 +95,7 @@ public final class EtcdMetaStore implements MetaStore {
     if (closed) {
       return CompletableFuture.failedFuture(EtcdErrors.closed());
     }
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     Timers.Cancellable timer =
         threads
             .timers()
@@ -103,7 +103,7 @@ public final class EtcdMetaStore implements MetaStore {
                 config.requestTimeout(),
                 Runnable::run,
                 () ->
-                    answer.completeExceptionally(
+                    response.completeExceptionally(
                         EtcdErrors.timedOut(config.endpoints(), config.requestTimeout())));
     CompletableFuture<T> sent;
     try {
@@ -114,12 +114,12 @@ public final class EtcdMetaStore implements MetaStore {
     sent.whenComplete((result, failure) -> {
       timer.cancel();
       if (failure == null) {
-        answer.complete(result);
+        response.complete(result);
       } else {
-        answer.completeExceptionally(Futures.unwrap(failure));
+        response.completeExceptionally(Futures.unwrap(failure));
       }
     });
-    return answer;
+    return response;
   }
 
   private static <T> CompletableFuture<T> translateErrors(CompletableFuture<T> result) {

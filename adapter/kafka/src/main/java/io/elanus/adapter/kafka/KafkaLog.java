@@ -65,7 +65,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
   private final PChannel pchannel;
   private final long term;
   private final List<WriterEpoch> epochs;
-  private final WriterEpoch own;
+  private final WriterEpoch ownEpoch;
   private final TopicPartition partition;
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final Object lock = new Object();
@@ -116,12 +116,12 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
     this.sendLoop = deps.threads.blockingLoop("kafka/send/" + pchannel, MAX_IN_FLIGHT);
     this.pchannel = pchannel;
     this.epochs = List.copyOf(epochs);
-    this.own = epochs.getLast();
-    this.term = own.term();
+    this.ownEpoch = epochs.getLast();
+    this.term = ownEpoch.term();
     this.partition = KafkaLogOpener.partition(pchannel);
     this.first = first;
     this.last = last;
-    this.read = own.offset() + 1;
+    this.read = ownEpoch.offset() + 1;
   }
 
   private record OffsetWaiter(long offset, CompletableFuture<Void> reached)
@@ -210,7 +210,7 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
       record.duplicate().get(value);
       ProducerRecord<byte[], byte[]> producerRecord =
           new ProducerRecord<>(partition.topic(), 0, null, value);
-      own.addRecordHeaders(producerRecord.headers(), nextSequence++, lastOffset());
+      ownEpoch.addRecordHeaders(producerRecord.headers(), nextSequence++, lastOffset());
       try {
         deps.producer.send(
             producerRecord,
@@ -334,13 +334,13 @@ final class KafkaLog implements WalLog, FenceMonitor.Listener {
 
   @Override
   public long startOffset() {
-    return own.offset() + 1;
+    return ownEpoch.offset() + 1;
   }
 
   @Override
   public void onMarker(long epoch, long offset) {
     synchronized (lock) {
-      if (epoch > own.number()) {
+      if (epoch > ownEpoch.number()) {
         fencedAt = Math.min(fencedAt, offset);
       }
     }

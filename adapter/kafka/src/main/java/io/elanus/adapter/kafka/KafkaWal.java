@@ -51,6 +51,7 @@ public final class KafkaWal implements WalBackend {
       FenceMonitor monitor,
       Loop completions) {}
 
+  /// Creates a backend without connecting to the brokers.
   public KafkaWal(KafkaConfig config, Threads threads) {
     this.config = config;
     this.threads = threads;

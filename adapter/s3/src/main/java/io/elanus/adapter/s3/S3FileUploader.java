@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import software.amazon.awssdk.core.exception.SdkClientException;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.services.s3.S3Client;
@@ -42,8 +43,7 @@ final class S3FileUploader {
       }
       uploadParts(key, file, size);
     } catch (IOException e) {
-      throw software.amazon.awssdk.core.exception.SdkClientException.create(
-          "temporary file " + file + " cannot be read: " + e, e);
+      throw SdkClientException.create("temporary file " + file + " cannot be read: " + e, e);
     }
   }
 

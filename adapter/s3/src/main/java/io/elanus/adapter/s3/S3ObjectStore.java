@@ -13,6 +13,7 @@ import java.io.InputStream;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -316,8 +317,7 @@ public final class S3ObjectStore implements ObjectStore {
                 key,
                 "reading",
                 () -> client.getObject(request -> request.bucket(config.bucket()).key(s3Key)))) {
-          in.transferTo(
-              java.nio.channels.Channels.newOutputStream(new CloseShieldChannel(channel)));
+          in.transferTo(Channels.newOutputStream(new CloseShieldChannel(channel)));
         }
         return channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena);
       }
@@ -328,11 +328,6 @@ public final class S3ObjectStore implements ObjectStore {
     } finally {
       TempFiles.discard(file);
     }
-  }
-
-  @Override
-  public boolean mapsInPlace() {
-    return false;
   }
 
   @Override

@@ -57,6 +57,7 @@ public final class StreamingNode implements StreamingService, TxnService, WalTai
   /// An open or opening PChannel at the highest term that this node was assigned.
   private record Slot(long term, CompletableFuture<OwnedChannel> channel) {}
 
+  /// Creates a node that owns no PChannel until the coordinator calls [#open].
   public StreamingNode(StreamingDeps deps) {
     this.channelDeps = ChannelDeps.of(deps);
   }

@@ -13,14 +13,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.error.InvariantViolation;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PartitionId;
+import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.testkit.RecordedTraces;
 import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.CallContext;
+import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendReply;
 import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResult;
@@ -282,7 +285,7 @@ final class AppendTest {
   void fencedOwnerStopsAndClosesReaders() {
     harness.open().createCollection(1);
     RecordingReader reader = harness.readAll(1);
-    harness.wal.open(PCHANNEL, 9, io.elanus.engine.log.WalOpenOptions.DEFAULT).join();
+    harness.wal.open(PCHANNEL, 9, WalOpenOptions.DEFAULT).join();
 
     CompletableFuture<AppendReply> reply = harness.append(false, insert(1, 1, 1));
     harness.threads.pump();
@@ -318,8 +321,7 @@ final class AppendTest {
 
     assertThat(codeOf(reply)).isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
     assertThat(harness.faults).hasSize(1);
-    assertThat(harness.faults.getFirst())
-        .isInstanceOf(io.elanus.base.error.InvariantViolation.class);
+    assertThat(harness.faults.getFirst()).isInstanceOf(InvariantViolation.class);
     harness.faults.clear();
     assertThat(codeOf(harness.append(false, insert(1, 3, 1))))
         .isEqualTo(ErrorCode.CHANNEL_NOT_AVAILABLE);
@@ -387,8 +389,7 @@ final class AppendTest {
     harness.threads.pump();
     var closing =
         harness.node.close(
-            StreamingHarness.CONTEXT,
-            new io.elanus.wire.service.StreamingService.CloseChannel(PCHANNEL, harness.term));
+            StreamingHarness.CONTEXT, new StreamingService.CloseChannel(PCHANNEL, harness.term));
     harness.threads.pump();
     CompletableFuture<AppendReply> late = harness.append(false, insert(1, 2, 1));
 

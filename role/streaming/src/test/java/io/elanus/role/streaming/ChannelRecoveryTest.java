@@ -28,9 +28,13 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.MessageCodec;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.message.WriteHeader;
+import io.elanus.wire.service.StreamingService;
 import io.elanus.wire.service.StreamingService.AppendResult;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -66,7 +70,7 @@ final class ChannelRecoveryTest {
   }
 
   private static String json(ChannelState state) {
-    return new String(WireJson.write(state.snapshot()), java.nio.charset.StandardCharsets.UTF_8);
+    return new String(WireJson.write(state.snapshot()), StandardCharsets.UTF_8);
   }
 
   private static void randomWork(StreamingHarness harness, Rng rng, int count) {
@@ -186,7 +190,7 @@ final class ChannelRecoveryTest {
         seen.add(keys.subList(0, keys.size() - 1));
       }
     }
-    assertThat(new ArrayList<>(new java.util.LinkedHashSet<>(seen)))
+    assertThat(new ArrayList<>(new LinkedHashSet<>(seen)))
         .containsExactly(
             List.of(), List.of(1L), List.of(1L, 2L, 3L, 4L), List.of(1L, 2L, 3L, 4L, 5L));
   }
@@ -249,15 +253,14 @@ final class ChannelRecoveryTest {
                     harness.threads,
                     new Rng(1),
                     (_, _) -> {},
-                    new io.micrometer.core.instrument.simple.SimpleMeterRegistry(),
+                    new SimpleMeterRegistry(),
                     MemoryBudget.unlimited()),
                 StreamingConfig.defaults()));
 
     assertThatThrownBy(() ->
             harness.threads.await(
                 node.open(
-                    StreamingHarness.CONTEXT,
-                    new io.elanus.wire.service.StreamingService.OpenChannel(PCHANNEL, 70))))
+                    StreamingHarness.CONTEXT, new StreamingService.OpenChannel(PCHANNEL, 70))))
         .isInstanceOfSatisfying(
             DbException.class, e -> assertThat(e.code()).isEqualTo(ErrorCode.DATA_INTEGRITY));
   }
@@ -273,8 +276,7 @@ final class ChannelRecoveryTest {
               broken.threads.await(
                   broken.node.open(
                       StreamingHarness.CONTEXT,
-                      new io.elanus.wire.service.StreamingService.OpenChannel(
-                          PCHANNEL, broken.term))))
+                      new StreamingService.OpenChannel(PCHANNEL, broken.term))))
           .isInstanceOf(DbException.class);
       assertThat(harness.open().term).isEqualTo(1);
     }

@@ -12,8 +12,10 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
 import io.elanus.base.id.CollectionId;
+import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.memory.MemoryUse;
+import io.elanus.base.time.HybridTs;
 import io.elanus.engine.log.WalOpenOptions;
 import io.elanus.engine.log.memory.MemoryWal;
 import io.elanus.engine.segment.format.DeltaLog;
@@ -27,6 +29,7 @@ import io.elanus.wire.message.Message;
 import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.DeltaLogMeta;
+import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.StreamingService.AppendResult;
@@ -34,9 +37,11 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import org.assertj.core.groups.Tuple;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
@@ -92,11 +97,6 @@ final class FlusherTest {
     @Override
     public MemorySegment map(String key, Arena arena) {
       return store.map(key, arena);
-    }
-
-    @Override
-    public boolean mapsInPlace() {
-      return store.mapsInPlace();
     }
 
     @Override
@@ -412,8 +412,7 @@ final class FlusherTest {
 
       assertThat(harness.coord.segments.values())
           .extracting(s -> s.stats().rows(), s -> s.stats().schemaVersion())
-          .containsExactly(
-              org.assertj.core.groups.Tuple.tuple(2, 1), org.assertj.core.groups.Tuple.tuple(4, 2));
+          .containsExactly(Tuple.tuple(2, 1), Tuple.tuple(4, 2));
     }
   }
 
@@ -495,13 +494,9 @@ final class FlusherTest {
   void manySegmentsAreStoredWithOneManualFlush() {
     FullDisk disk = new FullDisk();
     try (StreamingHarness harness = new StreamingHarness().withObjects(disk).open()) {
-      List<io.elanus.wire.meta.PartitionMeta> partitions = new java.util.ArrayList<>();
+      List<PartitionMeta> partitions = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        partitions.add(
-            new io.elanus.wire.meta.PartitionMeta(
-                new io.elanus.base.id.PartitionId(20 + i),
-                "p" + i,
-                io.elanus.base.time.HybridTs.ZERO));
+        partitions.add(new PartitionMeta(new PartitionId(20 + i), "p" + i, HybridTs.ZERO));
       }
       CollectionMeta collection = StreamingFixtures.collection(1).withPartitions(partitions);
       harness.appendOne(StreamingFixtures.create(collection));

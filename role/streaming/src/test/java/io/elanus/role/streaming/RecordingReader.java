@@ -7,6 +7,7 @@ import io.elanus.wire.message.WalMessage;
 import io.elanus.wire.service.WalTail;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /// Records the messages of a subscription and asserts the delivery guarantees: ticks never
@@ -57,7 +58,7 @@ final class RecordingReader implements WalTail.Listener {
     List<Long> keys = new ArrayList<>();
     for (WalMessage message : messages) {
       if (message.body() instanceof Message.Insert insert) {
-        var column = java.util.Objects.requireNonNull(insert.rows().column(StreamingFixtures.PK));
+        var column = Objects.requireNonNull(insert.rows().column(StreamingFixtures.PK));
         for (int i = 0; i < column.rows(); i++) {
           keys.add(column.longAt(i));
         }

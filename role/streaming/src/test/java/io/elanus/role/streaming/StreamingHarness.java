@@ -24,6 +24,7 @@ import io.elanus.wire.service.StreamingService.AppendRequest;
 import io.elanus.wire.service.StreamingService.AppendResult;
 import io.elanus.wire.service.StreamingService.OpenChannel;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -112,7 +113,7 @@ final class StreamingHarness implements AutoCloseable {
     tso = new FakeTso(threads.clock());
     tso.idsAfter(before);
     while (!tso.now().isAfter(before.now())) {
-      threads.clock().advance(java.time.Duration.ofMillis(1));
+      threads.clock().advance(Duration.ofMillis(1));
     }
     node = build();
     open();

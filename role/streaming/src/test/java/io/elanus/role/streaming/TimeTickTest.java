@@ -23,6 +23,7 @@ import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -244,7 +245,7 @@ final class TimeTickTest {
       if (sameChannel
           && !each.reply().isCompletedExceptionally()
           && each.message().body() instanceof Message.Insert insert) {
-        var keys = java.util.Objects.requireNonNull(insert.rows().column(StreamingFixtures.PK));
+        var keys = Objects.requireNonNull(insert.rows().column(StreamingFixtures.PK));
         for (int i = 0; i < keys.rows(); i++) {
           expected.add(keys.longAt(i));
         }

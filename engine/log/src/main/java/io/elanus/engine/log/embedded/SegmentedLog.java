@@ -367,8 +367,8 @@ final class SegmentedLog {
 
   /// Buffers `payload` in `out`, or writes it directly if it is large and off-heap. Returns the
   /// file offset at which the content of `out` belongs.
-  private long copy(ByteBuffer payload, ByteBuffer out, long at) throws IOException {
-    long offset = at;
+  private long copy(ByteBuffer payload, ByteBuffer out, long start) throws IOException {
+    long offset = start;
     if (payload.isDirect() && payload.remaining() > out.remaining()) {
       offset = flush(out, offset);
       int length = payload.remaining();

@@ -1,6 +1,7 @@
 package io.elanus.engine.log.memory;
 
 import com.google.errorprone.annotations.concurrent.GuardedBy;
+import io.elanus.base.error.DbException;
 import io.elanus.base.id.MessageId;
 import io.elanus.base.id.PChannel;
 import io.elanus.engine.log.WalBackend;
@@ -198,17 +199,15 @@ public final class MemoryWal implements WalBackend {
 
     @Override
     public CompletableFuture<Void> truncate(MessageId before) {
-      CompletableFuture<Void> done = new CompletableFuture<>();
       if (closed) {
         return CompletableFuture.failedFuture(WalErrors.closed(pchannel()));
       }
       try {
         channel.truncate(this, before.value());
-      } catch (io.elanus.base.error.DbException e) {
-        done.completeExceptionally(e);
-        return done;
+      } catch (DbException e) {
+        return CompletableFuture.failedFuture(e);
       }
-      return CompletableFuture.completedFuture(before).thenAccept(_ -> {});
+      return CompletableFuture.completedFuture(null);
     }
 
     @Override

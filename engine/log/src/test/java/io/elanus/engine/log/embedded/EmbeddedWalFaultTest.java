@@ -15,10 +15,15 @@ import io.elanus.engine.log.WalRecord;
 import io.elanus.testkit.FaultyDirectory;
 import io.elanus.testkit.FaultyDirectory.Crash;
 import io.elanus.testkit.TestThreads;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
 /// Tests the embedded WAL against crashes, I/O errors, torn writes and corruption.
@@ -185,7 +190,7 @@ class EmbeddedWalFaultTest {
     appendDurably(log, "this one is torn");
     byte[] longer = disk.content(FIRST);
     for (int size = content.length + 1; size < longer.length; size++) {
-      disk.setContent(FIRST, java.util.Arrays.copyOf(longer, size));
+      disk.setContent(FIRST, Arrays.copyOf(longer, size));
       rewindMark(1);
 
       crash(Crash.PROCESS);
@@ -199,11 +204,10 @@ class EmbeddedWalFaultTest {
 
   /// Resets the mark to sequence `durable`, as if later slots had never reached the disk.
   private void rewindMark(long durable) {
-    java.nio.ByteBuffer slots =
-        java.nio.ByteBuffer.allocate(4096 + 48).order(java.nio.ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer slots = ByteBuffer.allocate(4096 + 48).order(ByteOrder.LITTLE_ENDIAN);
     slots.put(0, "ELANMARK".getBytes(StandardCharsets.US_ASCII));
     slots.putLong(8, 2).putLong(16, durable).putLong(24, 0).putLong(32, 1);
-    java.util.zip.CRC32C crc = new java.util.zip.CRC32C();
+    CRC32C crc = new CRC32C();
     crc.update(slots.array(), 0, 44);
     slots.putInt(44, (int) crc.getValue());
     disk.setContent(MARK, slots.array());
@@ -263,11 +267,10 @@ class EmbeddedWalFaultTest {
   /// Rewrites the format version in a segment header and updates the checksum.
   private void setVersion(String file, int version) {
     byte[] content = disk.content(file);
-    java.nio.ByteBuffer header =
-        java.nio.ByteBuffer.wrap(content).order(java.nio.ByteOrder.LITTLE_ENDIAN);
+    ByteBuffer header = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
     int length = header.getInt(12);
     header.putInt(8, version);
-    java.util.zip.CRC32C crc = new java.util.zip.CRC32C();
+    CRC32C crc = new CRC32C();
     crc.update(content, 0, length - 4);
     header.putInt(length - 4, (int) crc.getValue());
     disk.setContent(file, content);
@@ -431,7 +434,7 @@ class EmbeddedWalFaultTest {
   private void create(String path, byte[] content) {
     try (var file = disk.create(path)) {
       assertThat(file.size()).isZero();
-    } catch (java.io.IOException e) {
+    } catch (IOException e) {
       throw new AssertionError(e);
     }
     disk.setContent(path, content);

@@ -65,6 +65,7 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
 
     private Builder() {}
 
+    /// Adds a condition that must hold.
     public Builder when(Compare compare) {
       compares.add(compare);
       return this;
@@ -90,11 +91,13 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
       return when(new Compare.Value(key, value));
     }
 
+    /// Sets `key`, detaching it from any lease. The array is not copied.
     public Builder put(String key, byte[] value) {
       puts.add(new Put(key, value));
       return this;
     }
 
+    /// Sets `key` and attaches it to `lease`. The array is not copied.
     public Builder put(String key, byte[] value, LeaseId lease) {
       puts.add(new Put(key, value, lease));
       return this;
@@ -105,6 +108,7 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
       return this;
     }
 
+    /// Deletes all keys that start with `prefix`.
     public Builder deletePrefix(String prefix) {
       deletes.add(Delete.prefix(prefix));
       return this;
@@ -120,6 +124,7 @@ public record Txn(List<Compare> compares, List<Put> puts, List<Delete> deletes) 
       return puts.isEmpty() && deletes.isEmpty();
     }
 
+    /// Returns the transaction, or throws PARAMETER_INVALID if a put overlaps another operation.
     public Txn build() {
       return new Txn(compares, puts, deletes);
     }

@@ -7,6 +7,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.channels.WritableByteChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
@@ -114,8 +115,7 @@ public final class LocalObjectStore implements ObjectStore {
 
   /// Writes in chunks to bound the direct buffer that the JDK allocates, and caches per thread, to
   /// write a heap buffer.
-  private static void writeChunks(java.nio.channels.WritableByteChannel out, ByteBuffer content)
-      throws IOException {
+  private static void writeChunks(WritableByteChannel out, ByteBuffer content) throws IOException {
     ByteBuffer rest = content.duplicate();
     int end = rest.limit();
     while (rest.position() < end) {
@@ -352,11 +352,6 @@ public final class LocalObjectStore implements ObjectStore {
   public MemorySegment map(String key, Arena arena) {
     return read(
         key, channel -> channel.map(FileChannel.MapMode.READ_ONLY, 0, channel.size(), arena));
-  }
-
-  @Override
-  public boolean mapsInPlace() {
-    return true;
   }
 
   @Override

@@ -123,11 +123,6 @@ public final class MemoryObjectStore implements ObjectStore {
   }
 
   @Override
-  public boolean mapsInPlace() {
-    return false;
-  }
-
-  @Override
   public List<ObjectStat> list(String prefix) {
     ObjectKeys.validatePrefix(prefix);
     List<ObjectStat> found = new ArrayList<>();

@@ -74,17 +74,14 @@ public interface ObjectStore extends AutoCloseable {
   ///   IO_UNEXPECTED_EOF if the range is out of bounds
   void readInto(String key, long offset, MemorySegment target);
 
-  /// Maps an entire object into off-heap memory. The object is copied first unless [#mapsInPlace]
-  /// is true.
+  /// Maps an entire object into off-heap memory. The local store maps the file directly; other
+  /// stores copy the object first.
   ///
   /// @param arena controls the lifetime of the mapping
   /// @return a read-only segment that stays valid until `arena` is closed, even if the object is
   ///   deleted or replaced
   /// @throws io.elanus.base.error.DbException IO_KEY_NOT_FOUND if the object does not exist
   MemorySegment map(String key, Arena arena);
-
-  /// Returns whether [#map] maps the stored file directly rather than a copy.
-  boolean mapsInPlace();
 
   /// Lists objects recursively. The listing is not a snapshot with respect to concurrent writes.
   ///

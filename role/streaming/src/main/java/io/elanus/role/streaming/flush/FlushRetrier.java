@@ -17,6 +17,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -99,11 +100,7 @@ final class FlushRetrier {
     attempted.whenComplete((value, failure) -> onLoop(() -> finish(job, retries, value, failure)));
   }
 
-  private <T> void finish(
-      Job<T> job,
-      int retries,
-      @org.jspecify.annotations.Nullable T value,
-      @org.jspecify.annotations.Nullable Throwable failure) {
+  private <T> void finish(Job<T> job, int retries, @Nullable T value, @Nullable Throwable failure) {
     if (stopped) {
       return;
     }

@@ -25,7 +25,7 @@ import java.util.TreeMap;
 /// Rows and their ticks, copied off the heap. Small batches are staged in encoded form and merged,
 /// so the heap holds a few objects per run of rows, not per insert.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class OffHeapRows implements AutoCloseable {
   private static final int RUN_BYTES = 256 << 10;
   private static final int MIN_STAGING_BYTES = 1 << 10;

@@ -57,10 +57,6 @@ final class AppendQueue {
     waiting.addFirst(append);
   }
 
-  boolean isEmpty() {
-    return peek() == null;
-  }
-
   /// Returns the queued appends in order.
   Iterable<PendingAppend> all() {
     refill();
@@ -79,9 +75,5 @@ final class AppendQueue {
       release();
       reject.accept(next);
     }
-  }
-
-  int count() {
-    return count.get();
   }
 }

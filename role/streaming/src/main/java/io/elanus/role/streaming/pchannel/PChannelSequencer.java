@@ -5,7 +5,6 @@ import io.elanus.base.error.ErrorCode;
 import io.elanus.base.error.FaultHandler;
 import io.elanus.base.id.BroadcastId;
 import io.elanus.base.id.MessageId;
-import io.elanus.base.id.PChannel;
 import io.elanus.base.id.VChannel;
 import io.elanus.base.loop.Futures;
 import io.elanus.base.loop.Loop;
@@ -32,6 +31,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// The single writer of a PChannel for one term.
@@ -101,6 +101,7 @@ public final class PChannelSequencer {
 
   private long version;
 
+  /// Starts a sequencer that accepts appends immediately. Stop it with [#close], then [#dispose].
   public PChannelSequencer(SequencerDeps deps) {
     SequencerDeps.Services services = deps.services();
     this.config = deps.config();
@@ -137,10 +138,6 @@ public final class PChannelSequencer {
         new InFlightBatches(config.maxInFlightBatches(), this::confirm, this::onBatchFailed);
     this.gauges = metrics.registerGauges(log.pchannel(), ticks);
     this.sealTimer = timers.every(config.sealCheckInterval(), loop, guarded(this::checkSeals));
-  }
-
-  public PChannel pchannel() {
-    return log.pchannel();
   }
 
   /// Returns the confirmed tick: every message up to it is durable or has permanently failed.
@@ -623,8 +620,7 @@ public final class PChannelSequencer {
     }
   }
 
-  private <T extends @Nullable Object> CompletableFuture<T> callOnLoop(
-      java.util.function.Supplier<T> task) {
+  private <T extends @Nullable Object> CompletableFuture<T> callOnLoop(Supplier<T> task) {
     CompletableFuture<T> result = new CompletableFuture<>();
     try {
       loop.execute(

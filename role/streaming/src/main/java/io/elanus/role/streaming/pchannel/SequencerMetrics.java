@@ -12,6 +12,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Supplier;
 
 /// The metrics shared by all sequencers of a node.
 ///
@@ -57,7 +58,7 @@ public final class SequencerMetrics {
         gauge("milvus_wal_last_confirmed_time_tick", pchannel, ticks::confirmedMs));
   }
 
-  private Gauge gauge(String name, PChannel pchannel, java.util.function.Supplier<Number> value) {
+  private Gauge gauge(String name, PChannel pchannel, Supplier<Number> value) {
     return Gauge.builder(name, value)
         .description("Physical time of the tick in milliseconds")
         .tag("channel_name", pchannel.name())

@@ -46,6 +46,7 @@ public final class RecoveryStore {
   private final String prefix;
   private final byte[] owner;
 
+  /// Creates the store for one term. Writes succeed only after [#claim()].
   public RecoveryStore(MetaStore meta, PChannel pchannel, long term) {
     this.meta = meta;
     this.pchannel = pchannel;

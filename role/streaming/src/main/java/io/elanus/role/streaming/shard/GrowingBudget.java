@@ -33,10 +33,7 @@ public final class GrowingBudget {
     totalBytes.addAndGet(bytes);
   }
 
-  public long totalBytes() {
-    return totalBytes.get();
-  }
-
+  /// Returns whether the total is above the high watermark.
   public boolean isExceeded() {
     return totalBytes.get() > highBytes;
   }

@@ -61,10 +61,6 @@ public final class ShardState {
         vchannel, createdAt, collection, List.copyOf(partitions), List.copyOf(growing.values()));
   }
 
-  ShardState copy() {
-    return of(snapshot());
-  }
-
   public VChannel vchannel() {
     return vchannel;
   }
@@ -95,6 +91,7 @@ public final class ShardState {
     return new ArrayList<>(growing.values());
   }
 
+  /// Returns the segment `id`, or null if it is not growing in this shard.
   public @Nullable GrowingSegmentState segment(SegmentId id) {
     return growing.get(id);
   }

@@ -313,12 +313,6 @@ public final class ChannelTail {
     return hasSubscribers;
   }
 
-  public HybridTs synced() {
-    synchronized (lock) {
-      return synced;
-    }
-  }
-
   /// Returns the last confirmed position.
   public MessageId end() {
     synchronized (lock) {

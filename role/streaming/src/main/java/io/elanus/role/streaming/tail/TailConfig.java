@@ -2,6 +2,7 @@ package io.elanus.role.streaming.tail;
 
 import io.elanus.base.config.Key;
 import io.elanus.base.error.DbException;
+import java.util.Locale;
 
 /// Size limits of a [ChannelTail].
 ///
@@ -35,7 +36,7 @@ public record TailConfig(
 
   /// Parses a size such as `65536`, `64k`, `64m` or `1g`.
   static long parseBytes(String text) {
-    String lower = text.strip().toLowerCase(java.util.Locale.ROOT);
+    String lower = text.strip().toLowerCase(Locale.ROOT);
     if (lower.endsWith("b")) {
       lower = lower.substring(0, lower.length() - 1);
     }

@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -69,7 +70,7 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     store.close();
     Path log = logs().getLast();
     byte[] content = Files.readAllBytes(log);
-    Files.write(log, java.util.Arrays.copyOf(content, content.length - 10));
+    Files.write(log, Arrays.copyOf(content, content.length - 10));
 
     assertCorrupt();
     assertCorrupt();
@@ -118,8 +119,8 @@ class RocksMetaStoreTest extends PersistentMetaStoreContract {
     store.close();
     Path log = logs().getLast();
     byte[] content = Files.readAllBytes(log);
-    byte[] longer = java.util.Arrays.copyOf(content, content.length + 40);
-    java.util.Arrays.fill(longer, content.length, longer.length, (byte) 0x5A);
+    byte[] longer = Arrays.copyOf(content, content.length + 40);
+    Arrays.fill(longer, content.length, longer.length, (byte) 0x5A);
     Files.write(log, longer);
 
     store = open();
