@@ -137,7 +137,7 @@ public final class GroupOrdinals {
     }
   }
 
-  /// The groups of rows, as [GroupKey#valueAt] has them.
+  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
   public static Object[] valuesOf(Segment segment, GroupKey key, int[] rows) {
     var fetched = segment.fetch(rows, key.fields());
     var column = key.valuesOf(field -> Objects.requireNonNull(fetched.column(field.id())));

@@ -161,7 +161,8 @@ public final class SearchSpec {
     return queries.rows();
   }
 
-  /// The parameters as an index of this type reads them; errors as in [IndexParams#parseSearch].
+  /// The parameters as an index of this type reads them; errors as in
+  /// [io.elanus.engine.index.IndexParams#parseSearch].
   public SearchParams paramsFor(IndexType type) {
     for (Parsed entry = parsed; entry != null; entry = entry.next) {
       if (entry.type == type) {

@@ -76,7 +76,7 @@ public interface Segment {
   /// The primary keys of rows.
   PrimaryKeys keysAt(int[] rows);
 
-  /// The timestamp of a row, a [HybridTs] value.
+  /// The timestamp of a row, a [io.elanus.base.time.HybridTs] value.
   long rowTsAt(int row);
 
   /// Reads a field of single rows; one that these rows don't have reads as its default or null.

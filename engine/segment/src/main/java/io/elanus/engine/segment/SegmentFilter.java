@@ -52,7 +52,8 @@ public final class SegmentFilter {
     return List.copyOf(fields);
   }
 
-  /// Parses and compiles; null when every row passes. Errors as in [FilterExpressions].
+  /// Parses and compiles; null when every row passes. Errors as in
+  /// [io.elanus.engine.expr.parse.FilterExpressions].
   public static @Nullable SegmentFilter compile(String text, CollectionSchema schema) {
     return of(FilterExpressions.parseForQuery(text, schema, Map.of()), schema);
   }

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /// What every WAL message carries besides its body (rule W-06). Before the append, `timeTick` is
-/// zero and `lastConfirmed` is [MessageId#NONE]; the sequencer sets both.
+/// zero and `lastConfirmed` is [io.elanus.base.id.MessageId#NONE]; the sequencer sets both.
 ///
 /// `txnId` is 0 outside transactions. `replicate` is there on messages of another cluster.
 /// `properties` holds the optional extras: trace context, `_ik`, `_ur`, `_wr`. Immutable.

@@ -61,7 +61,7 @@ public interface StreamingService {
 
   /// Requires that no key of an append was written after `readTs` (rule W-13). Otherwise the append
   /// is rejected, and its keys are locked for up to `leaseMs` so that a retry under the same
-  /// [WriteHeader] succeeds.
+  /// [io.elanus.wire.message.WriteHeader] succeeds.
   ///
   /// @param retry whether an earlier attempt was rejected, so that other appends may be waiting for
   ///   this one

@@ -48,7 +48,8 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// A segment read in place from its files, which are mapped or in memory ([SegmentMemory]).
+/// A segment read in place from its files, which are mapped or in memory
+/// ([io.elanus.engine.segment.format.SegmentMemory]).
 ///
 /// Opening checks the manifest, the sizes and the headers; blocks are verified before their first
 /// use, or at once by [#verify] and [#verifyAll]. Errors: SEGMENT_LOAD_FAILED for a missing object,
@@ -151,7 +152,7 @@ public final class SealedSegment implements Segment {
   }
 
   /// Makes an index of a field, which [#attachIndex] may then swap in. `opener` gets
-  /// [Column#vectors], or the lists if it has these.
+  /// [io.elanus.base.column.Column#vectors], or the lists if it has these.
   public VectorIndex openIndex(FieldId field, Function<Column, VectorIndex> opener) {
     Column vectors = columns.columnOrFail(field).vectors();
     VectorIndex index = opener.apply(vectors);

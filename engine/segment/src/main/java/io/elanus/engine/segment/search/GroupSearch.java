@@ -47,7 +47,7 @@ public final class GroupSearch {
   }
 
   /// The best `size` hits of each group in `targetGroups`, which has a set for every query; groups
-  /// are as [GroupKey#valueAt] has them.
+  /// are as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
   public static GroupSearch topHitsPerGroup(
       GroupKey key, int size, List<Set<Object>> targetGroups) {
     return new GroupSearch(key, size, List.copyOf(targetGroups));
@@ -62,12 +62,12 @@ public final class GroupSearch {
     return size;
   }
 
-  /// The groups of rows, as [GroupKey#valueAt] has them.
+  /// The groups of rows, as [io.elanus.engine.expr.eval.GroupKey#valueAt] has them.
   public Object[] groupsOf(Segment segment, int[] rows) {
     return GroupOrdinals.valuesOf(segment, key, rows);
   }
 
-  /// As [Segment#search], but with the hits of groups.
+  /// As [io.elanus.engine.segment.Segment#search], but with the hits of groups.
   public void search(
       Segment segment,
       SearchSpec spec,

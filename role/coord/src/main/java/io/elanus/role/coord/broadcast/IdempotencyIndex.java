@@ -95,7 +95,7 @@ final class IdempotencyIndex {
             instanceof BroadcastTaskCodec.Tombstone original) {
       WalMessage message =
           storedMessage
-              .map(found -> BroadcastTaskCodec.messageOf(id, found.value()))
+              .map(stored -> BroadcastTaskCodec.messageOf(id, stored.value()))
               .orElse(original.message());
       if (message != null) {
         if (!isSameRequest(message, properties)) {

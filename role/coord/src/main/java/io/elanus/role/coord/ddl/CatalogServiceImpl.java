@@ -49,49 +49,46 @@ final class CatalogServiceImpl implements CatalogService {
   private final ImportDdl imports;
   private final SnapshotDdl snapshots;
   private final FileResourceDdl files;
-  private final ImportCoord jobs;
+  private final ImportCoord importCoord;
 
   /// The collaborators that [RootCoord] supplies.
-  record Surroundings(
+  record Deps(
       RbacDdl access,
       ReplicationDdl replication,
       ResourceGroupViews groups,
       ChannelPlacer placer,
-      DataCoord segments,
-      ImportCoord jobs,
-      SnapshotDdl.Outside outside) {}
+      DataCoord dataCoord,
+      ImportCoord importCoord,
+      SnapshotDdl.Services snapshotServices) {}
 
   CatalogServiceImpl(
-      Catalog catalog,
-      DdlRunner runner,
-      Surroundings surroundings,
-      CoordConfig config,
-      BooleanSupplier serving) {
+      Catalog catalog, DdlRunner runner, Deps deps, CoordConfig config, BooleanSupplier serving) {
     this.catalog = catalog;
     this.runner = runner;
     this.serving = serving;
-    this.groups = surroundings.groups();
-    this.jobs = surroundings.jobs();
+    this.groups = deps.groups();
+    this.importCoord = deps.importCoord();
     this.databases = new DatabaseDdl(catalog, runner, config);
-    SnapshotDdl.Outside services = surroundings.outside();
+    SnapshotDdl.Services services = deps.snapshotServices();
     this.files =
         new FileResourceDdl(
             catalog, runner, services.objects(), services.blocking(), services.tso());
-    this.collections = new CollectionDdl(catalog, files, runner, surroundings.placer(), config);
+    this.collections = new CollectionDdl(catalog, files, runner, deps.placer(), config);
     this.alterations = new AlterCollectionDdl(catalog, files, runner);
     this.fieldDrops = new DropFieldDdl(catalog, runner);
     this.functions = new FunctionDdl(catalog, runner);
     this.partitions = new PartitionDdl(catalog, runner, config);
     this.aliases = new AliasDdl(catalog, runner);
     this.indexes = new IndexDdl(catalog, runner);
-    this.loads = new LoadDdl(catalog, groups.groups(), runner);
+    this.loads = new LoadDdl(catalog, groups.manager(), runner);
     this.groupChanges =
-        new ResourceGroupDdl(catalog, groups.groups(), runner, config.limits().maxResourceGroups());
-    this.access = surroundings.access();
-    this.replication = surroundings.replication();
-    this.imports = new ImportDdl(catalog, runner, jobs);
+        new ResourceGroupDdl(
+            catalog, groups.manager(), runner, config.limits().maxResourceGroups());
+    this.access = deps.access();
+    this.replication = deps.replication();
+    this.imports = new ImportDdl(catalog, runner, importCoord);
     this.snapshots =
-        new SnapshotDdl(catalog, runner, surroundings.segments(), collections, jobs, services);
+        new SnapshotDdl(catalog, runner, deps.dataCoord(), collections, importCoord, services);
   }
 
   @Override
@@ -216,7 +213,7 @@ final class CatalogServiceImpl implements CatalogService {
   @Override
   public CompletableFuture<ImportList> imports(CallContext context, FindImports request) {
     return serving.getAsBoolean()
-        ? jobs.list(request)
+        ? importCoord.list(request)
         : CompletableFuture.failedFuture(notServing());
   }
 
@@ -229,7 +226,7 @@ final class CatalogServiceImpl implements CatalogService {
   @Override
   public CompletableFuture<RestoreList> restores(CallContext context, FindImports request) {
     return serving.getAsBoolean()
-        ? jobs.restores(request)
+        ? importCoord.restores(request)
         : CompletableFuture.failedFuture(notServing());
   }
 

@@ -138,9 +138,9 @@ public final class RootCoord {
   public CatalogService createService(
       Broadcaster broadcaster,
       Tso tso,
-      DataCoord segments,
-      QueryCoord loads,
-      ImportCoord imports,
+      DataCoord dataCoord,
+      QueryCoord queryCoord,
+      ImportCoord importCoord,
       long maxCatalogBytes) {
     DdlRunner runner =
         new DdlRunner(
@@ -156,14 +156,14 @@ public final class RootCoord {
     return new CatalogServiceImpl(
         catalog,
         runner,
-        new CatalogServiceImpl.Surroundings(
+        new CatalogServiceImpl.Deps(
             access,
             replication,
-            new ResourceGroupViews(catalog, groups, loads),
+            new ResourceGroupViews(catalog, groups, queryCoord),
             placer,
-            segments,
-            imports,
-            new SnapshotDdl.Outside(
+            dataCoord,
+            importCoord,
+            new SnapshotDdl.Services(
                 deps.stores().objects(),
                 deps.runtime().threads().blocking("coord/snapshots"),
                 tso,

@@ -55,7 +55,7 @@ final class SnapshotDdl {
 
   private final Catalog catalog;
   private final DdlRunner runner;
-  private final DataCoord segments;
+  private final DataCoord dataCoord;
   private final CollectionDdl collections;
   private final RestoreJobs restores;
   private final ObjectStore objects;
@@ -69,25 +69,25 @@ final class SnapshotDdl {
   SnapshotDdl(
       Catalog catalog,
       DdlRunner runner,
-      DataCoord segments,
+      DataCoord dataCoord,
       CollectionDdl collections,
       RestoreJobs restores,
-      Outside outside) {
+      Services services) {
     this.catalog = catalog;
     this.runner = runner;
-    this.segments = segments;
+    this.dataCoord = dataCoord;
     this.collections = collections;
     this.restores = restores;
-    this.objects = outside.objects();
-    this.blocking = outside.blocking();
-    this.tso = outside.tso();
-    this.pins = new SnapshotPinDdl(catalog, runner, outside.clock());
+    this.objects = services.objects();
+    this.blocking = services.blocking();
+    this.tso = services.tso();
+    this.pins = new SnapshotPinDdl(catalog, runner, services.clock());
   }
 
   /// The services needed for exports, restores and pins.
   ///
   /// @param blocking runs object store I/O
-  record Outside(ObjectStore objects, Executor blocking, Tso tso, Clock clock) {}
+  record Services(ObjectStore objects, Executor blocking, Tso tso, Clock clock) {}
 
   CompletableFuture<DdlReply> alter(CallContext context, Snapshots request) {
     try {
@@ -109,7 +109,7 @@ final class SnapshotDdl {
     if (context.idempotencyKey().isEmpty()) {
       checkNameUnused(collection, request.name());
     }
-    return segments
+    return dataCoord
         .capture(context, collection)
         .thenCompose(contents ->
             runner.run(

@@ -48,9 +48,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Import jobs of the active coordinator. A job is made by the ack callback of its Import message
-/// and goes on until it has ended, over any number of restarts. [#open] it before the
-/// [io.elanus.role.coord.datacoord.DataCoord] that it is built with starts: garbage collection has
-/// to know what jobs need.
+/// and goes on until it has ended, over any number of restarts. [#open] it before the [DataCoord]
+/// that it is built with starts: garbage collection has to know what jobs need.
 ///
 /// Thread-safe: jobs are owned by the data loop.
 public final class ImportCoord implements SubCoordinator, RestoreJobs {

@@ -43,9 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /// Has every index that needs a file built for every live segment. What is to be done follows from
-/// the catalog and the stored segments alone, so a restart resumes;
-/// [io.elanus.role.coord.segment.AttemptTracker] decides when a failed build runs again. Builds
-/// that are no longer needed are cancelled.
+/// the catalog and the stored segments alone, so a restart resumes; [AttemptTracker] decides when a
+/// failed build runs again. Builds that are no longer needed are cancelled.
 ///
 /// Collections take turns. When long builds hold all slots of a node, a collection without a
 /// running build gets an extra slot.

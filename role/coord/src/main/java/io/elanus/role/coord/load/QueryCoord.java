@@ -45,8 +45,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Loads of the active coordinator. What is to be loaded stands in the catalog; this part brings
-/// the nodes there and keeps them there. Start it after the
-/// [io.elanus.role.coord.datacoord.DataCoord] that it is built with.
+/// the nodes there and keeps them there. Start it after the [DataCoord] that it is built with.
 ///
 /// Thread-safe: every request runs on the data loop.
 public final class QueryCoord implements QueryCoordService, SubCoordinator {

@@ -22,14 +22,15 @@ import java.util.concurrent.CompletableFuture;
 /// of another group.
 ///
 /// Thread-safe.
-public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, QueryCoord loads) {
+public record ResourceGroupViews(
+    Catalog catalog, ResourceGroupManager manager, QueryCoord queryCoord) {
   /// Describes the named group, or all groups if `name` is empty. Fails with
   /// RESOURCE_GROUP_NOT_FOUND.
   public CompletableFuture<ResourceGroupList> find(String name) {
-    return loads
+    return queryCoord
         .servingNodes()
         .thenApply(servingNodes -> {
-          ResourceGroupManager.Membership membership = groups.refresh();
+          ResourceGroupManager.Membership membership = manager.refresh();
           List<ResourceGroupMeta> selected =
               membership.groups().stream()
                   .filter(group -> name.isEmpty() || group.name().equals(name))
@@ -38,7 +39,7 @@ public record ResourceGroupViews(Catalog catalog, ResourceGroupManager groups, Q
             throw CatalogErrors.resourceGroupNotFound(name);
           }
           Map<String, List<NodeId>> nodes = membership.nodes();
-          Map<String, Map<String, Integer>> replicas = groups.replicaCounts();
+          Map<String, Map<String, Integer>> replicas = manager.replicaCounts();
           Map<LoadMeta, TreeSet<NodeId>> misplacedNodes = misplacedNodes(servingNodes, nodes);
           return new ResourceGroupList(
               selected.stream()

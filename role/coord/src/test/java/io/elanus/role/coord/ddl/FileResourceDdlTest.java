@@ -53,7 +53,7 @@ class FileResourceDdlTest {
   }
 
   @Test
-  void aResourceIsWhatTheFileWasWhenItWasAdded() {
+  void copiesFileContentWhenAdded() {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     fixture.objects.put("words/a.txt", "other".getBytes(UTF_8));
@@ -74,7 +74,7 @@ class FileResourceDdlTest {
   }
 
   @Test
-  void refusesWhatCannotBeAdded() {
+  void rejectsInvalidNamesAndPaths() {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     Map.of(
@@ -103,7 +103,7 @@ class FileResourceDdlTest {
   }
 
   @Test
-  void aResourceStaysWhileACollectionUsesIt() {
+  void rejectsRemovingResourceInUse() {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     instance.ddl(collectionUsing("c", list(instance).getFirst()));
@@ -119,7 +119,7 @@ class FileResourceDdlTest {
   }
 
   @Test
-  void collectionsAreMadeWithResourcesThatAreThere() {
+  void createCollectionRequiresUnchangedResource() {
     Instance instance = fixture.start();
     instance.ddl(new AddFileResource("x", "words/a.txt"));
     FileResourceMeta first = list(instance).getFirst();
@@ -180,7 +180,7 @@ class FileResourceDdlTest {
   }
 
   @Test
-  void contentsAreReadInParts() {
+  void readsContentInChunks() {
     byte[] large = new byte[(1 << 20) + 5];
     large[large.length - 1] = 7;
     fixture.objects.put("large", large);

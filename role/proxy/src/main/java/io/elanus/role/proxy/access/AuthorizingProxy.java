@@ -37,9 +37,10 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/// The only [ProxyApi] that the gRPC and REST edges reach when authorization is enabled. Each
-/// method authorizes its objects for the caller's [Operation] before it delegates, or filters the
-/// result. A denied request consumes no quota.
+/// The only [io.elanus.role.proxy.api.ProxyApi] that the gRPC and REST edges reach when
+/// authorization is enabled. Each method authorizes its objects for the caller's
+/// [io.elanus.wire.access.Operation] before it delegates, or filters the result. A denied request
+/// consumes no quota.
 ///
 /// Thread-safe: stateless.
 final class AuthorizingProxy implements ProxyApi {

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Parameters of a new index: AUTOINDEX, defaults, checks (index contract, sections 1 to 3).
 ///
-/// Vector indexes are those of [IndexType]. Lists of vectors are searched exactly, whatever index
-/// they have. Scalar indexes change no result: all types are one structure, so that they differ in
-/// the fields that they take only.
+/// Vector indexes are those of [io.elanus.engine.index.vector.IndexType]. Lists of vectors are
+/// searched exactly, whatever index they have. Scalar indexes change no result: all types are one
+/// structure, so that they differ in the fields that they take only.
 ///
 /// Thread-safe: stateless.
 public final class IndexParamsResolver {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// | part | content |
 /// | --- | --- |
-/// | codes | a group of [FastScanKernels] per 16 positions |
+/// | codes | a group of [io.elanus.engine.index.vector.kernel.FastScanKernels] per 16 positions |
 /// | factors | float32 per position, rounded up to groups; RaBitQ only |
 /// | parts of distances | the same; L2 only |
 ///
@@ -40,7 +40,8 @@ public final class FastScanVectors extends QuantizedVectors {
   }
 
   /// Whether each half of a byte adds to a product by itself, and is so coarse that rounding what
-  /// it adds ([QuantizedQuery#prepareFastScan]) costs no recall.
+  /// it adds ([io.elanus.engine.index.vector.quantize.QuantizedQuery#prepareFastScan]) costs no
+  /// recall.
   static boolean supports(Quantization quantization) {
     return quantization.kind() == Quantization.Kind.RABITQ
         || (quantization.kind() == Quantization.Kind.PQ

@@ -15,7 +15,7 @@ import java.util.Arrays;
 ///
 /// | part | content |
 /// | --- | --- |
-/// | `blocks` | `rows × blockBytes`: `16 × groups` int32 links, -1 where there is none; then `groups` groups of codes, see [FastScanKernels]; zeros up to a multiple of 64 |
+/// | `blocks` | `rows × blockBytes`: `16 × groups` int32 links, -1 where there is none; then `groups` groups of codes, see [io.elanus.engine.index.vector.kernel.FastScanKernels]; zeros up to a multiple of 64 |
 /// | `codebooks` | `subspaces × subDim × 16` float32: coordinate `j` of centroid `k` of sub-space `s` at `(s × subDim + j) × 16 + k` |
 ///
 /// Immutable.

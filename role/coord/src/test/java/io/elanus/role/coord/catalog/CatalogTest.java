@@ -1,10 +1,9 @@
-package io.elanus.role.coord.ddl;
+package io.elanus.role.coord.catalog;
 
 import static io.elanus.role.coord.fixture.CoordinatorFixture.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.time.HybridTs;
-import io.elanus.role.coord.catalog.Catalog;
 import io.elanus.wire.meta.ResourceGroupMeta;
 import java.util.AbstractList;
 import java.util.List;
@@ -19,7 +18,7 @@ class CatalogTest {
 
   /// The list reads the catalog on every element access, like a concurrent reader.
   @Test
-  void whatOneGroupLosesTheOtherHasAtTheSameMoment() {
+  void updatesResourceGroupsAtomically() {
     Catalog catalog = new Catalog();
     catalog.putResourceGroups(
         List.of(
