@@ -354,7 +354,7 @@ public final class Catalog implements CatalogView {
 
   // Writes, confined to the broadcaster's event loop.
 
-  public void putResourceGroups(List<ResourceGroupMeta> changed) {
+  void putResourceGroups(List<ResourceGroupMeta> changed) {
     SortedMap<String, ResourceGroupMeta> next = new TreeMap<>(resourceGroups);
     changed.forEach(group -> next.put(group.name(), group));
     resourceGroups = next;
