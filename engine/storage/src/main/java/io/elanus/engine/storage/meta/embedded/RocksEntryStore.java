@@ -227,16 +227,24 @@ final class RocksEntryStore implements EntryStore, AutoCloseable {
   /// Reads the entries and the store revision from the same snapshot.
   RangeResult rangeAtRevision(KeyRange range, int limit) {
     return withOpenDb(() -> {
-      try (Snapshot snapshot = db.getSnapshot();
-          ReadOptions options = new ReadOptions().setSnapshot(snapshot)) {
+      Snapshot snapshot = db.getSnapshot();
+      try (ReadOptions options = new ReadOptions().setSnapshot(snapshot)) {
         int fetchLimit = limit == Integer.MAX_VALUE ? limit : limit + 1;
         List<KeyValue> found = scan(range, fetchLimit, options);
         byte[] stored = db.get(options, EntryCodec.REVISION_KEY);
         long revision = stored == null ? 0 : EntryCodec.number(stored);
         boolean more = found.size() > limit;
         return new RangeResult(more ? found.subList(0, limit) : found, revision, more);
+      } finally {
+        // Snapshot.close does not release it, and compaction retains the versions it can see.
+        db.releaseSnapshot(snapshot);
       }
     });
+  }
+
+  /// Returns the number of unreleased RocksDB snapshots. Visible for testing.
+  long openSnapshots() {
+    return withOpenDb(() -> db.getLongProperty("rocksdb.num-snapshots"));
   }
 
   private List<KeyValue> scan(KeyRange range, int limit, ReadOptions options)

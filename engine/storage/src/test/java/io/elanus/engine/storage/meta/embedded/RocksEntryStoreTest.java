@@ -1,0 +1,20 @@
+package io.elanus.engine.storage.meta.embedded;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.elanus.engine.storage.meta.KeyRange;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/// Tests that native RocksDB resources are released.
+class RocksEntryStoreTest {
+  @Test
+  void rangeReadReleasesItsSnapshot(@TempDir Path directory) {
+    try (RocksEntryStore store = RocksEntryStore.open(directory, RocksOptions.DEFAULT)) {
+      store.rangeAtRevision(KeyRange.ALL, 1);
+
+      assertThat(store.openSnapshots()).isZero();
+    }
+  }
+}
