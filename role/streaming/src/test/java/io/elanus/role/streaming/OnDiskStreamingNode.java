@@ -30,7 +30,7 @@ final class OnDiskStreamingNode implements AutoCloseable {
   final ConcurrentLinkedQueue<Throwable> faults = new ConcurrentLinkedQueue<>();
   final SystemThreads threads = new SystemThreads("node", (_, fault) -> faults.add(fault));
   final FakeDataCoord coord = new FakeDataCoord();
-  final FakeTso tso = new FakeTso(threads.clock());
+  final ControllableTso tso = new ControllableTso(threads.clock());
   final ObjectStore objects;
   final StreamingNode node;
   private final RocksMetaStore meta;

@@ -44,7 +44,7 @@ final class StreamingHarness implements AutoCloseable {
   final FakeDataCoord coord;
   ObjectStore objects;
   MemoryBudget memory = MemoryBudget.unlimited();
-  FakeTso tso;
+  ControllableTso tso;
   TestThreads threads;
   StreamingNode node;
   long term;
@@ -64,7 +64,7 @@ final class StreamingHarness implements AutoCloseable {
     this.meta = new MemoryMetaStore(threads.clock(), threads.timers());
     this.objects = new MemoryObjectStore();
     this.coord = new FakeDataCoord();
-    this.tso = new FakeTso(threads.clock());
+    this.tso = new ControllableTso(threads.clock());
     this.node = build();
   }
 
@@ -109,8 +109,8 @@ final class StreamingHarness implements AutoCloseable {
   /// Abandons the node without closing it and opens the channel on a new node at the next term.
   void crash() {
     threads = threads();
-    FakeTso before = tso;
-    tso = new FakeTso(threads.clock());
+    ControllableTso before = tso;
+    tso = new ControllableTso(threads.clock());
     tso.idsAfter(before);
     while (!tso.now().isAfter(before.now())) {
       threads.clock().advance(Duration.ofMillis(1));

@@ -12,15 +12,15 @@ import java.util.concurrent.CompletableFuture;
 /// What accompanies every call between roles: by when it must be answered, the id of the client
 /// request that it serves (in logs and on every error), the client's idempotency key, empty for
 /// none, under which a DDL runs once (rule B-41), and the step of the request's trace that makes
-/// the call, [Span#NONE] when it is not traced.
+/// the call, [io.elanus.base.trace.Span#NONE] when it is not traced.
 ///
 /// Thread-safe.
 ///
 /// @param cancellation is cancelled when the deadline passes or the client disconnects
 /// @param memory holds the memory that the request uses in this process. Whoever allocates grows it
 ///   first; the creator of the context closes it once the response is written.
-/// @param caller is [Caller#NONE] in a new context. A context derived from another must keep its
-///   caller, which binds the request's names to the ids that were authorized.
+/// @param caller is [io.elanus.wire.access.Caller#NONE] in a new context. A context derived from
+///   another must keep its caller, which binds the request's names to the ids that were authorized.
 public record CallContext(
     Deadline deadline,
     String requestId,

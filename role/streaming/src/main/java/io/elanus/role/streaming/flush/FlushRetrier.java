@@ -39,7 +39,7 @@ final class FlushRetrier {
   private final ExponentialBackoff backoff;
   private final FlushMetrics metrics;
   private boolean stopped;
-  private Timers.Cancellable waiting = () -> {};
+  private Timers.Cancellable retryTimer = () -> {};
 
   FlushRetrier(
       String name, Loop loop, Threads threads, Rng rng, FlushConfig config, FlushMetrics metrics) {
@@ -55,7 +55,7 @@ final class FlushRetrier {
 
   void stop() {
     stopped = true;
-    waiting.cancel();
+    retryTimer.cancel();
   }
 
   /// Runs `attempt` until it succeeds or fails with an error that matches `isPermanent`.
@@ -114,13 +114,13 @@ final class FlushRetrier {
       return;
     }
     metrics.recordRetry();
-    Duration pause = backoff.delay(retries);
-    Duration wait = pause.plusMillis(rng.nextInt((int) Math.max(1, pause.toMillis() / 2)));
+    Duration delay = backoff.delay(retries);
+    Duration jittered = delay.plusMillis(rng.nextInt((int) Math.max(1, delay.toMillis() / 2)));
     LOG.atWarn()
         .addKeyValue("component", name)
-        .addKeyValue("waitMs", wait.toMillis())
+        .addKeyValue("waitMs", jittered.toMillis())
         .log("{} failed, retrying: {}", job.operation, String.valueOf(cause));
-    waiting = timers.after(wait, loop, () -> run(job, retries + 1));
+    retryTimer = timers.after(jittered, loop, () -> run(job, retries + 1));
   }
 
   private void onLoop(Runnable task) {

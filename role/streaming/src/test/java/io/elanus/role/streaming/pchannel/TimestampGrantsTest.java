@@ -3,7 +3,7 @@ package io.elanus.role.streaming.pchannel;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.id.PChannel;
-import io.elanus.role.streaming.FakeTso;
+import io.elanus.role.streaming.ControllableTso;
 import io.elanus.testkit.ManualClock;
 import io.elanus.wire.service.CallContext;
 import io.elanus.wire.service.TsoService.ChannelTerm;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 final class TimestampGrantsTest {
   private static final PChannel PCHANNEL = PChannel.of("p", 0);
 
-  private final FakeTso tso = new FakeTso(new ManualClock());
+  private final ControllableTso tso = new ControllableTso(new ManualClock());
   private final List<Boolean> fencedResponses = new ArrayList<>();
   private final TimestampGrants grants =
       new TimestampGrants(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// An in-memory timestamp oracle that responds synchronously unless it is held.
 ///
 /// Thread-safe: methods are synchronized.
-public final class FakeTso implements TsoService {
+public final class ControllableTso implements TsoService {
   private final Clock clock;
   private final TreeMap<PChannel, Long> terms = new TreeMap<>();
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
@@ -26,12 +26,12 @@ public final class FakeTso implements TsoService {
   private int timestampCalls;
   private int backwards;
 
-  public FakeTso(Clock clock) {
+  public ControllableTso(Clock clock) {
     this.clock = clock;
   }
 
   /// Continues the id sequence of `other`.
-  synchronized void idsAfter(FakeTso other) {
+  synchronized void idsAfter(ControllableTso other) {
     lastId = other.lastId;
   }
 
