@@ -34,7 +34,7 @@ class OpenApiTest {
     InvocationHandler behavior =
         (_, method, _) ->
             switch (method.getName()) {
-              case "access" ->
+              case "authenticator" ->
                   stub(
                       Authenticator.class,
                       (_, called, _) ->

@@ -29,8 +29,8 @@ class RestAuthenticatorTest {
           Authenticator.class,
           (call, args) ->
               switch (call) {
-                case "isLoginRequired" -> true;
-                case "logIn" -> CompletableFuture.completedFuture(passwordMatches);
+                case "isAuthenticationRequired" -> true;
+                case "authenticate" -> CompletableFuture.completedFuture(passwordMatches);
 
                 default -> throw new AssertionError(call);
               });
@@ -39,7 +39,7 @@ class RestAuthenticatorTest {
           ProxyApi.class,
           (call, _) ->
               switch (call) {
-                case "access" -> access;
+                case "authenticator" -> access;
                 case "precheck" ->
                     CompletableFuture.failedFuture(PermissionDenied.error("ann", "Load", "d"));
                 default -> throw new AssertionError(call + " was reached");
