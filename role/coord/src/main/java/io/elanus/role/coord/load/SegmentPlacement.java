@@ -1,5 +1,7 @@
 package io.elanus.role.coord.load;
 
+import com.dynatrace.hash4j.hashing.Hasher64;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.SegmentId;
 import java.util.List;
@@ -13,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Thread-safe: stateless.
 final class SegmentPlacement {
-  private SegmentPlacement() {}
+  private static final Hasher64 HASHER = Hashing.komihash5_0();
+
+private SegmentPlacement() {}
 
   static SortedSet<NodeId> of(SegmentId segment, List<ReplicaNodes.GroupAssignment> assignments) {
     SortedSet<NodeId> chosen = new TreeSet<>();
@@ -34,7 +38,7 @@ final class SegmentPlacement {
     NodeId best = null;
     long bestWeight = 0;
     for (NodeId node : nodes) {
-      long weight = mix(segment.value() * 0x9E3779B97F4A7C15L + mix(node.value()));
+      long weight = HASHER.hashLongLongToLong(segment.value(), node.value());
       if (!excluded.contains(node)
           && (best == null || Long.compareUnsigned(weight, bestWeight) > 0)) {
         best = node;
@@ -44,10 +48,5 @@ final class SegmentPlacement {
     return best;
   }
 
-  private static long mix(long value) {
-    long h = value;
-    h = (h ^ (h >>> 33)) * 0xFF51AFD7ED558CCDL;
-    h = (h ^ (h >>> 33)) * 0xC4CEB9FE1A85EC53L;
-    return h ^ (h >>> 33);
-  }
+  
 }
