@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentPlacement {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
 
-private SegmentPlacement() {}
+  private SegmentPlacement() {}
 
   static SortedSet<NodeId> of(SegmentId segment, List<ReplicaNodes.GroupAssignment> assignments) {
     SortedSet<NodeId> chosen = new TreeSet<>();
@@ -47,6 +47,4 @@ private SegmentPlacement() {}
     }
     return best;
   }
-
-  
 }

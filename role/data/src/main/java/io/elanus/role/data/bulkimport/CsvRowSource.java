@@ -22,7 +22,7 @@ final class CsvRowSource implements RowSource {
   private final CollectionSchema schema;
   private final CsvOptions options;
   private final BatchMemory memory;
-  private final CsvRecords records;
+  private final CsvRecordReader records;
   private final List<String> columns;
   private long rows;
 
@@ -31,14 +31,14 @@ final class CsvRowSource implements RowSource {
     this.options = options;
     this.memory = memory;
     this.records =
-        new CsvRecords(ReservingInputStream.reader(in, memory), options.separator(), memory);
+        new CsvRecordReader(ReservingInputStream.reader(in, memory), options.separator(), memory);
     List<String> header = records.next();
     if (header == null) {
       throw new MalformedFileException("a CSV file should begin with the names of its columns");
     }
     Set<String> names = new HashSet<>();
     for (String name : header) {
-      memory.workspace().reserveHeap(CsvRecords.VALUE_BYTES + 2L * name.length());
+      memory.workspace().reserveHeap(CsvInputGuard.VALUE_BYTES + 2L * name.length());
       if (!names.add(name)) {
         throw new MalformedFileException("there are two columns '" + name + "'");
       }

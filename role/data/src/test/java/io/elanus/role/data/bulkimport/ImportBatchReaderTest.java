@@ -161,9 +161,10 @@ class ImportBatchReaderTest {
     assertRejected(
         csv("id,v\nx,\"[1,2]\"\n", Map.of()),
         "row 1: fail to deal the insert data, error: field id");
-    assertRejected(csv("id,v\n1,\"[1,2]", Map.of()), "a quoted value has no end");
-    assertRejected(csv("id,v\n1,\"[1,2]\"x\n", Map.of()), "goes on behind its last quote");
-    assertRejected(csv("id,v\n1,a\"b\n", Map.of()), "a quote stands within a value");
+    assertRejected(csv("id,v\n1,\"[1,2]", Map.of()), "a quoted value is not terminated");
+    assertRejected(
+        csv("id,v\n1,\"[1,2]\"x\n", Map.of()), "unexpected character after a closing quote");
+    assertRejected(csv("id,v\n1,a\"b\n", Map.of()), "an unquoted value contains a quote");
     store.put("import/b.csv", new byte[] {'i', 'd', '\n', (byte) 0xff, '\n'});
     assertRejected(new FileUnit(List.of("import/b.csv"), Map.of()), "not valid UTF-8");
   }
