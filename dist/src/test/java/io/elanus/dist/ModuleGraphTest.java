@@ -101,7 +101,9 @@ class ModuleGraphTest {
                   "role/data",
                   "role/proxy",
                   "frontend")),
-          Map.entry("frontend", Set.of("base", "wire/core", "engine/text", "role/proxy")),
+          Map.entry(
+              "frontend",
+              Set.of("base", "wire/core", "common/ingest", "engine/text", "role/proxy")),
           Map.entry(
               "dist",
               Set.of(

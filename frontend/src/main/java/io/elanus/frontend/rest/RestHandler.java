@@ -102,6 +102,7 @@ public final class RestHandler implements HttpHandler {
     this.openApiDocument = JSON.writeValueAsBytes(OpenApi.document(PREFIX, routes));
   }
 
+  /// Returns the v2 route declarations. Visible for testing.
   List<RestRoute> routes() {
     return routes;
   }

@@ -13,8 +13,11 @@ import io.elanus.testkit.TestThreads;
 import io.elanus.wire.http.HttpCall;
 import io.elanus.wire.http.HttpReply;
 import io.elanus.wire.service.CallContext;
+import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// Checks that the OpenAPI document matches the behavior of the routes.
+/// Checks that the OpenAPI document and the reference page match the routes.
 class OpenApiTest {
   private static final String PREFIX = "/v2/vectordb";
 
@@ -79,6 +82,24 @@ class OpenApiTest {
     assertThat(RestJson.JSON.readTree(reply.body()).get("paths").propertyNames())
         .containsExactlyElementsOf(
             handler.routes().stream().map(route -> PREFIX + route.path()).toList());
+  }
+
+  /// On failure, copy the missing rows from the assertion message into the page.
+  @Test
+  void referencePageListsEveryRoute() throws IOException {
+    List<String> documented =
+        Files.readAllLines(Path.of("../docs/reference/rest.md")).stream()
+            .filter(line -> line.startsWith("| `/"))
+            .toList();
+
+    assertThat(documented)
+        .containsExactlyInAnyOrderElementsOf(
+            handler.routes().stream().map(OpenApiTest::tableRow).toList());
+  }
+
+  private static String tableRow(RestRoute route) {
+    return "| `%s` | %s | %s |"
+        .formatted(route.path(), route.summary(), String.join(", ", route.required()));
   }
 
   @Test

@@ -24,7 +24,7 @@ class RestAuthenticatorTest {
 
   private boolean passwordMatches;
 
-  private final Authenticator access =
+  private final Authenticator authenticator =
       stub(
           Authenticator.class,
           (call, args) ->
@@ -39,7 +39,7 @@ class RestAuthenticatorTest {
           ProxyApi.class,
           (call, _) ->
               switch (call) {
-                case "authenticator" -> access;
+                case "authenticator" -> authenticator;
                 case "precheck" ->
                     CompletableFuture.failedFuture(PermissionDenied.error("ann", "Load", "d"));
                 default -> throw new AssertionError(call + " was reached");

@@ -42,6 +42,7 @@ public final class BulkMarshaller<T extends Message>
 
   private final Parser<T> parser;
 
+  /// Creates a marshaller from the generated parser of InsertRequest or UpsertRequest.
   public BulkMarshaller(Parser<T> parser) {
     this.parser = parser;
   }

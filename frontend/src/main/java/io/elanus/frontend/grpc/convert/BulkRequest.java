@@ -16,8 +16,8 @@ public record BulkRequest<T>(T message, List<@Nullable MemorySegment> floats, in
 
   private static final int MAX_LISTED_ROWS = 1 << 16;
 
-  /// Returns how many of the claimed rows an error response lists. The list is bounded because the
-  /// error may be that there is no memory for the request.
+  /// Returns how many of the `claimed` rows an error response lists in `err_index`. The count is
+  /// bounded, because the claim is unverified and the error may be a lack of memory.
   public int errorIndexCount(int claimed) {
     return Math.min(claimed, Math.min(sizeBytes, MAX_LISTED_ROWS));
   }

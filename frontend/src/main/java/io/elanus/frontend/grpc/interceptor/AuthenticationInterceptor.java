@@ -38,10 +38,10 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
   private static final String INVALID_CREDENTIALS =
       "auth check failure, please check username and password are correct";
 
-  private final Authenticator access;
+  private final Authenticator authenticator;
 
-  public AuthenticationInterceptor(Authenticator access) {
-    this.access = access;
+  public AuthenticationInterceptor(Authenticator authenticator) {
+    this.authenticator = authenticator;
   }
 
   /// Returns the authenticated user of the current call, or an empty string if authentication is
@@ -69,7 +69,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (!access.isAuthenticationRequired()) {
+    if (!authenticator.isAuthenticationRequired()) {
       return next.startCall(call, headers);
     }
     String token = headers.get(AUTHORIZATION);
@@ -89,7 +89,7 @@ public final class AuthenticationInterceptor implements ServerInterceptor {
     Context context = Context.current().withValue(USER, credentials.user());
     CallContext callContext = CallContextInterceptor.current();
     CompletableFuture<ServerCall.Listener<Q>> listener =
-        access
+        authenticator
             .authenticate(callContext, credentials, peer(call))
             .handle((authenticated, failure) -> {
               if (failure != null) {

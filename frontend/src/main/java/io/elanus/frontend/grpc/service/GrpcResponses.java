@@ -66,7 +66,7 @@ final class GrpcResponses {
         message = onFailure.apply(toLoggedStatus(failure, context));
       }
       if (message instanceof MessageLite sized) {
-        // Forced, because the call may have had its effect: it is too late to reject it.
+        // Reserve even beyond the budget: the call may have taken effect, so it cannot be rejected.
         resources
             .network()
             .force(Math.max(0, sized.getSerializedSize() - resources.network().bytes()));

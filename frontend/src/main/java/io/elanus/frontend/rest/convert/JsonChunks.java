@@ -29,6 +29,7 @@ public final class JsonChunks implements Iterator<byte[]> {
   private final JsonGenerator out = RestJson.JSON.createGenerator(buffer);
   private final ArrayDeque<Cursor> open = new ArrayDeque<>();
 
+  /// Starts serializing `root`, which must not be modified until the last chunk is returned.
   public JsonChunks(ObjectNode root) {
     write(root);
   }

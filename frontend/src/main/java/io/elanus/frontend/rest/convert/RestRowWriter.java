@@ -23,15 +23,19 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Not thread-safe.
 public final class RestRowWriter {
-  /// A four-byte number becomes a node and a reference to it.
+  /// Heap expansion of a value: a four-byte number becomes a JSON node and a reference to it.
   private static final int VALUE_EXPANSION = 6;
 
-  /// Dynamic fields are parsed, and may consist of empty objects.
+  /// Heap expansion of the dynamic field, which is parsed and at worst consists of empty objects.
   private static final int DYNAMIC_EXPANSION = 32;
 
   private final List<NamedColumn> columns;
   private final boolean int64AsNumber;
 
+  /// Creates a writer.
+  ///
+  /// @param columns must all have the same number of rows
+  /// @param int64AsNumber whether INT64 values are JSON numbers instead of strings
   public RestRowWriter(List<NamedColumn> columns, boolean int64AsNumber) {
     this.columns = columns;
     this.int64AsNumber = int64AsNumber;
@@ -174,7 +178,7 @@ public final class RestRowWriter {
   public static JsonNode key(PrimaryKeys keys, int index, boolean int64AsNumber) {
     return switch (keys) {
       case PrimaryKeys.Longs longs -> longNode(longs.values()[index], int64AsNumber);
-      case PrimaryKeys.Strings texts -> NODES.stringNode(texts.values()[index]);
+      case PrimaryKeys.Strings strings -> NODES.stringNode(strings.values()[index]);
     };
   }
 

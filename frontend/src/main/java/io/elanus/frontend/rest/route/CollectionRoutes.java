@@ -79,7 +79,7 @@ final class CollectionRoutes {
             .required("collectionName")
             .handler(ddl(proxy, CollectionRoutes::truncate)),
         RestRoute.post("/collections/rename", Operation.RENAME_COLLECTION)
-            .summary("Renames a collection or moves it to another database")
+            .summary("Renames or moves a collection")
             .required("collectionName", "newCollectionName")
             .optional("newDbName")
             .handler(ddl(proxy, CollectionRoutes::rename)),

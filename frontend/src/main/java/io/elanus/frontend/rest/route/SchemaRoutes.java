@@ -62,7 +62,7 @@ final class SchemaRoutes {
             .required("collectionName", "functionName")
             .handler(ddl(proxy, SchemaRoutes::dropFunction)),
         RestRoute.post("/collections/add_function_field", Operation.ALTER_COLLECTION_SCHEMA)
-            .summary("Adds a function and its output field, also for existing rows")
+            .summary("Adds a function and its output field")
             .required("collectionName", "function", "outputField")
             .optional("indexParams")
             .handler(ddl(proxy, SchemaRoutes::addFunctionField)),

@@ -35,7 +35,7 @@ final class SnapshotRoutes {
             .optional("externalSpec")
             .handler(this::export),
         RestRoute.post("/jobs/snapshot/restore_external", Operation.RESTORE_EXTERNAL_SNAPSHOT)
-            .summary("Restores an exported snapshot as a new collection")
+            .summary("Restores an exported snapshot")
             .required("targetCollectionName", "snapshotMetadataURI")
             .optional("externalSpec")
             .handler(this::restore),

@@ -28,7 +28,7 @@ class AuthenticationInterceptorTest {
   private final List<Status.Code> closed = new ArrayList<>();
   private final List<String> events = new ArrayList<>();
 
-  private final Authenticator access =
+  private final Authenticator authenticator =
       new Authenticator() {
         @Override
         public boolean isAuthenticationRequired() {
@@ -78,7 +78,7 @@ class AuthenticationInterceptorTest {
     Metadata headers = new Metadata();
     headers.put(
         Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER), "cm9vdDpNaWx2dXM=");
-    AuthenticationInterceptor interceptor = new AuthenticationInterceptor(access);
+    AuthenticationInterceptor interceptor = new AuthenticationInterceptor(authenticator);
     return new CallContextInterceptor(
             threads.clock(), new Rng(1), Tracer.NONE, Duration.ofSeconds(1))
         .interceptCall(
