@@ -22,7 +22,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- The generator of filters and their model serve the tests of whole servers too. -->
+        <!-- Server-level tests reuse RandomFilters and NaiveEvaluator. -->
         <artifactId>maven-jar-plugin</artifactId>
         <executions><execution><goals><goal>test-jar</goal></goals></execution></executions>
       </plugin>

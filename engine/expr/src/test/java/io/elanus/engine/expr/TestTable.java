@@ -23,7 +23,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.io.WKBWriter;
 
-/// A schema with rows, for tests: values as Java objects, null for null, JSON as text.
+/// An in-memory table to run filters on. Values are Java objects; JSON and geometries are strings.
 public final class TestTable {
   private final List<FieldSchema> fields = new ArrayList<>();
   private final List<@Nullable Object[]> rows = new ArrayList<>();
@@ -70,7 +70,7 @@ public final class TestTable {
     return this;
   }
 
-  /// Adds a field that the rows don't have.
+  /// Adds a nullable field that has no column, as after a schema change.
   public TestTable addedField(
       String name, DataType type, FieldSchema.@Nullable DefaultValue value) {
     fields.add(
@@ -91,7 +91,7 @@ public final class TestTable {
     return this;
   }
 
-  /// The structs are those that names like `struct[member]` speak of.
+  /// Returns the schema. Struct arrays are derived from field names of the form `struct[member]`.
   public CollectionSchema schema() {
     boolean dynamic = fields.stream().anyMatch(FieldSchema::isDynamic);
     List<StructSchema> structs =
@@ -122,7 +122,7 @@ public final class TestTable {
     return new ColumnBatch(rows.size(), columns);
   }
 
-  /// The bytes of an array of numbers, booleans or texts.
+  /// Encodes an array of numbers, booleans or strings.
   public static byte[] array(DataType element, List<?> values) {
     ArrayRows.Writer writer = new ArrayRows.Writer(element);
     for (Object value : values) {
@@ -163,7 +163,7 @@ public final class TestTable {
     return FilterExpressions.parseForQuery(filter, schema(), templates);
   }
 
-  /// The rows that pass, by their first value.
+  /// Returns the first column of the matching rows.
   public List<Object> select(String filter) {
     return select(parse(filter));
   }

@@ -1,4 +1,4 @@
-/// Tests of the expression engine as a whole.
+/// Test fixtures shared by all packages of the expression engine.
 @NullMarked
 package io.elanus.engine.expr;
 

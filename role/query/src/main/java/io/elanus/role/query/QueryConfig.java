@@ -13,18 +13,20 @@ public record QueryConfig(
             defaultValue = "86400",
             unit = "s",
             aliases = {"queryNode.scheduler.maxTimestampLag"},
-            doc = "A guarantee that is ahead of ServiceTime by more than this is refused at once.")
+            doc =
+                "Maximum time by which a guarantee timestamp may be ahead of a shard's"
+                    + " ServiceTime. Reads beyond it are rejected immediately.")
         Duration maxTimestampLag,
     @Key(
             value = "queryNode.scheduler.unsolvedQueueSize",
             defaultValue = "10240",
             unit = "reads",
-            doc = "Reads of a shard that may wait for their guarantee at a time.")
+            doc = "Maximum number of reads per shard that wait for their guarantee timestamp.")
         int waitingReads,
     @Key(
             value = "queryNode.cache.filterCount",
             min = "0",
             defaultValue = "4096",
             unit = "filters",
-            doc = "Compiled filters kept; a long one counts once for every 64 characters.")
+            doc = "Capacity of the compiled filter cache. A filter counts once per 64 characters.")
         int filterCacheSize) {}

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
 
-/// Meters of delegators and QueryNodes (operations contract, section 9). Times are in seconds.
+/// The `milvus_querynode_*` metrics of delegators and QueryNodes. Latencies are exported in
+/// seconds.
 ///
 /// Thread-safe.
 public final class QueryMetrics {
@@ -29,7 +30,7 @@ public final class QueryMetrics {
   private final AtomicLong shards = new AtomicLong();
   private final AtomicLong waiting = new AtomicLong();
 
-  /// Meters of one kind of read.
+  /// The meters of one `query_type`.
   private record ReadMeters(Counter total, Counter success, Counter failed, Timer latency) {}
 
   public QueryMetrics(MeterRegistry registry) {
@@ -37,7 +38,7 @@ public final class QueryMetrics {
     this.search = readMeters("search");
     this.query = readMeters("query");
     this.waitTime =
-        timer("sq_wait_tsafe_latency", "Wait of a read for its guarantee timestamp", "all");
+        timer("sq_wait_tsafe_latency", "Time a read waits for its guarantee timestamp", "all");
     this.loadTime = timer("load_segment_latency", "Time to load a sealed segment", "all");
     this.consumed =
         Counter.builder(PREFIX + "consume_msg_count")
@@ -55,12 +56,12 @@ public final class QueryMetrics {
         counter(type, "total"),
         counter(type, "success"),
         counter(type, "fail"),
-        timer("sq_req_latency", "Time of a read in its shard, wait included", type));
+        timer("sq_req_latency", "Latency of a shard read, including the guarantee wait", type));
   }
 
   private Counter counter(String type, String status) {
     return Counter.builder(PREFIX + "sq_req_count")
-        .description("Reads of shards")
+        .description("Number of shard reads")
         .tag("query_type", type)
         .tag("status", status)
         .register(registry);
@@ -73,16 +74,17 @@ public final class QueryMetrics {
         .register(registry);
   }
 
-  /// A gauge over some state.
+  /// Registers a gauge that samples `state`. The common prefix is prepended to `name`.
   public <T> void gauge(String name, T state, ToDoubleFunction<T> value) {
     registry.gauge(PREFIX + name, state, value);
   }
 
-  /// How far the slowest shard of a PChannel is behind the wall clock; one gauge a PChannel,
-  /// however many collections there are. To be removed with [#remove].
+  /// Registers the gauge for the lag of a PChannel's slowest shard, in milliseconds. One gauge per
+  /// PChannel keeps cardinality independent of the number of collections. Unregister it with
+  /// [#remove].
   public Meter registerLag(PChannel pchannel, Supplier<Number> ms) {
     return Gauge.builder(PREFIX + "consume_tt_lag_ms", ms)
-        .description("Milliseconds from the ServiceTime of the slowest shard to now")
+        .description("Lag of the slowest shard's ServiceTime in milliseconds")
         .tag("channel_name", pchannel.name())
         .register(registry);
   }
@@ -91,6 +93,7 @@ public final class QueryMetrics {
     registry.remove(meter);
   }
 
+  /// Records a finished read. `totalNanos` includes `waitNanos`, the guarantee wait.
   public void recordRead(boolean isSearch, boolean succeeded, long totalNanos, long waitNanos) {
     ReadMeters meters = isSearch ? search : query;
     meters.total.increment();
@@ -105,6 +108,7 @@ public final class QueryMetrics {
     loadTime.record(Duration.ofNanos(nanos));
   }
 
+  /// Adjusts the gauges of loaded segments. All arguments are negative for a release.
   public void addSegments(int delta, long rows, long bytes) {
     segments.addAndGet(delta);
     entities.addAndGet(rows);

@@ -1,12 +1,12 @@
 package io.elanus.engine.expr.eval;
 
-/// Runs of bits in a bit set; `from .. to` is half-open.
+/// Operations on half-open ranges `[from, to)` of a `long[]` bit set.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class BitRanges {
   private BitRanges() {}
 
-  /// The bits of word `w` that lie in the run.
+  /// Returns the bits of word `w` that are within the range.
   private static long mask(int w, int from, int to) {
     long mask = -1L;
     if (w == from >> 6) {
@@ -24,7 +24,8 @@ final class BitRanges {
     }
   }
 
-  /// Ands `count` bits from `offset` on with the first ones of `other`.
+  /// Intersects `count` bits of `bits`, starting at `offset`, with the first `count` bits of
+  /// `other`.
   static void and(long[] bits, int offset, long[] other, int count) {
     for (int i = 0; i < count; i += 64) {
       int to = offset + Math.min(count, i + 64);

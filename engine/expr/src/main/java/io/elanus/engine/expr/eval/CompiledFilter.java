@@ -12,9 +12,10 @@ import io.elanus.engine.expr.source.ColumnSource;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A compiled filter. Bit sets are `long[]` with row `i` at bit `i & 63` of word `i >> 6`.
+/// A filter that is ready to be evaluated on any [ColumnSource] of its schema. Bit sets are
+/// `long[]` with row `i` at bit `i & 63` of word `i >> 6`.
 ///
-/// Thread-safe: immutable, scratch memory belongs to the call.
+/// Immutable. Each call allocates its own scratch memory.
 public final class CompiledFilter {
   private final FilterNode root;
   private final List<FieldSchema> fields;
@@ -30,21 +31,23 @@ public final class CompiledFilter {
     return fields;
   }
 
-  /// Relative price of a row, as of a [io.elanus.engine.expr.node.FilterNode].
+  /// Returns the relative cost per row; see [FilterNode#cost].
   int cost() {
     return root.cost();
   }
 
-  /// Words a bit set of `rows` rows takes.
+  /// Returns the length of a bit set for `rows` rows.
   public static int words(int rows) {
     return (rows + 63) >>> 6;
   }
 
-  /// Sets the bits of the rows `fromRow .. toRow` for which the filter is true and clears the
-  /// others, up to the end of the last word touched. `fromRow` must be a multiple of 64; rows keep
-  /// their absolute place in `outBits`, so ranges of one source may be filled by different threads.
-  /// What `random_sample` takes is not cut out yet: see [#sample]. Throws `DATA_INTEGRITY` for a
-  /// JSON value that can't be parsed.
+  /// Evaluates the rows `[fromRow, toRow)`. Does not apply `random_sample`; see [#sample].
+  ///
+  /// @param fromRow a multiple of 64
+  /// @param outBits receives a set bit for each true row; the other bits of the words touched are
+  ///   cleared. It is indexed by absolute row, so threads may fill disjoint ranges concurrently.
+  /// @throws io.elanus.base.error.DbException `DATA_INTEGRITY` if a stored JSON or geometry value
+  ///   is corrupt
   public void evaluate(ColumnSource source, int fromRow, int toRow, long[] outBits) {
     Invariant.check(
         (fromRow & 63) == 0 && fromRow <= toRow && toRow <= source.rows(),
@@ -55,16 +58,15 @@ public final class CompiledFilter {
     run(source, fromRow, toRow, null, outBits);
   }
 
-  /// Leaves of the rows that pass those that `random_sample` takes; all when the filter has none.
-  /// The share is one of a whole segment, so this comes once, when all its ranges are evaluated.
+  /// Applies the filter's `random_sample`, if any, to `passing` in place. The fraction refers to a
+  /// whole segment, so call this once after all ranges are evaluated.
   public void sample(long[] passing) {
     if (sampleFactor < 1) {
       RowSampler.sample(passing, sampleFactor);
     }
   }
 
-  /// Clears the bits of the rows that don't pass, sampled or not; only those in `bits` are looked
-  /// at.
+  /// Evaluates only the rows set in `bits` and clears those that do not match. Does not sample.
   public void retainMatching(ColumnSource source, long[] bits) {
     run(source, 0, source.rows(), bits, bits);
   }
@@ -99,7 +101,7 @@ public final class CompiledFilter {
     }
   }
 
-  /// The rows to look at of a chunk; false when there are none.
+  /// Writes the candidate rows of a chunk to `mask`. Returns false if there are none.
   private static boolean fillMask(long @Nullable [] candidates, int from, int rows, long[] mask) {
     int words = words(rows);
     long any = 0;
@@ -113,20 +115,20 @@ public final class CompiledFilter {
     return any != 0;
   }
 
-  /// How the indexes of `source` find the rows that pass; null when there are none to use, or when
-  /// testing every row costs less.
+  /// Plans the filter on the indexes of `source`. Returns null if no index applies or a scan is
+  /// cheaper.
   public @Nullable IndexPlan plan(ColumnSource source) {
     IndexPlan plan = planIgnoringCost(source);
     return plan != null && plan.cost() < (long) source.rows() * root.cost() ? plan : null;
   }
 
-  /// The same whatever it costs.
+  /// Like [#plan], but returns the plan even if a scan is cheaper.
   @Nullable IndexPlan planIgnoringCost(ColumnSource source) {
     AccessPath access = root.plan(new IndexPlanner(source, fields), true);
     return access == null ? null : new IndexPlan(access, source.rows());
   }
 
-  /// The bits of all rows that pass, before a sample is taken.
+  /// Evaluates all rows and returns a new bit set of the matches. Does not sample.
   public long[] evaluate(ColumnSource source) {
     long[] bits = new long[words(source.rows())];
     evaluate(source, 0, source.rows(), bits);

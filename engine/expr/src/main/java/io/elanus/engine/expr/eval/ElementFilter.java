@@ -6,16 +6,16 @@ import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.source.ColumnSource;
 import java.util.List;
 
-/// A test of the elements of a struct. Elements are numbered as they lie in a source: those of the
-/// first row, then those of the second.
+/// A compiled predicate on the elements of a struct array. Elements are numbered consecutively
+/// across the rows of a source.
 ///
-/// Thread-safe: immutable, scratch memory belongs to the call.
+/// Immutable.
 public final class ElementFilter {
   private final CompiledFilter predicate;
   private final int[] slots;
   private final List<FieldSchema> arrayFields;
 
-  /// Field `i` of `predicate` has its values for all elements in `lists[slots[i]]`.
+  /// Creates a filter in which field `i` of `predicate` reads `arrayFields.get(slots[i])`.
   ElementFilter(CompiledFilter predicate, int[] slots, List<FieldSchema> arrayFields) {
     this.predicate = predicate;
     this.slots = slots;
@@ -30,8 +30,7 @@ public final class ElementFilter {
     return predicate.cost();
   }
 
-  /// The elements of a frame's rows; their bits in `passing` are set where a wanted row's element
-  /// passes.
+  /// The elements of a chunk. `passing` has a bit set for each matching element of a selected row.
   record ChunkMatches(ElementRows elements, long[] passing) {}
 
   ChunkMatches evaluate(ChunkCursor chunk, long[] rowMask) {
@@ -48,7 +47,10 @@ public final class ElementFilter {
     }
   }
 
-  /// Clears the bits of the elements that don't pass, or belong to rows that aren't in `rows`.
+  /// Clears the bits of elements that do not match or whose row is not selected.
+  ///
+  /// @param rows the selected rows, one bit per row of `source`
+  /// @param elements one bit per element of `source`, modified in place
   public void retainMatching(ColumnSource source, long[] rows, long[] elements) {
     ChunkCursor chunk = new ChunkCursor(source, arrayFields);
     long[] rowMask = chunk.borrow();

@@ -18,10 +18,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The elements of the structs in a frame's rows, as rows of their own: those of the first row,
-/// then those of the second. Numbers are read in place, as arrays lie one after another.
+/// Flattens the struct arrays of a chunk into a source with one row per element. Fixed-width
+/// members are not copied, because their arrays are stored contiguously.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ElementRows implements ColumnSource {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -29,10 +29,10 @@ final class ElementRows implements ColumnSource {
   private final ChunkCursor chunk;
   private final Map<FieldId, Column> columns = new TreeMap<>();
 
-  /// Where the elements of each row of the frame start, and behind the last where they end.
+  /// The ordinal of the first element of each row, followed by the total number of elements.
   private final int[] starts;
 
-  /// `slots` are the frame's of `members`, the fields of one element.
+  /// Flattens the current chunk. The arrays of `members.get(i)` are in slot `slots[i]`.
   ElementRows(ChunkCursor chunk, int[] slots, List<FieldSchema> members) {
     this.chunk = chunk;
     this.starts = countElements(slots[0], members.getFirst().type());

@@ -28,17 +28,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Turns a typed tree into a [CompiledFilter].
+/// Compiles an expression tree into a [CompiledFilter]. Each referenced field is assigned a slot,
+/// the index by which nodes address its column.
 ///
-/// Confined to the caller.
+/// The static methods are thread-safe.
 public final class FilterCompiler {
   private final Map<FieldId, Integer> slots = new TreeMap<>();
   private final List<FieldSchema> fields = new ArrayList<>();
 
   private FilterCompiler() {}
 
-  /// Throws [io.elanus.base.error.ErrorCode#UNIMPLEMENTED] for kinds of tests that can't be
-  /// evaluated yet.
+  /// Compiles a parsed filter.
+  ///
+  /// @throws DbException `UNIMPLEMENTED` if the filter contains an unsupported predicate
   public static CompiledFilter compile(Expr expr) {
     String unsupported = ExprAnalysis.unsupported(expr);
     if (unsupported != null) {
@@ -117,11 +119,11 @@ public final class FilterCompiler {
           new FuzzyMatchNode(slot(e.field()), e.field().field(), e.query(), e.maxEdits());
       case Expr.PhraseMatch e ->
           TextMatchNode.phraseMatch(slot(e.field()), e.field().field(), e.query(), e.slop());
-      case Expr.RandomSample _ -> throw new IllegalStateException("refused before");
+      case Expr.RandomSample _ -> throw new IllegalStateException("random_sample must be the root");
     };
   }
 
-  /// The test of single elements that an `element_filter` makes.
+  /// Compiles an `element_filter` for an element-level search.
   public static ElementFilter compileElements(Expr.Match filter) {
     return new FilterCompiler().elements(filter);
   }
@@ -135,7 +137,7 @@ public final class FilterCompiler {
     return new ElementFilter(predicate, memberSlots, fields);
   }
 
-  /// The field that holds an element's field for all elements.
+  /// Returns the ARRAY field that stores a struct member for all elements of a row.
   private static FieldSchema arrayFieldOf(String struct, FieldSchema element) {
     String name = struct + element.name().substring(1);
     return new FieldSchema(
@@ -159,7 +161,7 @@ public final class FilterCompiler {
       case Expr.Like e -> e.field();
       case Expr.Regex e -> e.field();
       case Expr.Contains e -> e.field();
-      default -> throw new IllegalStateException("no test of arrays: " + inner);
+      default -> throw new IllegalStateException("not an array predicate: " + inner);
     };
   }
 
@@ -167,7 +169,8 @@ public final class FilterCompiler {
     return new JsonPathNode(slot(field), field.path(), predicate);
   }
 
-  /// Cheap operands first; a stable sort, so that equal filters compile alike.
+  /// Compiles operands and orders them by cost. The sort is stable, so compilation is
+  /// deterministic.
   private List<FilterNode> nodes(List<Expr> operands) {
     List<FilterNode> nodes = new ArrayList<>(operands.size());
     for (Expr operand : operands) {

@@ -12,21 +12,21 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What rows are grouped by: the value of a scalar field, or the one at a place of a JSON field
-/// (search contract, section 7). With `others`, scalar fields too, rows of a group are equal in all
-/// of them.
-///
-/// `jsonType` is what a JSON value has to be; one that is something else counts as null, or with
-/// `strict` as an error. Without a type, values are compared as their JSON texts.
+/// The key of a grouping search: one or more scalar fields, or a path in a JSON field.
 ///
 /// Immutable.
+///
+/// @param path the path within a JSON field; empty for the field itself
+/// @param jsonType the required type of the JSON value, or null to group by raw JSON text
+/// @param strict whether a missing or mistyped JSON value is an error; otherwise it counts as null
+/// @param others the remaining scalar fields of a composite key
 public record GroupKey(
     FieldSchema field,
     List<String> path,
     @Nullable DataType jsonType,
     boolean strict,
     List<FieldSchema> others) {
-  /// The group of rows without a value.
+  /// The group of rows whose key is null.
   public static final Object NONE =
       new Object() {
         @Override
@@ -40,20 +40,20 @@ public record GroupKey(
     others = List.copyOf(others);
   }
 
-  /// A key of one field.
+  /// Creates a single-field key.
   public GroupKey(
       FieldSchema field, List<String> path, @Nullable DataType jsonType, boolean strict) {
     this(field, path, jsonType, strict, List.of());
   }
 
-  /// All fields that the key looks at.
+  /// Returns all fields that the key reads.
   public List<FieldSchema> fields() {
     List<FieldSchema> fields = new ArrayList<>(others);
     fields.addFirst(field);
     return fields;
   }
 
-  /// The type of a single field's values.
+  /// Returns the value type of a single-field key.
   public DataType type() {
     if (field.type() != DataType.JSON) {
       return field.type();
@@ -61,8 +61,10 @@ public record GroupKey(
     return jsonType == null ? DataType.VARCHAR : jsonType;
   }
 
-  /// The values that rows are grouped by, of the columns of the fields: as they are for one field,
-  /// texts for several. Error 2000 when a value has the wrong type and that is not allowed.
+  /// Computes the key of each row. Composite keys are encoded as strings.
+  ///
+  /// @param columns supplies the column of each of [#fields]; all have the same row count
+  /// @throws DbException `SEGCORE` if a strict JSON cast fails
   public Column valuesOf(Function<FieldSchema, Column> columns) {
     Column first = columns.apply(field);
     if (others.isEmpty()) {
@@ -82,7 +84,7 @@ public record GroupKey(
     return values.build();
   }
 
-  /// A text after its length, so that no two lists of values are written alike.
+  /// Appends one component. Strings are length-prefixed to keep the encoding unambiguous.
   private static void append(StringBuilder out, Object value) {
     if (value instanceof String text) {
       out.append(text.length()).append(':').append(text);
@@ -116,7 +118,7 @@ public record GroupKey(
     return values.build();
   }
 
-  /// Row `row` of a column that [#valuesOf] gave as an object that is equal within a group.
+  /// Boxes one row of the result of [#valuesOf]. Rows of the same group yield equal objects.
   public static Object valueAt(Column values, int row) {
     if (values.isNull(row)) {
       return NONE;
@@ -127,7 +129,7 @@ public record GroupKey(
     return values.type() == DataType.BOOL ? (Object) values.boolAt(row) : values.integerAt(row);
   }
 
-  /// Returns the heap size of what [#valueAt] returns for all rows of `values`.
+  /// Estimates the heap bytes needed to box all rows of `values` with [#valueAt].
   public static long boxedBytes(Column values) {
     return values.offsets() == null
         ? 24L * values.rows()

@@ -3,12 +3,11 @@ package io.elanus.engine.expr.eval;
 import com.dynatrace.hash4j.random.PseudoRandomGenerator;
 import com.dynatrace.hash4j.random.PseudoRandomGeneratorProvider;
 
-/// Thins out the rows that pass a filter to a share of them: of `n` rows it keeps `n × factor`,
-/// rounded down, but one at least. The rows are cut into as many runs of equal length, and each run
-/// gives the row at a place that a hash decides, so the sample is spread evenly. The same rows give
-/// the same sample.
+/// Implements `random_sample` by stratified sampling. Of `n` matching rows it keeps `max(1, floor(n
+/// * factor))`: the rows are divided into that many equal strata, and one is drawn from each. The
+///   generator is seeded with `n`, so the same rows always give the same sample.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RowSampler {
   private final PseudoRandomGenerator random =
       PseudoRandomGeneratorProvider.splitMix64_V1().create();

@@ -23,19 +23,23 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/// Builds the index of a sealed column: the keys that filters will look for.
+/// Builds the scalar index of a sealed column. The kind of index follows from the field type and
+/// the index parameters.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ScalarIndexBuilder {
   private ScalarIndexBuilder() {}
 
-  /// An index by the parameters of CreateIndex, which were checked there. Error INDEX_NOT_SUPPORTED
-  /// for a column that has none.
+  /// Builds an index without memory accounting.
   public static ScalarIndex build(FieldSchema field, Column column, Map<String, String> params) {
     return build(field, column, params, Workspace.UNTRACKED);
   }
 
-  /// Builds such an index in `workspace`; it is valid while that is open.
+  /// Builds an index that is valid while `workspace` is open.
+  ///
+  /// @param params the already validated parameters of CreateIndex
+  /// @throws DbException `INDEX_NOT_SUPPORTED` if the type cannot be indexed or there are too many
+  ///   keys
   public static ScalarIndex build(
       FieldSchema field, Column column, Map<String, String> params, Workspace workspace) {
     int rows = column.rows();
@@ -91,7 +95,7 @@ public final class ScalarIndexBuilder {
     return Integer.parseInt(params.getOrDefault(name, "1"));
   }
 
-  /// The steps of a JSON pointer.
+  /// Splits a JSON Pointer (RFC 6901) into unescaped path steps.
   private static List<String> parseJsonPointer(String pointer) {
     return pointer.isEmpty()
         ? List.of()

@@ -4,7 +4,8 @@ import io.elanus.engine.expr.node.FieldNode;
 import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.tree.MatchMode;
 
-/// A test of struct elements, of which so many have to pass. Unknown where the struct is null.
+/// Evaluates `match_any`, `match_all` and the other quantifiers by counting the matching elements
+/// of each struct array. The result is unknown for a null array.
 ///
 /// Immutable.
 final class StructMatchNode extends FieldNode {

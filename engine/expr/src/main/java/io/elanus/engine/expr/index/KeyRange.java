@@ -3,26 +3,28 @@ package io.elanus.engine.expr.index;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/// Keys between two bounds, each of which may be absent.
+/// A range of index keys in unsigned byte order. A null bound is unbounded.
 ///
-/// Immutable; arrays may not be written.
+/// Immutable. The arrays must not be modified.
 public record KeyRange(
     byte @Nullable [] low, boolean lowIncluded, byte @Nullable [] high, boolean highIncluded) {
 
+  /// Returns the range that contains only `key`.
   public static KeyRange of(byte[] key) {
     return new KeyRange(key, true, key, true);
   }
 
-  /// With both bounds.
+  /// Returns the range with both bounds inclusive.
   public static KeyRange between(byte[] low, byte[] high) {
     return new KeyRange(low, true, high, true);
   }
 
+  /// Returns the range of all keys that have `prefix`.
   public static KeyRange startingWith(byte[] prefix) {
     return new KeyRange(prefix, true, prefixEnd(prefix), false);
   }
 
-  /// The smallest key above all that start with `prefix`; null when there is none.
+  /// Returns the smallest key greater than all keys with `prefix`, or null if there is none.
   private static byte @Nullable [] prefixEnd(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
       if (prefix[i] != -1) {
@@ -34,7 +36,7 @@ public record KeyRange(
     return null;
   }
 
-  /// The same range of keys that all stand behind `prefix`.
+  /// Returns this range with `prefix` prepended to every key.
   public KeyRange withPrefix(byte[] prefix) {
     return new KeyRange(
         low == null ? prefix : concat(prefix, low),

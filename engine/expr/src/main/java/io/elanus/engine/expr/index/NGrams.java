@@ -5,21 +5,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/// Runs of characters of UTF-8 texts. A text gives one from each of its characters on, as long as
-/// asked for or up to its end; so shorter literals are found too, as the beginning of a gram.
+/// Splits UTF-8 strings into the keys of an NGRAM index. One gram starts at every code point, and
+/// grams near the end of a string are shorter. A literal shorter than the gram length can therefore
+/// be found by a prefix lookup.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class NGrams {
   private static final int PREFERRED_LENGTH = 3;
 
   private NGrams() {}
 
-  /// How many characters serve an index made for literals of `min` to `max`: more make the lists
-  /// short, and the keys many.
+  /// Chooses one gram length, in code points, between `min` and `max`. Longer grams give shorter
+  /// postings lists but a larger dictionary.
   public static int gramLength(int min, int max) {
     return Math.min(max, Math.max(min, PREFERRED_LENGTH));
   }
 
+  /// Passes every gram of `text[from, to)` to `sink` as a key of `row`.
   public static void add(int row, byte[] text, int from, int to, int gramLength, KeySink sink) {
     int end = from;
     int length = 0;
@@ -41,7 +43,8 @@ public final class NGrams {
     return next;
   }
 
-  /// Grams that cover a literal: one behind another, the last one up to its end.
+  /// Returns consecutive grams that cover a non-empty literal. The last one may overlap its
+  /// predecessor.
   public static List<byte[]> covering(byte[] literal, int gramLength) {
     List<byte[]> grams = new ArrayList<>();
     KeySink sink = (_, bytes, from, to) -> grams.add(Arrays.copyOfRange(bytes, from, to));

@@ -2,12 +2,14 @@ package io.elanus.engine.expr.index;
 
 import java.util.List;
 
-/// The rows of a sealed column by their keys, and what the keys are made of. Immutable.
+/// An inverted index over a sealed column, with the metadata needed to interpret its keys.
 ///
-/// @param path where in a JSON column the values lie; empty for the column itself
-/// @param detail of values, 1 when they are elements of arrays; of grams, their characters; of
-///   JSON, which types of values are there, a bit each; of cells, the finest level
-/// @param extent of shapes, the smallest and largest x and y that are divided into cells; else
+/// Immutable.
+///
+/// @param path the indexed path of a JSON column; empty for the column itself
+/// @param detail for `VALUES`, 1 if keys are array elements and otherwise 0; for `GRAMS`, the gram
+///   length; for `JSON`, the flags of the indexed types; for `CELLS`, the finest grid level
+/// @param extent for `CELLS`, the grid's minimum x, maximum x, minimum y and maximum y; otherwise
 ///   empty
 public record ScalarIndex(
     Kind kind, List<String> path, int detail, List<Double> extent, ValueIndex values) {
@@ -16,15 +18,15 @@ public record ScalarIndex(
     extent = List.copyOf(extent);
   }
 
-  /// What a key is.
+  /// The encoding of the keys. The codes are stored in index files.
   public enum Kind {
-    /// A value of the column, or an element of its arrays.
+    /// Column values or array elements.
     VALUES(1),
-    /// Some characters in a row of a text.
+    /// The n-grams of a string; see [NGrams].
     GRAMS(2),
-    /// A value at the path of a JSON document.
+    /// Typed values at or below a JSON path.
     JSON(3),
-    /// A cell of the plane that a shape touches.
+    /// The grid cells of a geometry; see [SpatialGrid].
     CELLS(4);
 
     final int code;
@@ -34,17 +36,17 @@ public record ScalarIndex(
     }
   }
 
-  /// An index of a column's own values.
+  /// Returns an index whose keys are the values of a non-array column.
   public static ScalarIndex ofValues(ValueIndex values) {
     return new ScalarIndex(Kind.VALUES, List.of(), 0, List.of(), values);
   }
 
-  /// Whether a row has one key at most.
+  /// Returns whether each row has at most one key.
   public boolean isSingleValued() {
     return kind == Kind.VALUES && detail == 0;
   }
 
-  /// Memory held, most of it mapped.
+  /// Returns the size of the index data, which is usually memory-mapped.
   public long sizeBytes() {
     return values.sizeBytes();
   }

@@ -15,19 +15,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/// A scalar index as one immutable block of bytes, read where it is mapped. Version 1, all
+/// Reads and writes scalar index files. A file is immutable and is read in place. Version 1 is
 /// little-endian:
 ///
 /// | bytes | content |
 /// | --- | --- |
-/// | 4, 4, 4 | magic `ELSI`, length of the head, its CRC32C |
-/// | head | version i32, form u8, rows varint, width of keys varint, whether keys are cut u8, detail varint, steps of the path varint, a text each; numbers of the extent varint, an f64 each; per section its length varint and CRC32C i32 |
-/// | sections | keys, ends, starts, lists, dense keys, bitmaps ([ValueIndex]), each at a multiple of 8 |
+/// | 4, 4, 4 | magic `ELSI`, header length, header CRC32C |
+/// | header | version i32, kind u8, rows varint, key width varint, truncated u8, detail varint |
+/// | | path length varint, then a string per step |
+/// | | extent length varint, then an f64 per bound |
+/// | | per section: length varint, CRC32C i32 |
+/// | sections | keys, ends, starts, postings, dense keys, bitmaps; each aligned to 8 bytes |
 ///
-/// Every checksum is verified when an index is opened. What doesn't fit is error DATA_INTEGRITY, a
-/// newer version OPERATION_UNSUPPORTED; both name the object.
+/// [ValueIndex] describes the sections.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ScalarIndexFormat {
   private static final int MAGIC = 0x49534C45; // "ELSI"
   private static final int VERSION = 1;
@@ -38,7 +40,8 @@ public final class ScalarIndexFormat {
 
   private ScalarIndexFormat() {}
 
-  /// Writes the whole block from the channel's position on; doesn't close it. Answers its size.
+  /// Writes an index at the channel's position and returns the number of bytes written. Does not
+  /// close the channel.
   public static long write(ScalarIndex index, WritableByteChannel channel) throws IOException {
     List<MemorySegment> sections = sectionsOf(index.values().sections());
     ByteWriter header = new ByteWriter(256);
@@ -100,18 +103,24 @@ public final class ScalarIndexFormat {
     return (int) crc.getValue();
   }
 
-  /// Opens an index of a column with `rows` rows, in place. `key` is the object's name, for errors.
+  /// Verifies all checksums and opens an index without copying it.
+  ///
+  /// @param key the object key, included in error messages
+  /// @param file the whole file, which must outlive the index
+  /// @param rows the row count of the indexed column
+  /// @throws DbException `DATA_INTEGRITY` if the file is corrupt or has another row count,
+  ///   `OPERATION_UNSUPPORTED` if its version is newer
   public static ScalarIndex open(String key, MemorySegment file, int rows) {
     if (file.byteSize() < PREFIX_BYTES || intAt(file, 0) != MAGIC) {
-      throw corrupt(key, "no scalar index");
+      throw corrupt(key, "not a scalar index");
     }
     long headerBytes = intAt(file, 4);
     if (headerBytes < 0 || PREFIX_BYTES + headerBytes > file.byteSize()) {
-      throw corrupt(key, "its head ends behind the file");
+      throw corrupt(key, "header extends past the end of the file");
     }
     MemorySegment header = file.asSlice(PREFIX_BYTES, headerBytes);
     if (headerBytes < 4 || checksum(header) != intAt(file, 8)) {
-      throw corrupt(key, "checksum of its head does not match");
+      throw corrupt(key, "header checksum does not match");
     }
     ByteReader in = new ByteReader(header.toArray(ValueLayout.JAVA_BYTE));
     int version = in.i32();
@@ -148,7 +157,7 @@ public final class ScalarIndexFormat {
       int expectedCrc = in.i32();
       offset = aligned(offset);
       if (length < 0 || offset + length > file.byteSize()) {
-        throw corrupt(key, "section " + i + " ends behind the file");
+        throw corrupt(key, "section " + i + " extends past the end of the file");
       }
       sections[i] = file.asSlice(offset, length);
       if (checksum(sections[i]) != expectedCrc) {
@@ -170,7 +179,7 @@ public final class ScalarIndexFormat {
         return kind;
       }
     }
-    throw corrupt(key, "form " + number + " never was");
+    throw corrupt(key, "unknown index kind " + number);
   }
 
   private static DbException corrupt(String key, String reason) {

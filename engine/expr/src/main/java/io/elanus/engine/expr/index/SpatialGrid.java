@@ -11,16 +11,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.locationtech.jts.geom.Envelope;
 
-/// Squares of the plane that shapes touch. The extent of a column is halved both ways level by
-/// level; a shape lies in the cells of the finest level at which it touches no more than two each
-/// way. A key is a cell's level, row and column.
+/// A multi-level grid that maps geometries to index keys. It implements the RTREE index type.
+///
+/// Level `n` divides the bounding box of the column into `2^n` by `2^n` cells. A geometry is
+/// indexed at the finest level where its bounding box spans at most two cells along each axis. A
+/// key consists of a cell's level, row and column.
 ///
 /// Immutable.
 public final class SpatialGrid {
   private static final int MAX_LEVEL = 12;
   private static final int KEY_BYTES = 5;
 
-  /// Rows that a cell of the finest level has on average.
+  /// The minimum average number of rows per cell, which determines the finest level.
   private static final int ROWS_PER_CELL = 16;
 
   private final List<Double> extent;
@@ -31,6 +33,7 @@ public final class SpatialGrid {
     this.maxLevel = maxLevel;
   }
 
+  /// Indexes a GEOMETRY column. The index is valid while `workspace` is open.
   public static ScalarIndex buildIndex(Column column, Workspace workspace) {
     MemorySegment bounds = workspace.allocate(32L * column.rows());
     Envelope columnBounds = new Envelope();
@@ -72,7 +75,7 @@ public final class SpatialGrid {
       double minY = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 2);
       double maxY = bounds.getAtIndex(ValueLayout.JAVA_DOUBLE, 4L * row + 3);
       if (!(minX <= maxX)) {
-        continue; // It is null or empty: no shape touches it.
+        continue; // Null and empty geometries intersect nothing.
       }
       int level = maxLevel;
       while (level > 0
@@ -88,7 +91,7 @@ public final class SpatialGrid {
     }
   }
 
-  /// The keys of all shapes that may touch a box.
+  /// Returns key ranges that cover every geometry whose bounding box intersects `box`.
   public static List<KeyRange> intersectingRanges(ScalarIndex index, Envelope box) {
     SpatialGrid cells = new SpatialGrid(index.extent(), index.detail());
     List<KeyRange> keys = new ArrayList<>();
@@ -110,7 +113,7 @@ public final class SpatialGrid {
     return cell(y, extent.get(2), extent.get(3), level);
   }
 
-  /// Never smaller for a larger value; what lies outside belongs to the cells at the edge.
+  /// Maps a coordinate monotonically to a cell. Values outside the extent map to the edge cells.
   private static int cell(double value, double min, double max, int level) {
     int cells = 1 << level;
     double cell = max > min ? Math.floor((value - min) / (max - min) * cells) : 0;

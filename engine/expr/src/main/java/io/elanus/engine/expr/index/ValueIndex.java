@@ -4,19 +4,20 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// A sorted dictionary of keys, each with its rows. Rows of neighbouring keys lie side by side, so
-/// a range of keys is one run of rows. A key that many rows hold has a bitmap besides.
+/// A sorted key dictionary with a postings list of rows per key. Postings are stored in key order,
+/// so a key range is one contiguous read. Frequent keys also have a bitmap.
 ///
-/// Keys are numbered from 0 in their order; ranges of them are half open.
+/// Keys are identified by their ordinal in sort order. Ordinal ranges are half-open.
 ///
-/// Immutable; the memory belongs to whoever opened it.
+/// Immutable. The underlying memory is owned by the caller that opened or built the index.
 public final class ValueIndex {
   static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
   static final ValueLayout.OfLong LONG =
       ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-  /// From this share of the rows on (one of so many), a bitmap is smaller than a list.
+  /// A key has a bitmap if it occurs in more than one in this many rows. The bitmap is then smaller
+  /// than its postings.
   static final int DENSE_RATIO = 32;
 
   private static final int BUFFER_ROWS = 1024;
@@ -32,14 +33,14 @@ public final class ValueIndex {
   final MemorySegment denseKeys;
   final MemorySegment bitmaps;
 
-  /// The parts in memory.
+  /// The sections of an index.
   ///
-  /// @param keys the keys' bytes one after another
-  /// @param ends where each key ends, int32; empty when all have `widthBytes`
-  /// @param starts a key's first row in `postings`, int32, and one more at the end
-  /// @param postings rows, int32, rising within a key
-  /// @param denseKeys keys with a bitmap, int32, rising
-  /// @param bitmaps their rows, int64 words
+  /// @param keys the concatenated key bytes
+  /// @param ends the int32 end offset of each key; empty if keys have a fixed width
+  /// @param starts the int32 index of each key's first posting, followed by the total count
+  /// @param postings int32 rows, ascending within each key
+  /// @param denseKeys the ascending int32 ordinals of the keys that have a bitmap
+  /// @param bitmaps one bit set of int64 words per dense key
   record Sections(
       MemorySegment keys,
       MemorySegment ends,
@@ -48,7 +49,7 @@ public final class ValueIndex {
       MemorySegment denseKeys,
       MemorySegment bitmaps) {}
 
-  /// `widthBytes` is 0 when keys differ in length; `truncated` says that some were longer.
+  /// Wraps existing sections. `widthBytes` is 0 for variable-length keys.
   ValueIndex(int rows, int widthBytes, boolean truncated, Sections sections) {
     this.rows = rows;
     this.widthBytes = widthBytes;
@@ -70,12 +71,12 @@ public final class ValueIndex {
     return rows;
   }
 
-  /// Number of different keys.
+  /// Returns the number of distinct keys.
   public int count() {
     return count;
   }
 
-  /// Whether what is found for a text are candidates, since long keys were cut.
+  /// Returns whether any key was truncated. If so, lookups return a superset of the matching rows.
   public boolean hasTruncatedKeys() {
     return truncated;
   }
@@ -92,21 +93,22 @@ public final class ValueIndex {
     return section.get(INT, 4 * index);
   }
 
-  /// The first key of a range; those of the range end before [#endOf].
+  /// Returns the ordinal of the first key in `range`.
   public int startOf(KeyRange range) {
     return range.low() == null
         ? 0
         : lowerBound(range.low(), range.lowIncluded() || truncated ? 0 : 1);
   }
 
-  /// The first key behind a range.
+  /// Returns the ordinal of the first key after `range`.
   public int endOf(KeyRange range) {
     return range.high() == null
         ? count
         : lowerBound(range.high(), range.highIncluded() || truncated ? 1 : 0);
   }
 
-  /// The first key above `target`, or with order 0 at it.
+  /// Returns the first ordinal whose key is at least `target` if `order` is 0, or greater than
+  /// `target` if it is 1.
   private int lowerBound(byte[] target, int order) {
     MemorySegment key = MemorySegment.ofArray(truncated ? SortableKeys.truncate(target) : target);
     int low = 0;
@@ -137,7 +139,9 @@ public final class ValueIndex {
         target.get(ValueLayout.JAVA_BYTE, mismatch));
   }
 
-  /// Copies a key to the start of `to`, which holds [SortableKeys#MAX_BYTES]; answers its length.
+  /// Copies the key with the given ordinal and returns its length.
+  ///
+  /// @param to a buffer of at least [SortableKeys#MAX_BYTES] bytes
   public int copyKey(int key, byte[] to) {
     long from = startOf(key);
     int length = (int) (endOf(key) - from);
@@ -145,12 +149,12 @@ public final class ValueIndex {
     return length;
   }
 
-  /// Entries of the keys `from .. to`: a row counts once for each of its keys.
+  /// Returns the number of postings of the ordinals `[from, to)`. A row counts once per key.
   public long entries(int from, int to) {
     return from >= to ? 0 : intAt(starts, to) - (long) intAt(starts, from);
   }
 
-  /// Sets the bits of all rows that have one of the keys `from .. to`.
+  /// Sets the bit of every row that has a key with an ordinal in `[from, to)`.
   public void addRows(int from, int to, long[] bits) {
     int dense = (int) (denseKeys.byteSize() / 4);
     int key = from;

@@ -17,10 +17,10 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// Builds a [ValueIndex] by reading the keys twice: first to know them and count their rows, then
-/// to put each row into its place. All buffers are off the heap.
+/// Builds a [ValueIndex] in two passes. The first collects the distinct keys and counts their
+/// postings, and the second fills in the postings. All large buffers are off-heap.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ValueIndexBuilder {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
   private static final VarHandle BIG_ENDIAN =
@@ -54,19 +54,23 @@ public final class ValueIndexBuilder {
     table = IntArray.allocate(temporary, 1024);
   }
 
-  /// Takes the key `bytes[from .. to)` of a row; rows come in rising order, equal keys of a row
-  /// count once.
+  /// Receives the keys of a column.
   public interface KeySink {
+    /// Adds `bytes[from, to)` as a key of `row`. Rows must ascend. Duplicates within a row are
+    /// ignored.
     void add(int row, byte[] bytes, int from, int to);
   }
 
-  /// Gives all keys, the same ones each time.
+  /// Produces the keys of a column.
   public interface KeySource {
+    /// Passes all keys to `sink`. Every call must produce the same sequence.
     void read(KeySink sink);
   }
 
-  /// Builds an index that is valid while `workspace` is open. Error INDEX_NOT_SUPPORTED when the
-  /// rows have more keys than an index can hold.
+  /// Builds an index that is valid while `workspace` is open.
+  ///
+  /// @throws DbException `INDEX_NOT_SUPPORTED` if the keys or postings exceed the int32 limits of
+  ///   the format
   public static ValueIndex build(int rows, KeySource source, Workspace workspace) {
     try (Workspace temporary = workspace.phase()) {
       return new ValueIndexBuilder(rows, workspace, temporary).build(source);
@@ -151,7 +155,7 @@ public final class ValueIndexBuilder {
     return id == 0 ? 0 : ends.get(id - 1);
   }
 
-  /// The length that all keys have, 0 when they differ or are empty.
+  /// Returns the length shared by all keys, or 0 if lengths differ.
   private int commonWidth() {
     int width = keyCount == 0 ? 0 : ends.get(0);
     for (int id = 1; id < keyCount; id++) {
@@ -180,7 +184,7 @@ public final class ValueIndexBuilder {
         ErrorCode.INDEX_NOT_SUPPORTED, "the segment has more keys than a scalar index can hold");
   }
 
-  /// The number of a key, a new one when it wasn't seen before.
+  /// Returns the id of a key, adding it if it is new. Ids are assigned in insertion order.
   private int idOf(byte[] key, int from, int to) {
     workspace.check();
     long prefix = prefix(key, from, to);
@@ -227,7 +231,7 @@ public final class ValueIndexBuilder {
     keyCount++;
   }
 
-  /// The first eight bytes as a number of the same order.
+  /// Returns the first eight bytes as a long with the same order, for fast comparisons.
   private static long prefix(byte[] key, int from, int to) {
     if (to - from >= Long.BYTES) {
       return (long) BIG_ENDIAN.get(key, from) ^ Long.MIN_VALUE;

@@ -10,13 +10,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/// Equality between JSON values and constants, numbers by value.
+/// Compares JSON values with filter constants for equality. Numbers compare by value, so `1` equals
+/// `1.0`.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class JsonEquality {
   private JsonEquality() {}
 
-  /// Whether the value that starts with `token` equals `constant`; the parser ends up on its last
+  /// Returns whether the current value equals `constant`. Leaves the parser on the value's last
   /// token.
   static boolean isEqual(JsonParser parser, JsonToken token, Value constant) {
     return switch (constant) {
@@ -57,7 +58,7 @@ final class JsonEquality {
     }
   }
 
-  /// A set of constants of mixed kinds; each distinct one has an index.
+  /// A set of constants of mixed types that assigns an index to each distinct constant.
   ///
   /// Immutable.
   static final class ConstantSet {
@@ -98,7 +99,7 @@ final class JsonEquality {
       return deepest;
     }
 
-    /// Equal for equal numbers, whether whole or not.
+    /// Returns a map key that is equal for numerically equal integers and doubles.
     private static Object key(Value value) {
       return value instanceof Value.Real(double real)
           ? realKey(real)
@@ -117,8 +118,8 @@ final class JsonEquality {
       return real;
     }
 
-    /// Index of the constant that equals the value starting with `token`, -1 when none does. The
-    /// parser ends up on the value's last token.
+    /// Returns the index of the constant that equals the current value, or -1. Leaves the parser on
+    /// the value's last token.
     int find(JsonParser parser, JsonToken token) {
       return switch (token) {
         case VALUE_TRUE -> index(true);
@@ -156,7 +157,7 @@ final class JsonEquality {
       return -1;
     }
 
-    /// The value as a constant; null for what no constant can equal.
+    /// Reads the current value as a constant. Returns null if no constant can equal it.
     private static @Nullable Value read(JsonParser parser, JsonToken token, int depthLeft) {
       switch (token) {
         case VALUE_TRUE, VALUE_FALSE -> {

@@ -15,25 +15,26 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/// Keys of JSON values: the steps from the index's path to the value, each with its length before
-/// it in two bytes; then the type of the value, then the value.
+/// Encodes JSON values as index keys. A key consists of the steps from the indexed path to the
+/// value, each prefixed by its two-byte length, then a type byte, then the value.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
-  /// Types of values, as bits; those of elements of an array are [#ELEMENT] times as much.
+  /// A type flag, like [#NUMBER] and [#TEXT]. Multiplying a flag by [#ELEMENT] gives the flag for
+  /// array elements of that type.
   public static final int BOOL = 1;
 
   public static final int NUMBER = 2;
   public static final int TEXT = 4;
   public static final int ELEMENT = 8;
 
-  /// All types, also below the path.
+  /// All type flags, plus the flag that indexes values nested below the path.
   public static final int ALL = 127;
 
   private static final int NESTED = 64;
   private static final int TYPE_MARK = 0x80;
 
-  /// Whole numbers up to this one are what they are as doubles.
+  /// Integers of smaller magnitude convert to doubles without loss.
   private static final long MAX_EXACT_INTEGER = 1L << 53;
 
   private final int types;
@@ -41,12 +42,13 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
   private byte[] key = new byte[256];
   private int row;
 
+  /// Creates an encoder that emits only values whose flag is set in `types`.
   public JsonIndexKeys(int types, KeySink sink) {
     this.types = types;
     this.sink = sink;
   }
 
-  /// Adds the keys of one document.
+  /// Emits the keys of the value at `path` in one row's document.
   public void add(int newRow, byte[] json, List<String> path) {
     row = newRow;
     JsonPathReader.evaluate(json, 0, json.length, path, this);
@@ -63,7 +65,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     return true;
   }
 
-  /// The value that starts with `token`, `length` bytes of steps below the path.
+  /// Emits the keys of the current value. The first `length` bytes of the key buffer hold its path.
   private void visit(JsonParser parser, JsonToken token, int length) {
     if (token == JsonToken.START_ARRAY) {
       for (JsonToken next = parser.nextToken();
@@ -79,7 +81,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
         if (seen.add(name)) {
           visit(parser, value, putStep(name, length));
         } else {
-          parser.skipChildren(); // Of equal names the first one counts.
+          parser.skipChildren(); // The first of duplicate keys wins.
         }
       }
     } else {
@@ -123,7 +125,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     }
   }
 
-  /// Names beyond the length of a key are cut anyway.
+  /// Encodes one path step. Capping the length is safe because such a key is truncated anyway.
   private static byte[] encodeStep(String name) {
     byte[] text = textKey(name);
     byte[] step = new byte[2 + text.length];
@@ -134,7 +136,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     return step;
   }
 
-  /// UTF-8, in which halves of surrogate pairs count as characters.
+  /// Encodes a string as UTF-8, preserving unpaired surrogates as three-byte sequences (WTF-8).
   private static byte[] textKey(String text) {
     byte[] plain = text.getBytes(StandardCharsets.UTF_8);
     if (text.codePoints().noneMatch(c -> c >= Character.MIN_SURROGATE && c <= 0xdfff)) {
@@ -154,7 +156,8 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     return out.toByteArray();
   }
 
-  /// The steps from an index's path to `path`; null when the index has no such values.
+  /// Encodes `path` relative to `indexPath`. Returns null if an index with the flags `types` does
+  /// not cover values of `type` at that path.
   public static byte @Nullable [] encodeRelativePath(
       List<String> indexPath, int types, int type, List<String> path) {
     boolean isNested = path.size() > indexPath.size();
@@ -167,16 +170,17 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     for (String step : path.subList(indexPath.size(), path.size())) {
       if (Character.isDigit(step.isEmpty() ? ' ' : step.charAt(0))) {
-        return null; // It may be a place in an array.
+        return null; // This may be an array index, and array positions are not indexed.
       }
       out.writeBytes(encodeStep(step));
     }
     return out.toByteArray();
   }
 
-  /// Values of one type that a test looks for.
+  /// A range of encoded values of one JSON type. Unless `isExact`, it may include values that do
+  /// not match.
   public record TypedRange(int type, KeyRange range, boolean isExact) {
-    /// The type's keys behind the steps to the value.
+    /// Returns the range of complete index keys for the encoded path `steps`.
     public KeyRange withPrefix(byte[] steps) {
       byte[] prefix = Arrays.copyOf(steps, steps.length + 1);
       prefix[steps.length] = (byte) (TYPE_MARK | type);
@@ -188,7 +192,8 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     }
   }
 
-  /// Values for which `value op constant` holds; null when keys don't tell.
+  /// Returns the range of values that satisfy `value op constant`, or null if they do not form a
+  /// range.
   static @Nullable TypedRange rangeFor(CompareOp op, Value constant) {
     return switch (constant) {
       case Value.Bool(boolean truth) -> range(BOOL, op, new byte[] {(byte) (truth ? 1 : 0)}, true);
@@ -219,7 +224,7 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     return range == null ? null : new TypedRange(type, range, isExact);
   }
 
-  /// Values between two constants; null when they are of different types.
+  /// Combines two one-sided ranges. Returns null if either is null or their types differ.
   static @Nullable TypedRange between(@Nullable TypedRange lower, @Nullable TypedRange upper) {
     if (lower == null || upper == null || lower.type != upper.type) {
       return null;

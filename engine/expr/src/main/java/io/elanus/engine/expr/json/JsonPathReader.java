@@ -12,11 +12,12 @@ import tools.jackson.core.StreamReadConstraints;
 import tools.jackson.core.TokenStreamFactory;
 import tools.jackson.core.json.JsonFactory;
 
-/// Finds a place in a JSON text by streaming over its bytes, up to that place and no further.
+/// Locates the value at a path in a JSON document with a streaming parser. The rest of the document
+/// is not parsed.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class JsonPathReader {
-  // Documents were accepted at insert with their own limits; reading one back must not refuse it.
+  // Documents were validated on insert, so Jackson's default limits must not reject them here.
   private static final JsonFactory FACTORY =
       JsonFactory.builder()
           .streamReadConstraints(
@@ -33,28 +34,30 @@ public final class JsonPathReader {
 
   private JsonPathReader() {}
 
-  /// What is asked of the value at the place.
+  /// A predicate on the value at a JSON path.
   public interface ValuePredicate {
-    /// Judges the value that starts with `token`, the parser standing on it.
+    /// Tests the value that starts at the parser's current `token`. May advance the parser.
     boolean test(JsonParser parser, JsonToken token);
 
-    /// The answer when there is no value at the place.
+    /// Returns the result for a document in which the path does not exist.
     boolean whenMissing();
 
-    /// Values at the place for which this is true, and for no others; null when an index of values
-    /// doesn't tell.
+    /// Returns the index key ranges that cover all matching values, or null if an index cannot
+    /// serve this predicate.
     default @Nullable List<JsonIndexKeys.TypedRange> indexRanges() {
       return null;
     }
 
-    /// Whether all that is [#indexRanges] has to be there, not just any of it.
+    /// Returns whether a row needs a key in every one of [#indexRanges], rather than in any.
     default boolean requiresAllRanges() {
       return false;
     }
   }
 
-  /// Runs `predicate` on the value at `path` of the document `bytes[from .. to)`. Array steps are
-  /// decimal indexes; the first of equal keys counts.
+  /// Applies `predicate` to the value at `path` in the document `bytes[from, to)`.
+  ///
+  /// @param path object keys and decimal array indexes; the first of duplicate keys is used
+  /// @throws DbException `DATA_INTEGRITY` if the document is malformed
   public static boolean evaluate(
       byte[] bytes, int from, int to, List<String> path, ValuePredicate predicate) {
     if (from == to) {
@@ -117,7 +120,7 @@ public final class JsonPathReader {
     }
   }
 
-  /// The index a path step names, -1 when it is no index.
+  /// Parses a path step as an array index. Returns -1 if it is not one.
   private static int index(String key) {
     int length = key.length();
     if (length == 0 || length > 9 || (length > 1 && key.charAt(0) == '0')) {

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/// Tests of JSON values. Values of another family than the constant answer false, and true for
-/// `!=`.
+/// Predicates on JSON values. If a value is missing or its type is incompatible with the constant,
+/// `!=` is true and all other comparisons are false.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class JsonPredicates {
   private JsonPredicates() {}
 
-  /// A test whose answer for missing and unfit values is the same.
+  /// A predicate that has one fixed result for missing and incompatible values.
   abstract static class WithDefault implements JsonPathReader.ValuePredicate {
     private final boolean defaultResult;
 
@@ -36,6 +36,7 @@ public final class JsonPredicates {
     }
   }
 
+  /// Evaluates `value op constant`. Arrays support only `==` and `!=`.
   public static final class Compare extends WithDefault {
     private final CompareOp op;
     private final Value constant;
@@ -88,7 +89,7 @@ public final class JsonPredicates {
         && parser.getNumberType() != JsonParser.NumberType.BIG_INTEGER;
   }
 
-  /// `number op constant` by value; the parser stands on the number.
+  /// Compares the parser's current number with `constant` by numeric value.
   static boolean holds(JsonParser parser, JsonToken token, CompareOp op, Value constant) {
     if (isLong(parser, token)) {
       long x = parser.getLongValue();
@@ -102,6 +103,7 @@ public final class JsonPredicates {
         : NumericOps.holds(op, x, constant.asDouble());
   }
 
+  /// Evaluates `low < value < high`, with each bound inclusive or exclusive.
   public static final class Range extends WithDefault {
     private final Compare lower;
     private final Compare upper;
@@ -127,7 +129,7 @@ public final class JsonPredicates {
     }
   }
 
-  /// Values that equal one of the constants; null when one is an array.
+  /// Returns one range per constant, or null if any constant is an array or NaN.
   private static @Nullable List<JsonIndexKeys.TypedRange> equalTo(List<Value> constants) {
     List<JsonIndexKeys.TypedRange> ranges = new ArrayList<>();
     for (Value constant : constants) {
@@ -140,6 +142,7 @@ public final class JsonPredicates {
     return ranges;
   }
 
+  /// Evaluates `value in [...]`. The constants may have different types.
   public static final class In extends WithDefault {
     private final List<Value> values;
     private final JsonEquality.ConstantSet set;
@@ -161,6 +164,7 @@ public final class JsonPredicates {
     }
   }
 
+  /// Matches a string value against a LIKE pattern or a regular expression.
   public static final class Matches extends WithDefault {
     public final TextPattern pattern;
 
@@ -185,7 +189,7 @@ public final class JsonPredicates {
     }
   }
 
-  /// Present, and neither null nor made of empty objects and arrays only.
+  /// Evaluates `exists`: true if the value is, or contains, a non-null scalar.
   public static final class Exists extends WithDefault {
     public Exists() {
       super(false);
@@ -216,6 +220,7 @@ public final class JsonPredicates {
     }
   }
 
+  /// Evaluates `json_contains` and its variants. False if the value is not an array.
   public static final class Contains extends WithDefault {
     private final ContainsMode mode;
     private final List<Value> values;
@@ -274,7 +279,7 @@ public final class JsonPredicates {
     }
   }
 
-  /// Length of an array; everything else, also nothing, has length 0.
+  /// Evaluates `array_length`. Missing and non-array values have length 0.
   public static final class Length implements JsonPathReader.ValuePredicate {
     private final CompareOp op;
     private final long expected;
@@ -306,6 +311,7 @@ public final class JsonPredicates {
     }
   }
 
+  /// Evaluates `(x arith operand) op value`, in integer arithmetic if all three are integers.
   public static final class Arithmetic extends WithDefault {
     private final ArithOp arith;
     private final Value operand;

@@ -10,21 +10,23 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/// Copies single values out of JSON documents into a column of their type.
+/// Extracts the value at a path from JSON documents into a typed column.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate {
   private final @Nullable DataType type;
   private final ColumnBuilder out;
   private byte[] document = {};
 
-  /// `type` is BOOL, an integer or VARCHAR; null takes the JSON text of whatever is there.
+  /// Creates an extractor that appends to `out`.
+  ///
+  /// @param type BOOL, VARCHAR or an integer type; null extracts the raw JSON text of any value
   public JsonScalarExtractor(@Nullable DataType type, ColumnBuilder out) {
     this.type = type;
     this.out = out;
   }
 
-  /// The UTF-8 bytes of the text at `path`; null when there is none.
+  /// Returns the UTF-8 bytes of the string at `path`, or null if there is no string.
   public static byte @Nullable [] stringAt(byte[] json, List<String> path) {
     try (var _ = WorkScope.temporary()) {
       ColumnBuilder out = new ColumnBuilder(DataType.VARCHAR, 0, 1);
@@ -34,7 +36,8 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
     }
   }
 
-  /// Adds the value at `path`; false when there is none of the type, and then nothing was added.
+  /// Appends the value at `path`. Returns false and appends nothing if the value is missing, null
+  /// or of another type.
   public boolean extract(byte[] json, List<String> path) {
     document = json;
     return JsonPathReader.evaluate(json, 0, json.length, path, this);
@@ -71,7 +74,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
       return parser.getString().getBytes(StandardCharsets.US_ASCII);
     }
     if (token == JsonToken.VALUE_STRING) {
-      int _ = parser.getStringLength(); // The parser is behind the text once it was read.
+      int _ = parser.getStringLength(); // Forces the lazy parser past the string.
     } else {
       parser.skipChildren();
     }
@@ -88,7 +91,7 @@ public final class JsonScalarExtractor implements JsonPathReader.ValuePredicate 
     return true;
   }
 
-  /// A number that the type can't hold is no value of it.
+  /// Appends an integer, or returns false if it overflows the target type.
   private boolean addInteger(long value) {
     int unusedBits = type == null ? 0 : 64 - 8 * type.widthBytes(0);
     if (value << unusedBits >> unusedBits != value) {

@@ -7,11 +7,10 @@ import java.util.List;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/// What rows are ordered by when it is a place in their JSON documents: columns to be compared one
-/// after the other. False comes before true, then numbers, then texts; whatever else is there, and
-/// nothing at all, is null in the first column.
+/// Builds the sort keys for ordering rows by a JSON path. The order is false, true, numbers,
+/// strings. Any other value, and a missing one, has a null key.
 ///
-/// Confined to the caller.
+/// The static method is thread-safe.
 public final class JsonSortKeys {
   private final ColumnBuilder kinds;
   private final ColumnBuilder numbers;
@@ -23,7 +22,8 @@ public final class JsonSortKeys {
     strings = new ColumnBuilder(DataType.VARCHAR, 0, rows);
   }
 
-  /// The keys of all rows of `documents`, a JSON column.
+  /// Returns three columns to compare in order: type rank, numeric value and string value. Each has
+  /// one row per row of the JSON column `documents`.
   public static List<Column> of(Column documents, List<String> path) {
     JsonSortKeys keys = new JsonSortKeys(documents.rows());
     JsonPathReader.ValuePredicate appender = keys.new KeyAppender();

@@ -18,14 +18,14 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Tests of ARRAY columns ([io.elanus.base.column.ArrayRows] has the layout). An element out of
-/// range answers false, to `!=` as well; a null row is unknown.
+/// Nodes for predicates on ARRAY columns, whose layout is defined by [ArrayRows]. A predicate on an
+/// out-of-range element is false, even for `!=`. A null row is unknown.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ArrayNodes {
   private ArrayNodes() {}
 
-  /// The node for a test that [io.elanus.engine.expr.tree.Expr.ArrayPredicate] holds.
+  /// Creates the node for the predicate wrapped by an [Expr.ArrayPredicate].
   public static FilterNode of(int slot, Expr expr) {
     return switch (expr) {
       case Expr.ArrayLength e ->
@@ -48,7 +48,7 @@ public final class ArrayNodes {
       case Expr.Regex e -> elementAt(slot, e.field(), ElementPredicates.of(e.pattern()));
       case Expr.Arithmetic e ->
           elementAt(slot, e.field(), ElementPredicates.of(elementType(e.field()), e));
-      default -> throw new IllegalStateException("no test of arrays: " + expr);
+      default -> throw new IllegalStateException("not an array predicate: " + expr);
     };
   }
 
@@ -78,9 +78,9 @@ public final class ArrayNodes {
         : new ContainsAny(slot, element, distinct);
   }
 
-  /// A test of one element.
+  /// A predicate on one array element.
   interface ElementPredicate {
-    /// Judges element `index` of the array at `bytes[from ..]`.
+    /// Tests element `index` of the encoded array that starts at `bytes[from]`.
     boolean test(byte[] bytes, int from, int index);
   }
 
@@ -114,7 +114,7 @@ public final class ArrayNodes {
     }
   }
 
-  /// Of arrays and of lists of vectors.
+  /// Evaluates `array_length` on an array of scalars or vectors.
   private static final class Length extends ArrayNode {
     private final CompareOp op;
     private final long expected;

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/// A set of byte strings, tested against a range of an array without copying it.
+/// An open-addressing hash set of byte strings that can be probed with an array slice.
 ///
 /// Immutable.
 final class BytesSet {
@@ -41,7 +41,7 @@ final class BytesSet {
     return HASHER.hashBytesToInt(bytes, from, to - from);
   }
 
-  /// Each value once.
+  /// Returns the distinct values in no particular order.
   Stream<byte[]> values() {
     return Arrays.stream(table).filter(Objects::nonNull).map(value -> value);
   }

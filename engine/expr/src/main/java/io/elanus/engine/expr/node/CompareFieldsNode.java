@@ -6,8 +6,8 @@ import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.NumericOps;
 import java.util.Arrays;
 
-/// `left op right` of two columns: numbers by value whatever their types, text by bytes. Unknown
-/// where either is null.
+/// Compares two columns row by row. Numbers of any type compare by value, strings by their UTF-8
+/// bytes. The result is unknown if either value is null.
 ///
 /// Immutable.
 public final class CompareFieldsNode extends FilterNode {

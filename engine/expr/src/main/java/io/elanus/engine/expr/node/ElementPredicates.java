@@ -17,9 +17,9 @@ import java.util.function.DoublePredicate;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 
-/// Tests of array elements, by the element type.
+/// Creates predicates on array elements, specialized by element type.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ElementPredicates {
   private ElementPredicates() {}
 
@@ -44,7 +44,7 @@ final class ElementPredicates {
     return in(element, e.values());
   }
 
-  /// Constants of a kind that the element type can't equal are left out.
+  /// Returns a membership predicate. Constants of an incompatible type are ignored.
   static ElementPredicate in(DataType element, List<Value> values) {
     List<Value> compatible = compatible(element, values);
     if (isText(element)) {
@@ -56,7 +56,7 @@ final class ElementPredicates {
         : integer(element, set::contains);
   }
 
-  /// The keys that [#in] finds in an index of elements.
+  /// Returns the index key ranges that are equivalent to [#in].
   static List<KeyRange> keys(DataType element, List<Value> values) {
     List<Value> compatible = compatible(element, values);
     if (isText(element)) {

@@ -8,8 +8,8 @@ import io.elanus.engine.expr.source.ChunkCursor;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A test of one field that is unknown where the field is null. Subclasses fill the plain answers
-/// and may leave anything in null rows and outside the mask.
+/// Base class of predicates on one field that are unknown for null rows. Subclasses compute a
+/// two-valued result, and this class applies the validity bitmap.
 ///
 /// Immutable.
 public abstract class FieldNode extends FilterNode {
@@ -19,10 +19,11 @@ public abstract class FieldNode extends FilterNode {
     this.slot = slot;
   }
 
-  /// Writes the answers of all rows that are in `mask`, a superset of them is fine.
+  /// Writes the result of each row in `mask` to `out`. All other bits may be arbitrary.
   public abstract void fill(ChunkCursor chunk, long[] mask, long[] out);
 
-  /// Keys of an index that pass, or don't when [#isInverted]; null when keys don't tell.
+  /// Returns the index keys that match, or that do not match if [#isInverted]. Returns null if the
+  /// predicate cannot be expressed as key ranges.
   @Nullable List<KeyRange> keyRanges() {
     return null;
   }
@@ -50,7 +51,7 @@ public abstract class FieldNode extends FilterNode {
     for (int w = 0; w < words; w++) {
       valid[w] = hasNulls ? valid[w] : -1L;
     }
-    // `possible` serves as the mask of rows worth reading until the answers are there.
+    // To save a buffer, trueOrUnknown temporarily holds the non-null rows to evaluate.
     long any = 0;
     for (int w = 0; w < words; w++) {
       trueOrUnknown[w] = mask[w] & valid[w];

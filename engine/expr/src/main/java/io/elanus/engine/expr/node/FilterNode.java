@@ -5,19 +5,27 @@ import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
 import org.jspecify.annotations.Nullable;
 
-/// A compiled tree node. It fills two bit sets for the chunk of the frame: `truths`, the rows where
-/// it is true, and `possible`, the rows where it is true or unknown; so `and`, `or` and `not` are
-/// word operations. Rows outside `mask` don't matter to the caller and may hold anything.
+/// An operator of a compiled filter.
+///
+/// A three-valued result is represented by two bit sets, the true rows and the true or unknown
+/// rows, so that `and`, `or` and `not` are word-wise operations.
 ///
 /// Immutable.
 public abstract class FilterNode {
+  /// Evaluates the current chunk. In all bit sets, bit 0 is the chunk's first row.
+  ///
+  /// @param mask the rows to evaluate; output bits outside it may be arbitrary
+  /// @param trueRows receives the rows where this node is true
+  /// @param trueOrUnknown receives the rows where this node is not false
   public abstract void eval(ChunkCursor chunk, long[] mask, long[] trueRows, long[] trueOrUnknown);
 
-  /// How indexes find the rows where this is `truth`; null when they can't.
+  /// Returns an access path to the rows where this node equals `truth`, or null if no index
+  /// applies.
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
     return null;
   }
 
-  /// Relative price of a row; cheap operands of `and` and `or` run first and spare the others rows.
+  /// Returns the relative cost per row; a numeric comparison costs 1. Cheaper operands of `and` and
+  /// `or` run first.
   public abstract int cost();
 }

@@ -12,11 +12,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/// `text_match_fuzzy`: some term of a text is at most so many edits from one of the query's. An
-/// edit adds, drops or replaces a character, or swaps two neighbours; no character is edited twice.
+/// Evaluates `text_match_fuzzy`: a row matches if one of its terms is within `maxEdits` of a query
+/// term. An edit inserts, deletes or substitutes a code point, or transposes two adjacent ones. No
+/// code point is edited twice.
 ///
-/// What is kept of the terms of a column are hashes, which tell nothing of likeness, so texts are
-/// cut into terms anew.
+/// The term index stores only hashes, so every row is analyzed at query time.
 ///
 /// Immutable.
 public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
@@ -54,7 +54,8 @@ public final class FuzzyMatchNode extends StringNodes.VariableWidthNode {
     return false;
   }
 
-  /// The distance of optimal string alignment, row by row of its table.
+  /// Returns the optimal string alignment (restricted Damerau-Levenshtein) distance, keeping three
+  /// rows of the matrix.
   static int editDistance(int[] a, int[] b) {
     int[] twoAbove = new int[b.length + 1];
     int[] above = new int[b.length + 1];

@@ -2,7 +2,7 @@ package io.elanus.engine.expr.node;
 
 import io.elanus.engine.expr.source.ChunkCursor;
 
-/// `is null` and `is not null`.
+/// Evaluates `is null` and `is not null`. The result is never unknown.
 ///
 /// Immutable.
 public final class IsNullNode extends FilterNode {

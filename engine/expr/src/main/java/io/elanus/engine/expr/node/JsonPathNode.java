@@ -11,8 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A test of one place in a JSON column. Inside a document the answer is true or false; it is
-/// unknown for a null row, except for `exists`, which is false there.
+/// Evaluates a predicate on one path of a JSON column. The result is unknown only for null rows,
+/// except that `exists` is false for them.
 ///
 /// Immutable.
 public final class JsonPathNode extends FilterNode {
@@ -32,7 +32,7 @@ public final class JsonPathNode extends FilterNode {
     }
   }
 
-  /// Rows where it is true only: what it is for missing values is the tests' own matter.
+  /// Plans only the true case. The false case includes missing paths, which are not indexed.
   @Override
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
     return truth ? documents.find(planner) : null;

@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Constants, `and`, `or`, `not`.
+/// Nodes for boolean constants and the logical operators, with SQL's three-valued logic.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class LogicNodes {
   private LogicNodes() {}
 
@@ -21,7 +21,7 @@ public final class LogicNodes {
     return total;
   }
 
-  /// Rows where all operands are `truth`.
+  /// Plans the rows where all operands equal `truth`. An unindexed operand makes the path inexact.
   private static @Nullable AccessPath intersection(
       List<FilterNode> operands, IndexPlanner planner, boolean truth) {
     List<AccessPath> paths = new ArrayList<>();
@@ -36,7 +36,7 @@ public final class LogicNodes {
         : AccessPath.Intersection.of(paths, paths.size() == operands.size());
   }
 
-  /// Rows where any operand is `truth`.
+  /// Plans the rows where any operand equals `truth`. Returns null unless all operands are indexed.
   private static @Nullable AccessPath union(
       List<FilterNode> operands, IndexPlanner planner, boolean truth) {
     List<AccessPath> paths = new ArrayList<>();
@@ -50,6 +50,7 @@ public final class LogicNodes {
     return AccessPath.Union.of(paths);
   }
 
+  /// True or false for every row.
   public static final class Constant extends FilterNode {
     private final long word;
 
@@ -71,6 +72,7 @@ public final class LogicNodes {
     }
   }
 
+  /// Negation. Unknown stays unknown.
   public static final class Not extends FilterNode {
     private final FilterNode operand;
 
@@ -99,6 +101,7 @@ public final class LogicNodes {
     }
   }
 
+  /// Conjunction. Each operand is evaluated only for rows that are not yet false.
   public static final class And extends FilterNode {
     private final List<FilterNode> operands;
 
@@ -145,6 +148,7 @@ public final class LogicNodes {
     }
   }
 
+  /// Disjunction. Each operand is evaluated only for rows that are not yet true.
   public static final class Or extends FilterNode {
     private final List<FilterNode> operands;
 
@@ -171,8 +175,7 @@ public final class LogicNodes {
         chunk.checkCancelled();
         operands.get(i).eval(chunk, nextMask, operandTrue, operandTrueOrUnknown);
         for (int w = 0; w < words; w++) {
-          // Rows outside the narrowed mask hold anything; they are true already, so this is
-          // harmless.
+          // Bits outside nextMask are arbitrary, but those rows are already true.
           trueRows[w] |= operandTrue[w];
           trueOrUnknown[w] |= operandTrueOrUnknown[w];
         }

@@ -5,8 +5,8 @@ import java.util.BitSet;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/// A set of longs for membership tests: a bitmap when the values lie close together, else a hash
-/// table with open addressing, at most half full.
+/// A set of longs for `in` predicates. Dense values are stored in a bitmap, others in an
+/// open-addressing hash table that is at most half full.
 ///
 /// Immutable.
 final class LongSet {
@@ -38,7 +38,7 @@ final class LongSet {
     int bits = 33 - Integer.numberOfLeadingZeros(sorted.length);
     shift = 64 - bits;
     table = new long[1 << bits];
-    // An absent value marks free cells: the smallest value is never absent, so it is left out.
+    // The minimum marks empty slots, so contains() tests for it separately.
     Arrays.fill(table, min);
     for (long value : sorted) {
       int index = slotOf(value);
@@ -55,6 +55,7 @@ final class LongSet {
     return new LongSet(sorted);
   }
 
+  /// Maps a value to a slot by Fibonacci hashing (Knuth, TAOCP vol. 3, section 6.4).
   private int slotOf(long value) {
     return (int) ((value * 0x9e3779b97f4a7c15L) >>> shift);
   }
@@ -63,7 +64,7 @@ final class LongSet {
     return empty;
   }
 
-  /// Each value once.
+  /// Returns the distinct values in no particular order.
   LongStream values() {
     if (empty) {
       return LongStream.empty();

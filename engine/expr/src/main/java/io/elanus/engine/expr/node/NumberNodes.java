@@ -10,10 +10,10 @@ import io.elanus.engine.expr.tree.NumericOps;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Tests of bool, integer and floating point columns. Every comparison with a constant is an
-/// interval with both ends included, possibly turned around; so one loop a type does them all.
+/// Nodes for predicates on boolean, integer and floating-point columns. Every comparison with a
+/// constant is reduced to a closed interval or its complement, so each type needs only one loop.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class NumberNodes {
   private NumberNodes() {}
 
@@ -29,7 +29,7 @@ final class NumberNodes {
     }
   }
 
-  /// `low <= x <= high`, or not that when `outside`; no integer lies in it when `low > high`.
+  /// Evaluates `low <= x <= high`, negated if `inverted`. The interval is empty if `low > high`.
   static final class LongInterval extends FieldNode {
     private final long low;
     private final long high;
@@ -77,8 +77,8 @@ final class NumberNodes {
     }
   }
 
-  // In all four: x lies in the interval exactly when x - low, taken as unsigned, is at most its
-  // span.
+  // The next four loops need one comparison per row: x is in the interval if and only if x - low,
+  // as an unsigned number, is at most span.
 
   private static void byteInterval(byte[] values, int rows, long low, long span, long[] out) {
     for (int base = 0; base < rows; base += 64) {
@@ -124,7 +124,7 @@ final class NumberNodes {
     }
   }
 
-  /// `low <= x <= high` on FLOAT (as 32-bit values) or DOUBLE; NaN lies nowhere.
+  /// Evaluates `low <= x <= high` at the precision of the column. NaN is in no interval.
   static final class RealInterval extends FieldNode {
     private final double low;
     private final double high;
@@ -193,7 +193,7 @@ final class NumberNodes {
     }
   }
 
-  /// A bool column: which of its two values pass.
+  /// Tests a BOOL column against the set of accepted values.
   static final class BoolIn extends FieldNode {
     private final boolean allowFalse;
     private final boolean allowTrue;
@@ -240,7 +240,7 @@ final class NumberNodes {
     }
   }
 
-  /// An integer column in a set.
+  /// Evaluates `in` on an integer column.
   static final class LongIn extends FieldNode {
     private final LongSet set;
 
@@ -278,7 +278,7 @@ final class NumberNodes {
     }
   }
 
-  /// A FLOAT or DOUBLE column in a set of [#realKey]s.
+  /// Evaluates `in` on a FLOAT or DOUBLE column, with constants encoded by [#realKey].
   static final class RealIn extends FieldNode {
     private final LongSet keys;
 
@@ -315,12 +315,12 @@ final class NumberNodes {
     }
   }
 
-  /// Equal for equal numbers; both zeros are one.
+  /// Returns the bits of `value`, with -0.0 normalized to 0.0.
   static long realKey(double value) {
     return Double.doubleToLongBits(value + 0.0);
   }
 
-  /// Integer arithmetic whose result is compared as the whole number it is, however large.
+  /// Evaluates `(x arith operand) op value` on integers without overflow.
   static final class LongArithmetic extends FieldNode {
     private final ArithOp arith;
     private final long operand;
@@ -356,7 +356,7 @@ final class NumberNodes {
     }
   }
 
-  /// Floating point arithmetic, in 32 bits on FLOAT columns.
+  /// Evaluates `(x arith operand) op value`, in single precision for FLOAT columns.
   static final class RealArithmetic extends FieldNode {
     private final ArithOp arith;
     private final double operand;
@@ -382,7 +382,7 @@ final class NumberNodes {
         int end = Math.min(64, rows - base);
         long bits = 0;
         for (int i = 0; i < end; i++) {
-          // Rounding the double result once more gives the 32-bit result of these four operations.
+          // For + - * /, rounding the double result to float equals computing in float.
           double result = NumericOps.apply(arith, values[base + i], k);
           bits |= (NumericOps.holds(op, isFloat ? (float) result : result, v) ? 1L : 0L) << i;
         }

@@ -14,27 +14,30 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/// Chooses the node for a test of a bool, number or text column.
+/// Creates the nodes for predicates on boolean, numeric and string columns. Constants must already
+/// be cast to the column's type.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ScalarNodes {
   private ScalarNodes() {}
 
+  /// Unwraps a constant that must be an integer.
   public static long longValue(Value value) {
-    Invariant.check(value instanceof Value.Int, "%s is no integer", value);
+    Invariant.check(value instanceof Value.Int, "%s is not an integer", value);
     return ((Value.Int) value).value();
   }
 
   static byte[] utf8(Value value) {
-    Invariant.check(value instanceof Value.Text, "%s is no text", value);
+    Invariant.check(value instanceof Value.Text, "%s is not a string", value);
     return ((Value.Text) value).value().getBytes(StandardCharsets.UTF_8);
   }
 
   private static boolean booleanValue(Value value) {
-    Invariant.check(value instanceof Value.Bool, "%s is no bool", value);
+    Invariant.check(value instanceof Value.Bool, "%s is not a boolean", value);
     return ((Value.Bool) value).value();
   }
 
+  /// Creates the node for `column op value`.
   public static FilterNode compare(int slot, DataType type, CompareOp op, Value value) {
     return switch (type.physicalType()) {
       case BOOLEAN -> {
@@ -113,6 +116,7 @@ public final class ScalarNodes {
     };
   }
 
+  /// Creates the node for `lower < column < upper`.
   public static FilterNode range(int slot, Expr.Range e) {
     DataType type = e.field().type();
     if (type.isInteger()) {
@@ -136,6 +140,7 @@ public final class ScalarNodes {
         slot, utf8(e.lower()), e.lowerIncluded(), utf8(e.upper()), e.upperIncluded());
   }
 
+  /// Creates the node for `column in [values]`.
   public static FilterNode in(int slot, DataType type, List<Value> values) {
     if (type == DataType.BOOL) {
       return new NumberNodes.BoolIn(
@@ -166,8 +171,9 @@ public final class ScalarNodes {
     return new StringNodes.In(slot, new BytesSet(expected));
   }
 
-  /// Sums and differences of integers become plain comparisons: `x + k op v` is `x op v - k` unless
-  /// that leaves int64, where the answer is the same for every x.
+  /// Creates the node for `(column arith k) op v`. Integer `x + k op v` is rewritten to `x op v -
+  /// k`, and subtraction likewise. If the new bound overflows, the result is the same for every
+  /// `x`.
   public static FilterNode arithmetic(int slot, Expr.Arithmetic e) {
     if (e.field().type().isFloating()) {
       return new NumberNodes.RealArithmetic(
@@ -190,7 +196,8 @@ public final class ScalarNodes {
     return new NumberNodes.LongArithmetic(slot, e.arith(), k, e.op(), v);
   }
 
-  /// Joins equalities and `in` lists on one plain field under an `or` into one `in`.
+  /// Rewrites the operands of an `or` so that equalities and `in` lists on the same non-JSON field
+  /// become one `in`.
   public static List<Expr> mergeEqualities(List<Expr> operands) {
     Map<FieldRef, List<Value>> groups = new LinkedHashMap<>();
     List<Expr> rest = new ArrayList<>();

@@ -20,16 +20,16 @@ import org.locationtech.jts.geom.TopologyException;
 import org.locationtech.jts.geom.prep.PreparedGeometry;
 import org.locationtech.jts.geom.prep.PreparedGeometryFactory;
 
-/// How the shapes of a GEOMETRY column (well-known binary) lie to the shape of the filter, or
-/// whether they are valid. Those of which that can't be said don't pass.
+/// Evaluates the `st_*` predicates on a GEOMETRY column, which stores well-known binary. A row does
+/// not match if JTS cannot compute the relation.
 ///
-/// Thread-safe: the prepared shape guards itself.
+/// Thread-safe. JTS synchronizes prepared geometries internally.
 public final class SpatialNode extends StringNodes.VariableWidthNode {
 
   private static final double EARTH_RADIUS_METRES = 6_371_000;
   private static final double METRES_PER_DEGREE = 111_320;
 
-  /// Degrees that a metre is at most, for shapes of any kind.
+  /// An upper bound that holds for both formulas of [#distanceMetres].
   private static final double MAX_DEGREES_PER_METRE = Math.sqrt(2) / METRES_PER_DEGREE * 1.001;
 
   private final Predicate<Geometry> test;
@@ -41,13 +41,13 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
     this.test = isUnary ? Geometry::isValid : predicateOf(expr);
     this.box = isUnary ? new Envelope() : Geometries.readWkt(expr.wkt()).getEnvelopeInternal();
     if (expr.function().equals("st_dwithin") && !box.isNull()) {
-      // Far along a parallel may be near on the sphere, so only latitudes bound the distance.
+      // Distant longitudes can be close on the sphere, so only the latitude is bounded.
       box.expandBy(0, expr.distance() * MAX_DEGREES_PER_METRE);
       box.init(Double.NEGATIVE_INFINITY, Double.POSITIVE_INFINITY, box.getMinY(), box.getMaxY());
     }
   }
 
-  /// Whatever the function asks, the boxes of both shapes touch.
+  /// Plans a lookup by bounding box: every supported relation implies that the boxes intersect.
   @Override
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
     ScalarIndex index = planner.index(slot, ScalarIndex.Kind.CELLS, List.of());
@@ -58,7 +58,8 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
             false);
   }
 
-  /// `contains` and `within` ask the prepared shape the other way round.
+  /// Creates the predicate. `contains` and `within` are swapped because the prepared geometry is
+  /// the second argument.
   private static Predicate<Geometry> predicateOf(Expr.Spatial expr) {
     Geometry geometry = Geometries.readWkt(expr.wkt());
     PreparedGeometry prepared = PreparedGeometryFactory.prepare(geometry);
@@ -71,7 +72,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
       case "st_intersects" -> prepared::intersects;
       case "st_within" -> new TopologyPredicate(geometry, prepared::contains);
       case "st_dwithin" -> value -> distanceMetres(value, (Point) geometry) <= expr.distance();
-      default -> throw new IllegalStateException("no spatial function " + expr.function());
+      default -> throw new IllegalStateException("unknown spatial function " + expr.function());
     };
   }
 
@@ -81,12 +82,13 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
       WorkScope.reserve(WellKnownText.BINARY_EXPANSION * (to - from));
       return test.test(Geometries.readWkb(Arrays.copyOfRange(bytes, from, to)));
     } catch (IllegalArgumentException | TopologyException e) {
-      return false; // Collections cross nothing, and areas that overlap themselves have no inside.
+      return false; // JTS rejects some relations on collections and self-intersecting polygons.
     }
   }
 
-  /// Between points along the sphere; from other shapes the distance in degrees, taken for as long
-  /// as one is around the point's latitude. No distance is within any from an empty shape.
+  /// Returns the great-circle distance if `value` is a point. For other geometries, scales the
+  /// planar distance by the length of a degree at the point's latitude. Returns NaN if either is
+  /// empty.
   private static double distanceMetres(Geometry value, Point point) {
     if (value.isEmpty() || point.isEmpty()) {
       return Double.NaN;
@@ -98,7 +100,7 @@ public final class SpatialNode extends StringNodes.VariableWidthNode {
     return value.distance(point) * METRES_PER_DEGREE * Math.sqrt((1 + cosine * cosine) / 2);
   }
 
-  /// The haversine formula; x is the longitude, y the latitude.
+  /// Returns the great-circle distance. `x` is the longitude and `y` the latitude, in degrees.
   private static double haversineMetres(Coordinate a, Coordinate b) {
     double latitude = Math.sin(Math.toRadians(b.y - a.y) / 2);
     double longitude = Math.sin(Math.toRadians(b.x - a.x) / 2);

@@ -10,19 +10,20 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Tests of VARCHAR columns on the values' UTF-8 bytes.
+/// Nodes for predicates on VARCHAR columns. They operate on the UTF-8 bytes of the values.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class StringNodes {
   private StringNodes() {}
 
-  /// A test of one value at a time, run for the wanted rows only.
+  /// Base class of predicates that test one variable-width value at a time and skip unselected
+  /// rows.
   abstract static class VariableWidthNode extends FieldNode {
     VariableWidthNode(int slot) {
       super(slot);
     }
 
-    /// Whether a value of this many bytes may pass; a cheap first look.
+    /// Returns false if no value of this length can match, which avoids reading it.
     boolean acceptsLength(int lengthBytes) {
       return true;
     }
@@ -51,7 +52,7 @@ public final class StringNodes {
     }
   }
 
-  /// `value == constant`, or `!=` when negated.
+  /// Evaluates `value == constant`, or `!=` if negated.
   static final class Equal extends VariableWidthNode {
     private final byte[] constant;
     private final boolean negated;
@@ -88,7 +89,7 @@ public final class StringNodes {
     }
   }
 
-  /// Between two bounds, each of which may be absent, by unsigned byte order.
+  /// Evaluates a range in unsigned byte order. A null bound is unbounded.
   static final class Interval extends VariableWidthNode {
     private final byte @Nullable [] low;
     private final boolean lowIncluded;
@@ -163,6 +164,7 @@ public final class StringNodes {
     }
   }
 
+  /// Matches values against a LIKE pattern or a regular expression.
   public static final class Matches extends VariableWidthNode {
     private final TextPattern pattern;
 

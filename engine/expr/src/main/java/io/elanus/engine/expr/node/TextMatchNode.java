@@ -6,7 +6,7 @@ import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.engine.text.terms.TermQuery;
 
-/// `text_match` and `phrase_match`, by the field's own analyzer.
+/// Evaluates `text_match` and `phrase_match` with the field's analyzer.
 ///
 /// Immutable.
 public final class TextMatchNode extends FieldNode {
@@ -19,11 +19,13 @@ public final class TextMatchNode extends FieldNode {
     this.query = query;
   }
 
+  /// Creates a node that matches rows with at least `minimum` of the terms of `text`.
   public static TextMatchNode textMatch(int slot, FieldSchema field, String text, int minimum) {
     Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
     return new TextMatchNode(slot, analyzer, TermQuery.atLeast(analyzer, text, minimum));
   }
 
+  /// Creates a node that matches rows with the phrase `text`, within `slop` positions.
   public static TextMatchNode phraseMatch(int slot, FieldSchema field, String text, long slop) {
     Analyzer analyzer = FieldAnalyzer.of(field).defaultAnalyzer();
     return new TextMatchNode(slot, analyzer, TermQuery.phrase(analyzer, text, slop));

@@ -5,13 +5,14 @@ import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.TimeShift;
 import java.time.LocalDate;
 
-/// `column + shift op instant` on a TIMESTAMPTZ column, microseconds since 1970.
+/// Evaluates `column + shift op instant` on a TIMESTAMPTZ column. Values are microseconds since the
+/// Unix epoch.
 ///
 /// Immutable.
 public final class TimestampNode extends FieldNode {
   private static final long MICROS_PER_SECOND = 1_000_000;
   private static final long SECONDS_PER_DAY = 86_400;
-  // Far beyond what java.time can count, closer than what would overflow.
+  // Beyond any timestamp, but small enough to convert to seconds without overflow.
   private static final long MAX_DAY = 360_000_000_000L;
 
   private final TimeShift shift;
@@ -40,8 +41,7 @@ public final class TimestampNode extends FieldNode {
     }
   }
 
-  /// The order of the shifted value against the instant, by seconds first so that nothing
-  /// overflows.
+  /// Compares the shifted value with the instant. Seconds are compared first to avoid overflow.
   private int compareShifted(long micros) {
     long second = Math.floorDiv(micros, MICROS_PER_SECOND);
     long microOfSecond = Math.floorMod(micros, MICROS_PER_SECOND);

@@ -11,15 +11,15 @@ import org.locationtech.jts.noding.SegmentIntersector;
 import org.locationtech.jts.noding.SegmentString;
 import org.locationtech.jts.noding.SegmentStringUtil;
 
-/// A topological test against a filter's shape that reserves its memory first. JTS builds a graph
-/// with a node for each crossing of two line segments, of which there can be quadratically many,
-/// and cannot be interrupted. Counting them takes no memory and can be cancelled.
+/// Wraps a JTS topological predicate and reserves its memory in advance. JTS builds a graph with a
+/// node for each crossing of two line segments. Their number can be quadratic, and JTS cannot be
+/// interrupted. Counting the crossings first needs little memory and can be cancelled.
 ///
 /// Thread-safe.
 final class TopologyPredicate implements Predicate<Geometry> {
   private static final int CROSSING_BYTES = 1024;
 
-  /// Fewer pairs of segments are not worth counting.
+  /// Crossings are counted only above this number of segment pairs.
   private static final int MIN_PAIRS = 2048;
 
   private final Predicate<Geometry> relation;
@@ -38,7 +38,7 @@ final class TopologyPredicate implements Predicate<Geometry> {
     }
   }
 
-  /// The caller's [io.elanus.base.work.WorkScope] releases the memory.
+  /// Tests a stored geometry. The caller's [WorkScope] releases the reserved memory.
   @Override
   public boolean test(Geometry value) {
     if (box.intersects(value.getEnvelopeInternal())) {

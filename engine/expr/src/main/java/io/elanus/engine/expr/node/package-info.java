@@ -1,3 +1,9 @@
+/// The operators of a compiled filter. Internal to the expression engine.
+///
+/// Start at [FilterNode], which defines columnar evaluation with three-valued logic. Most leaves
+/// extend [FieldNode], which handles nulls and index lookups.
+///
+/// Nodes are shared between threads. All scratch memory belongs to the evaluation's cursor.
 @NullMarked
 package io.elanus.engine.expr.node;
 

@@ -6,16 +6,16 @@ import io.elanus.engine.expr.tree.CompareOp;
 import io.elanus.engine.expr.tree.Value;
 import org.jspecify.annotations.Nullable;
 
-/// Arithmetic and comparison between two constants, done while parsing.
+/// Evaluates operators on two constants at parse time.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ConstantFolder {
   private static final double LONG_LIMIT = 0x1p63;
 
   private ConstantFolder() {}
 
-  /// `a op b`. Integers stay integers and are refused when they leave int64; division by zero is
-  /// refused.
+  /// Returns `a op b`. Two integers give an integer. Integer overflow and division by zero are
+  /// rejected.
   static Value arithmetic(ArithOp op, Value a, Value b) {
     if (op == ArithOp.MOD && !(a instanceof Value.Int && b instanceof Value.Int)) {
       throw ParseFailure.plan("modulo can only apply on integer");
@@ -65,7 +65,8 @@ final class ConstantFolder {
         });
   }
 
-  /// `a ** b`: an integer when both are, the exponent is not negative and the result fits.
+  /// Returns `a ** b`, or null if an operand is not a number. The result is an integer if both
+  /// operands are, the exponent is non-negative and the result fits in 64 bits.
   static @Nullable Value power(Value a, Value b) {
     if (!a.isNumber() || !b.isNumber()) {
       return null;
@@ -92,7 +93,7 @@ final class ConstantFolder {
     return result;
   }
 
-  /// `a op b`, or null when the kinds can't be compared.
+  /// Returns `a op b`, or null if the types are not comparable.
   static @Nullable Boolean compare(CompareOp op, Value a, Value b) {
     boolean equality = op == CompareOp.EQ || op == CompareOp.NE;
     if (a instanceof Value.Bool(boolean x) && b instanceof Value.Bool(boolean y)) {

@@ -8,15 +8,15 @@ import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 
-/// Names outside of filters: output fields, and fields to group or order by (search contract,
-/// section 2).
+/// Resolves field references outside filters: output, group-by and order-by fields.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class FieldNames {
   private FieldNames() {}
 
-  /// The field or place that `name` means: a field, a dynamic key, `json["k"]["l"]`, `$meta["k"]`.
-  /// Error 1100 when it means nothing.
+  /// Resolves a field name, a dynamic key, or a path such as `json["k"]["l"]` or `$meta["k"]`.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if the name is malformed or unknown
   public static FieldRef resolve(String name, CollectionSchema schema) {
     String text = name.strip();
     FieldSchema field = schema.field(text);
@@ -36,8 +36,10 @@ public final class FieldNames {
     }
   }
 
-  /// What the output field `name` means: a field (path empty) or one key of the dynamic field.
-  /// Error 1100 for anything deeper, for keys of JSON fields and for unknown names.
+  /// Resolves an output field to a field or a top-level key of the dynamic field.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` for nested paths, keys of other JSON fields and
+  ///   unknown names
   public static FieldRef resolveOutput(String name, CollectionSchema schema) {
     String text = name.strip();
     FieldSchema field = schema.field(text);

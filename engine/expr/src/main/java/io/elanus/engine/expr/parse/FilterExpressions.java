@@ -11,34 +11,32 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Map;
 
-/// Filter text to typed tree (expression contract). `templates` are the values of `{name}`
-/// variables.
+/// Parses filter strings into typed expression trees.
 ///
-/// All methods throw [io.elanus.base.error.DbException] with code 1100 when the filter is refused
-/// and with [io.elanus.base.error.ErrorCode#UNIMPLEMENTED] when it is legal but can't be evaluated
-/// yet.
+/// All methods throw [DbException] with `PARAMETER_INVALID` if the filter is invalid, and with
+/// `UNIMPLEMENTED` if it is valid but not supported.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class FilterExpressions {
   public static final String QUERY_PREFIX = "failed to create query plan: ";
   public static final String DELETE_PREFIX = "failed to create delete plan: ";
 
   private FilterExpressions() {}
 
-  /// The filter of a query or search; errors start with `failed to create query plan: `.
+  /// Parses the filter of a query or search in UTC. Error messages start with [#QUERY_PREFIX].
   public static Expr parseForQuery(
       String text, CollectionSchema schema, Map<String, Value> templates) {
     return parse(text, schema, templates, QUERY_PREFIX);
   }
 
-  /// The filter of a delete; errors start with `failed to create delete plan: `. Empty and
-  /// always-true filters are refused.
+  /// Parses the filter of a delete in UTC. Empty and always-true filters are rejected.
   public static Expr parseForDelete(
       String text, CollectionSchema schema, Map<String, Value> templates) {
     return parseForDelete(text, schema, templates, ZoneOffset.UTC);
   }
 
-  /// The same with `zone` for timestamps that name no offset.
+  /// Parses the filter of a delete, with `zone` for timestamps without an offset. Empty and
+  /// always-true filters are rejected.
   public static Expr parseForDelete(
       String text, CollectionSchema schema, Map<String, Value> templates, ZoneId zone) {
     Expr expr = parse(text, schema, templates, zone, DELETE_PREFIX);
@@ -48,14 +46,18 @@ public final class FilterExpressions {
     return expr;
   }
 
-  /// Parses with `errorPrefix`, e.g. [#QUERY_PREFIX], in front of every error text; empty or blank
-  /// text is always true.
+  /// Parses a filter, reading timestamps without an offset as UTC.
   public static Expr parse(
       String text, CollectionSchema schema, Map<String, Value> templates, String errorPrefix) {
     return parse(text, schema, templates, ZoneOffset.UTC, errorPrefix);
   }
 
-  /// Parses with `zone` for timestamps that name no offset.
+  /// Parses a filter.
+  ///
+  /// @param text the filter; a blank string is always true
+  /// @param templates the values of `{name}` template variables
+  /// @param zone the time zone of timestamp literals without an offset
+  /// @param errorPrefix the start of every error message, such as [#QUERY_PREFIX]
   public static Expr parse(
       String text,
       CollectionSchema schema,
@@ -92,8 +94,7 @@ public final class FilterExpressions {
     if (expr == null) {
       String reason =
           "predicate is not a boolean expression: " + text + ", data type: " + operand.typeName();
-      // Milvus has no bare names beyond ASCII: there such a text fails to parse, and clients expect
-      // to read so.
+      // Milvus accepts only ASCII identifiers, so clients expect a parse error for other input.
       throw text.chars().allMatch(c -> c < 128)
           ? ParseFailure.wholeFilter(reason)
           : ParseFailure.plan(reason);

@@ -3,18 +3,18 @@ package io.elanus.engine.expr.parse;
 import io.elanus.engine.expr.tree.Value;
 import java.util.List;
 
-/// Estimates the heap that parsing and compiling a filter takes.
+/// Estimates the heap memory needed to parse and compile a filter.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class FilterSizeEstimator {
   private static final int CHAR_BYTES = 6;
 
-  /// A token and the literal or node that it becomes.
+  /// The size of a token plus the literal or node created from it.
   private static final int TOKEN_BYTES = 80;
 
   private FilterSizeEstimator() {}
 
-  /// Returns the bytes for `text`, without its regular expressions and template values.
+  /// Returns the estimated bytes for `text`, excluding regular expressions and template values.
   public static long of(String text) {
     long tokens = 0;
     boolean inWord = false;
@@ -29,8 +29,7 @@ public final class FilterSizeEstimator {
     return tokens * TOKEN_BYTES + (long) text.length() * CHAR_BYTES;
   }
 
-  /// Returns the bytes for one use of a template value, which is also written into the filter's
-  /// text.
+  /// Returns the estimated bytes for one use of a template value, including its formatted literal.
   static long of(Value value) {
     return TOKEN_BYTES
         + switch (value) {
@@ -41,8 +40,8 @@ public final class FilterSizeEstimator {
         };
   }
 
-  /// Returns whether the filter may hold a regular expression, whose cost its length does not
-  /// bound.
+  /// Returns whether the filter may contain a regular expression, whose size is not bounded by its
+  /// length.
   public static boolean mayHaveRegex(String text) {
     return text.indexOf('~') >= 0;
   }

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 import org.locationtech.jts.geom.Geometry;
 import org.locationtech.jts.geom.Point;
 
-/// The function-like forms of the grammar, parsed with and for a [Parser].
+/// Parses function calls, null checks and timestamp comparisons on behalf of a [Parser].
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class FunctionParser {
   private static final double SAMPLE_MARGIN = 1e-10;
   private static final long MAX_SLOP = 0xffff_ffffL;
@@ -38,7 +38,7 @@ final class FunctionParser {
     this.zone = zone;
   }
 
-  /// `exists x`, operand parsed already.
+  /// Builds `exists x` from its parsed operand, which starts at token `from`.
   Operand exists(Operand operand, int from) {
     if (!(operand instanceof Operand.Column(FieldRef field))) {
       throw ParseFailure.parameter(
@@ -55,7 +55,7 @@ final class FunctionParser {
     return new Operand.Condition(new Expr.Exists(field));
   }
 
-  /// `x is null`; a JSON path asks for its existence instead.
+  /// Builds `x is [not] null`. On a JSON path, this is rewritten in terms of `exists`.
   Operand isNull(FieldRef field, boolean negated, int from) {
     if (field.type().isVector() && field.type() != DataType.ARRAY_OF_VECTOR) {
       throw ParseFailure.parameter(
@@ -73,7 +73,7 @@ final class FunctionParser {
     return new Operand.Condition(negated ? exists : new Expr.Not(exists));
   }
 
-  /// A function whose name is a keyword.
+  /// Parses a call of a function whose name is a keyword.
   Operand call() {
     TokenKind kind = parser.peek();
     int from = parser.position();
@@ -257,7 +257,7 @@ final class FunctionParser {
     return new Operand.Condition(new Expr.RandomSample(null, factor));
   }
 
-  /// The function's name in error texts: `STWithin` of `st_within`.
+  /// Returns the name that Milvus uses in error messages, such as `STWithin` for `st_within`.
   private static String displayName(String function) {
     return function.equals("st_dwithin")
         ? "ST_DWITHIN"
@@ -319,7 +319,7 @@ final class FunctionParser {
     }
   }
 
-  /// `match_any(struct, test)` and its kin, up to the bracket already.
+  /// Parses a quantifier such as `match_any(struct, predicate)` after its opening parenthesis.
   private Operand match(MatchMode mode) {
     String struct = parser.expect(TokenKind.IDENTIFIER, "Identifier");
     expectComma();
@@ -331,7 +331,7 @@ final class FunctionParser {
       throw ParseFailure.parameter(
           "predicate expression in "
               + mode.function()
-              + " must be a test of element-level fields, got: "
+              + " must be a condition on element-level fields, got: "
               + parser.textSince(from));
     }
     long threshold = mode.hasThreshold() ? threshold(mode) : 0;
@@ -353,7 +353,7 @@ final class FunctionParser {
     return threshold;
   }
 
-  /// `name(arguments)` of a name that is no keyword; the name is taken already.
+  /// Parses a call of a function that is not a keyword. The name has already been consumed.
   Operand namedCall(String name) {
     parser.expect(TokenKind.LPAREN, "'('");
     for (MatchMode mode : MatchMode.values()) {
@@ -394,7 +394,8 @@ final class FunctionParser {
         : null;
   }
 
-  /// An argument's type as the contract's signatures spell it: `int64_t`, `float`, `string`.
+  /// Returns an argument's type as spelled in Milvus's error messages: `int64_t`, `float`,
+  /// `string`.
   private static String signatureType(Operand operand) {
     String name = operand.typeName();
     return switch (name) {
@@ -404,7 +405,7 @@ final class FunctionParser {
     };
   }
 
-  /// Whether `name op ISO` or `name ± INTERVAL` starts at `position`.
+  /// Returns whether the tokens at `position` are `name op ISO` or `name ± INTERVAL`.
   boolean isTimestampCompare(TokenBuffer tokens, int position) {
     TokenKind next = tokens.kind(position + 1);
     TokenKind after = tokens.kind(position + 2);

@@ -5,13 +5,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Splits a filter into tokens, longest match first (expression contract, section 1).
+/// Splits a filter into tokens by longest match.
 ///
-/// Wider than the 2.6 grammar in three places, none of which changes the meaning of a legal filter:
-/// identifiers may hold any letter, raw strings `r"..."` exist, and an unknown escape in a string
-/// keeps its backslash.
+/// The lexer extends the Milvus 2.6 grammar in three ways that do not affect valid filters:
+/// identifiers may contain any Unicode letter, raw strings `r"..."` are supported, and an unknown
+/// escape sequence keeps its backslash.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class Lexer {
   private static final Map<String, TokenKind> KEYWORDS = keywords();
 
@@ -154,7 +154,7 @@ final class Lexer {
     }
   }
 
-  /// A name that ended at `end`, or a path when bracketed keys follow at once.
+  /// Emits the name that ends at `end`, together with any subscripts that immediately follow it.
   private void nameOrPath(int end, TokenKind plain) {
     int pathEnd = end;
     while (true) {
@@ -172,7 +172,7 @@ final class Lexer {
     }
   }
 
-  /// End of `[name]` standing at `from`, else -1.
+  /// Returns the end offset of a `[name]` at `from`, or -1 if there is none.
   private int memberEnd(int from) {
     if (from + 1 >= source.length() || source.charAt(from) != '[' || !isNameStart(from + 1)) {
       return -1;
@@ -181,7 +181,7 @@ final class Lexer {
     return end < source.length() && source.charAt(end) == ']' ? end + 1 : -1;
   }
 
-  /// End of `["key"]` or `[0]` standing at `from`, else -1.
+  /// Returns the end offset of a `["key"]` or `[0]` at `from`, or -1 if there is none.
   private int bracketEnd(int from) {
     if (from >= source.length() || source.charAt(from) != '[') {
       return -1;
@@ -204,7 +204,7 @@ final class Lexer {
     return i < source.length() && source.charAt(i) == ']' ? i + 1 : -1;
   }
 
-  /// Index of the opening quote of a string literal that begins at `i`, else -1.
+  /// Returns the offset of the opening quote if a string literal starts at `i`, otherwise -1.
   private int stringStart(int i) {
     char c = source.charAt(i);
     if (c == '"' || c == '\'') {

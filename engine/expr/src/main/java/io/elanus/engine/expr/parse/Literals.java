@@ -3,14 +3,13 @@ package io.elanus.engine.expr.parse;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/// Values of literal tokens.
+/// Decodes numeric and string literals.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class Literals {
   private Literals() {}
 
-  /// A decimal, octal, hex or binary integer with an optional minus in front; refused outside
-  /// int64.
+  /// Parses a decimal, octal, hexadecimal or binary integer. Values outside int64 are rejected.
   static long integer(String text, boolean negative) {
     int radix = 10;
     int skip = 0;
@@ -27,7 +26,8 @@ final class Literals {
     }
   }
 
-  /// A decimal or hexadecimal floating point number; refused beyond the range of a double.
+  /// Parses a decimal or hexadecimal floating-point number. Values that overflow a double are
+  /// rejected.
   static double floating(String text) {
     double value = Double.parseDouble(text);
     if (Double.isInfinite(value)) {
@@ -40,7 +40,7 @@ final class Literals {
     return ParseFailure.plan(function + ": parsing \"" + text + "\": value out of range");
   }
 
-  /// The text a string literal stands for, prefix and quotes taken off, escapes resolved.
+  /// Strips the prefix and quotes of a string literal and resolves its escape sequences.
   static String string(String literal) {
     int open = quoteAt(literal);
     int end = literal.length() - 1;
@@ -62,8 +62,8 @@ final class Literals {
     return out.toString(StandardCharsets.UTF_8);
   }
 
-  /// The regular expression that a string literal stands for: only the quote and the backslash are
-  /// escaped in it, everything else is the expression's own.
+  /// Decodes a string literal used as a regular expression. Only escaped quotes and backslashes are
+  /// resolved; other escapes are left to the regex parser.
   static String regex(String literal) {
     int open = quoteAt(literal);
     char quote = literal.charAt(open);
@@ -107,7 +107,7 @@ final class Literals {
     }
   }
 
-  /// Writes the escape whose letter stands at `i`; answers the index after it.
+  /// Decodes the escape sequence whose backslash precedes `i` and returns its end offset.
   private static int escape(String s, int i, int end, ByteArrayOutputStream out) {
     char c = s.charAt(i);
     int simple = simpleEscape(c);
@@ -160,7 +160,8 @@ final class Literals {
     };
   }
 
-  /// The value of exactly `digits` hex digits, or -1; also -1 beyond Unicode.
+  /// Parses exactly `digits` hex digits. Returns -1 if they are malformed or not a valid code
+  /// point.
   private static int hex(String s, int from, int to, int digits) {
     if (to - from != digits) {
       return -1;

@@ -10,10 +10,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Collects the operands of one chain of `and` or of `or`. Constants fold away; nested chains of
-/// the same kind are taken in, so a chain of any length is one node.
+/// Collects the operands of a chain of `and` or `or`. Constants are folded and nested chains of the
+/// same operator are flattened, so a chain of any length becomes one node.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class LogicalChain {
   private final boolean isAnd;
   private final List<Expr> predicates = new ArrayList<>();
@@ -25,7 +25,8 @@ final class LogicalChain {
     this.isAnd = isAnd;
   }
 
-  /// The operand as a predicate: a test, a bool field or a bool constant; null for anything else.
+  /// Converts a condition, a BOOL field or a boolean literal to a predicate. Returns null for other
+  /// operands.
   static @Nullable Expr asPredicate(Operand operand) {
     return switch (operand) {
       case Operand.Condition(Expr expr) -> expr;

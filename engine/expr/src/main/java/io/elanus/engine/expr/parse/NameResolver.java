@@ -9,9 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Resolves names and paths against a schema (expression contract, section 4).
+/// Resolves identifiers and paths against a schema. An unknown name is a key of the dynamic field,
+/// if the schema has one.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class NameResolver {
   private final CollectionSchema schema;
   private @Nullable StructSchema currentStruct;
@@ -20,11 +21,12 @@ final class NameResolver {
     this.schema = schema;
   }
 
-  /// From here to [#leaveStruct], the filter is about the fields of an element of this struct.
+  /// Enters the element scope of a struct array. Until [#leaveStruct], only `$[member]` references
+  /// are valid.
   void enterStruct(String name) {
     if (currentStruct != null) {
       throw ParseFailure.parameter(
-          "tests of struct elements can't be nested, already inside one of "
+          "element predicates cannot be nested, already inside a predicate on "
               + currentStruct.name());
     }
     currentStruct = schema.struct(name);
@@ -37,7 +39,7 @@ final class NameResolver {
     currentStruct = null;
   }
 
-  /// `$[member]`.
+  /// Resolves `$[member]`, a member of the current struct element.
   FieldRef element(String text) {
     String member = text.substring(2, text.length() - 1);
     if (currentStruct == null) {
@@ -51,7 +53,8 @@ final class NameResolver {
     return FieldRef.ofElement(field);
   }
 
-  /// `struct[member]`, the list of what all elements have there, or `struct[0][member]`.
+  /// Resolves `struct[member]`, the array of a member's values, or `struct[0][member]`, one of
+  /// them.
   FieldRef member(String text) {
     checkRowScope(text);
     int last = text.lastIndexOf('[');
@@ -75,7 +78,8 @@ final class NameResolver {
     return field;
   }
 
-  /// The field whose lists are there, and as long, as a struct's; null when `name` is no struct.
+  /// Returns a member field to represent a struct array in null and length checks, or null if
+  /// `name` is not a struct array. All members have the same nulls and lengths.
   @Nullable FieldRef ofStruct(String name) {
     StructSchema struct = schema.struct(name);
     if (struct == null) {
@@ -83,7 +87,7 @@ final class NameResolver {
     }
     checkRowScope(name);
     List<FieldSchema> members = schema.membersOf(struct);
-    // Scalars are shorter to read.
+    // Prefer a scalar member, which is cheaper to read than a vector.
     return members.stream()
         .filter(field -> field.type() == DataType.ARRAY)
         .findFirst()
@@ -95,14 +99,14 @@ final class NameResolver {
   private void checkRowScope(String name) {
     if (currentStruct != null) {
       throw ParseFailure.parameter(
-          "a test of elements of "
+          "a predicate on elements of "
               + currentStruct.name()
               + " must use element-level fields, got: "
               + name);
     }
   }
 
-  /// A plain name: a field, or a key of the dynamic field.
+  /// Resolves a bare identifier to a field or a key of the dynamic field.
   FieldRef name(String name) {
     checkRowScope(name);
     FieldSchema field = fieldOrDynamic(name);
@@ -113,7 +117,7 @@ final class NameResolver {
     return new FieldRef(field, field.name().equals(name) ? List.of() : List.of(name));
   }
 
-  /// A name with bracketed keys, as the lexer found it.
+  /// Resolves a [TokenKind#PATH] token.
   FieldRef path(String text) {
     checkRowScope(text);
     int bracket = text.indexOf('[');
@@ -153,7 +157,7 @@ final class NameResolver {
     return text;
   }
 
-  /// Index of the `]` that closes the key starting at `from`.
+  /// Returns the offset of the `]` that closes the key starting at `from`.
   private static int keyEnd(String text, int from) {
     int i = from;
     while (text.charAt(i) != '"' && text.charAt(i) != '\'') {
@@ -173,7 +177,11 @@ final class NameResolver {
     FieldSchema field = schema.field(name);
     if (field == null && schema.struct(name) != null) {
       throw ParseFailure.parameter(
-          "struct array field " + name + " is tested by its fields: " + name + "[..], match_any");
+          "struct array field "
+              + name
+              + " must be filtered through its members: "
+              + name
+              + "[..], match_any");
     }
     if (field == null) {
       field = schema.dynamicField();

@@ -8,11 +8,11 @@ import io.elanus.engine.expr.tree.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What a part of a filter stands for while it is parsed.
+/// The typed result of parsing a subexpression.
 ///
 /// Immutable.
 sealed interface Operand {
-  /// The data type's name in error texts.
+  /// Returns the type name used in error messages.
   String typeName();
 
   /// A literal, a folded constant or the value of a template variable.
@@ -43,8 +43,8 @@ sealed interface Operand {
     }
   }
 
-  /// Arithmetic that involves a field; `type` is that of the result. `field` and `constant` are
-  /// there for the one shape that can be compared, [Shape#SIMPLE].
+  /// Arithmetic that involves a field. `type` is the result type. Only [Shape#SIMPLE] arithmetic
+  /// can be compared, and it always has a `field` and a `constant`.
   record Arithmetic(
       ArithOp op, Shape shape, DataType type, @Nullable FieldRef field, @Nullable Value constant)
       implements Operand {
@@ -55,9 +55,9 @@ sealed interface Operand {
   }
 
   enum Shape {
-    /// One field and one constant, field first or the order not mattering.
+    /// A field and a constant, where the field comes first or the operator is commutative.
     SIMPLE,
-    /// A constant minus, over or modulo a field.
+    /// A constant followed by `-`, `/` or `%` and a field.
     CONSTANT_FIRST,
     TWO_FIELDS,
     COMPLICATED
@@ -70,7 +70,7 @@ sealed interface Operand {
     }
   }
 
-  /// A predicate.
+  /// A boolean expression.
   record Condition(Expr expr) implements Operand {
     @Override
     public String typeName() {
@@ -78,7 +78,7 @@ sealed interface Operand {
     }
   }
 
-  /// The type of a constant.
+  /// Returns the data type of a constant.
   static DataType typeOf(Value value) {
     return switch (value) {
       case Value.Bool _ -> DataType.BOOL;
@@ -89,7 +89,7 @@ sealed interface Operand {
     };
   }
 
-  /// The one type of all elements; null when they differ or there are none.
+  /// Returns the common type of the elements, or null if the list is empty or mixed.
   static @Nullable DataType elementTypeOf(List<Value> elements) {
     DataType common = null;
     for (Value element : elements) {

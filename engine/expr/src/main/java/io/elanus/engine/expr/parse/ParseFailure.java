@@ -2,7 +2,8 @@ package io.elanus.engine.expr.parse;
 
 import io.elanus.base.error.ErrorCode;
 
-/// A refused filter on its way to [FilterExpressions], which turns it into the contract's error.
+/// An internal parse error, which [FilterExpressions] converts to a Milvus-compatible error. It has
+/// no stack trace.
 ///
 /// Immutable.
 final class ParseFailure extends RuntimeException {
@@ -15,22 +16,23 @@ final class ParseFailure extends RuntimeException {
     this.insideExpression = insideExpression;
   }
 
-  /// `message: query plan failed`, reported as part of the expression.
+  /// Returns an error in a subexpression, with the suffix `query plan failed`.
   static ParseFailure plan(String message) {
     return new ParseFailure(message + ": " + ErrorCode.QUERY_PLAN.text(), true);
   }
 
-  /// `message: invalid parameter`, reported as part of the expression.
+  /// Returns an error in a subexpression, with the suffix `invalid parameter`.
   static ParseFailure parameter(String message) {
     return new ParseFailure(message + ": " + ErrorCode.PARAMETER_INVALID.text(), true);
   }
 
-  /// `message: query plan failed` about the filter as a whole or its template values.
+  /// Returns an error about the whole filter or a template value, with the suffix `query plan
+  /// failed`.
   static ParseFailure wholeFilter(String message) {
     return new ParseFailure(message + ": " + ErrorCode.QUERY_PLAN.text(), false);
   }
 
-  /// Whether `cannot parse expression: <text>: ` belongs in front.
+  /// Returns whether the message needs the prefix `cannot parse expression: <text>: `.
   boolean isInsideExpression() {
     return insideExpression;
   }

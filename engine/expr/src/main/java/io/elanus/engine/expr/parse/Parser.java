@@ -18,16 +18,19 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// Pratt parser over the binding powers of the expression contract, section 2. Names, types and
-/// constants are settled on the way, so that what comes out is the typed tree.
+/// A Pratt parser for filters (Pratt, "Top Down Operator Precedence", 1973). It resolves names,
+/// checks types and folds constants as it parses, so its output is the typed tree.
 ///
-/// Confined to the caller.
+/// Parameters named `from` are the index of a subexpression's first token, used to quote it in
+/// errors.
+///
+/// Not thread-safe.
 final class Parser {
-  /// Deeper nesting is refused, because parser and evaluation recurse: a level takes up to 2 KiB of
-  /// a network thread's MiB. Chains of `and`, `or` and arithmetic don't nest.
+  /// The maximum nesting depth. Parsing and evaluation are recursive, and a level uses up to 2 KiB
+  /// of a network thread's 1 MiB stack. Chains of `and`, `or` and arithmetic do not add depth.
   static final int MAX_DEPTH = 300;
 
-  // Binding powers, loosest first.
+  // Binding powers, from lowest to highest precedence.
   private static final int OR = 1;
   private static final int AND = 2;
   private static final int BIT_OR = 3;
@@ -59,7 +62,7 @@ final class Parser {
     this.functions = new FunctionParser(this, zone);
   }
 
-  /// Parses everything; `text` is for the error about a rest.
+  /// Parses the entire input. `text` is quoted in the error if tokens remain.
   Operand parseToEnd(String text) {
     Operand operand = parse(OR);
     if (peek() != TokenKind.END) {
@@ -80,7 +83,7 @@ final class Parser {
     return position;
   }
 
-  /// The text of the tokens from `from` up to here, without blanks.
+  /// Returns the tokens consumed since `from`, concatenated without whitespace.
   String textSince(int from) {
     return tokens.text(from, position);
   }
@@ -119,7 +122,7 @@ final class Parser {
     }
   }
 
-  /// Binding power of the operator at hand; 0 when there is none.
+  /// Returns the binding power of the current token, or 0 if it is not an infix operator.
   private int infixPower() {
     return switch (peek()) {
       case OR -> OR;
@@ -174,7 +177,7 @@ final class Parser {
     };
   }
 
-  /// `op name op` with both operators in the same direction.
+  /// Returns whether the next tokens are `op name op` with both operators in the same direction.
   private boolean isRange() {
     TokenKind name = tokens.kind(position + 1);
     if (name != TokenKind.IDENTIFIER
@@ -381,7 +384,7 @@ final class Parser {
     return field;
   }
 
-  /// Backslashes of a literal belong to the expression: `"\\d"` and `"\d"` are both a digit.
+  /// Parses `=~` and `!~`. In a literal pattern, both `"\\d"` and `"\d"` match a digit.
   private Operand regex(Operand left) {
     boolean negated = tokens.kind(position++) == TokenKind.NOT_REGEX;
     int rightFrom = position;
@@ -402,8 +405,8 @@ final class Parser {
     }
   }
 
-  /// The text of a string literal or template at `from`; `label` and `templateLabel` name it in
-  /// errors.
+  /// Returns the value of a string literal or template variable. `label` and `templateLabel`
+  /// describe the operand in errors.
   String requireString(Operand operand, String label, String templateLabel, int from) {
     if (operand instanceof Operand.Constant(Value value, boolean template)) {
       if (value instanceof Value.Text(String text)) {
@@ -493,7 +496,7 @@ final class Parser {
     };
   }
 
-  /// A field name, a path or `$meta` at hand.
+  /// Parses a field name, a path, a struct member or `$meta`.
   FieldRef parseName() {
     return switch (peek()) {
       case PATH -> names.path(tokens.text(position++));
@@ -506,7 +509,7 @@ final class Parser {
     };
   }
 
-  /// The same where a struct may be meant as a whole: then it is one of its fields.
+  /// Like [#parseName], but also accepts a struct array, which resolves to one of its members.
   FieldRef parseNameOrStruct() {
     FieldRef field = peek() == TokenKind.IDENTIFIER ? names.ofStruct(tokens.text(position)) : null;
     if (field == null) {
@@ -516,7 +519,7 @@ final class Parser {
     return field;
   }
 
-  /// A test of one element of the struct `name`.
+  /// Parses a predicate in the element scope of the struct array `name`.
   Operand parseElementPredicate(String name) {
     names.enterStruct(name);
     Operand predicate = parse(OR);
@@ -571,7 +574,7 @@ final class Parser {
     return elements;
   }
 
-  /// An array element; plain literals take a short way, because lists may hold very many.
+  /// Parses a list element. Plain literals take a fast path because lists can be very long.
   private Value element() {
     TokenKind next = tokens.kind(position + 1);
     if (next == TokenKind.COMMA || next == TokenKind.RBRACKET) {

@@ -7,11 +7,11 @@ import java.time.ZoneId;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Points and spans of time as filters write them.
+/// Parses the `ISO` and `INTERVAL` literals of filters.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class TimestampLiterals {
-  // Applied to short literals of bounded shape only; the pattern can't backtrack far.
+  // java.util.regex is safe for client input here because this pattern barely backtracks.
   private static final Pattern DURATION =
       Pattern.compile(
           "P(?:(\\d+)Y)?(?:(\\d+)M)?(?:(\\d+)D)?(?:T(?:(\\d+)H)?(?:(\\d+)M)?(?:(\\d+)S)?)?");
@@ -20,7 +20,7 @@ final class TimestampLiterals {
 
   private TimestampLiterals() {}
 
-  /// As [io.elanus.base.time.TimestampText#parseMicros].
+  /// Returns microseconds since the Unix epoch; see [TimestampText].
   static long instantMicros(String text, ZoneId zone) {
     try {
       return TimestampText.parseMicros(text, zone);
@@ -29,7 +29,7 @@ final class TimestampLiterals {
     }
   }
 
-  /// An ISO 8601 duration of whole numbers, `PnYnMnDTnHnMnS`.
+  /// Parses an ISO 8601 duration with integer components, `PnYnMnDTnHnMnS`.
   static TimeShift shift(String text, boolean negative) {
     Matcher m = DURATION.matcher(text);
     if (!m.matches()) {
@@ -46,7 +46,7 @@ final class TimestampLiterals {
     }
   }
 
-  /// Adds up parts of a duration; throws when the sum passes [#MAX_SHIFT].
+  /// Returns the weighted sum of duration components. Throws if it exceeds [#MAX_SHIFT].
   private static long sum(Matcher m, int[] groups, long[] factors) {
     long total = 0;
     for (int i = 0; i < groups.length; i++) {

@@ -4,10 +4,10 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The tokens of a filter as parallel arrays, with the filter's text; the last one is
+/// The tokens of a filter, stored as parallel arrays of types and source offsets. The last token is
 /// [TokenKind#END].
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class TokenBuffer {
   private final String source;
   private @Nullable TokenKind[] kinds = new TokenKind[32];
@@ -31,7 +31,7 @@ final class TokenBuffer {
     size++;
   }
 
-  /// The kind at `index`; END past the last token.
+  /// Returns the type of the token at `index`, or `END` beyond the last token.
   TokenKind kind(int index) {
     return Objects.requireNonNull(kinds[Math.min(index, size - 1)]);
   }
@@ -43,7 +43,7 @@ final class TokenBuffer {
         : source.substring(starts[clamped], ends[clamped]);
   }
 
-  /// The texts of tokens `from .. to`, without the blanks between them.
+  /// Concatenates the tokens `[from, to)` without whitespace.
   String text(int from, int to) {
     StringBuilder out = new StringBuilder();
     for (int i = from; i < Math.min(to, size - 1); i++) {
@@ -52,12 +52,12 @@ final class TokenBuffer {
     return out.toString();
   }
 
-  /// `line L:C message` for the token at `index`, query plan failure.
+  /// Returns a syntax error at the token `index`.
   ParseFailure failure(int index, String message) {
     return failureAt(source, starts[Math.min(index, size - 1)], message);
   }
 
-  /// `line L:C message` for a character; lines count from 1, columns from 0.
+  /// Returns a syntax error of the form `line L:C message`. Lines start at 1 and columns at 0.
   static ParseFailure failureAt(String source, int offset, String message) {
     int line = 1;
     int lineStart = 0;

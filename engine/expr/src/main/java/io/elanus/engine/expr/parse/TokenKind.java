@@ -1,8 +1,6 @@
 package io.elanus.engine.expr.parse;
 
-/// Kinds of tokens; keywords exist in all-lower and ALL-UPPER form only.
-///
-/// Immutable.
+/// The token types of the filter language. Keywords are either all lowercase or all uppercase.
 enum TokenKind {
   END,
   INTEGER,
@@ -11,11 +9,11 @@ enum TokenKind {
   BOOLEAN,
   IDENTIFIER,
   META,
-  /// A name with bracketed keys, no blanks between: `name["k"][0]`.
+  /// A name with subscripts and no whitespace between them: `name["k"][0]`.
   PATH,
-  /// A field of a struct, of all its elements or of one: `name[member]`, `name[0][member]`.
+  /// A member of a struct array or of one of its elements: `name[member]`, `name[0][member]`.
   MEMBER,
-  /// A field of the element at hand: `$[member]`.
+  /// A member of the current struct element: `$[member]`.
   ELEMENT,
   LPAREN,
   RPAREN,

@@ -11,13 +11,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Type rules: which operands go together, and how constants are cast to what they meet.
+/// Checks operand types and casts constants to the type of the field they are compared with.
+/// Violations throw [ParseFailure].
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class TypeChecker {
   private TypeChecker() {}
 
-  /// A leaf over `field`; tests of array columns are marked as such.
+  /// Returns `predicate`, wrapped in an [Expr.ArrayPredicate] if `field` is an array.
   static Expr leaf(FieldRef field, Expr predicate) {
     return field.isArray() || field.type() == DataType.ARRAY_OF_VECTOR
         ? new Expr.ArrayPredicate(predicate)
@@ -32,7 +33,7 @@ final class TypeChecker {
     return type != null && (type.isInteger() || type.isFloating());
   }
 
-  /// `value` as a constant for something of type `type`.
+  /// Casts a constant to `type`, or throws if it is incompatible.
   static Value cast(DataType type, Value value) {
     Value converted = castOrNull(type, value);
     if (converted == null) {
@@ -75,7 +76,7 @@ final class TypeChecker {
     return isText(left) && (isText(right) || right == DataType.JSON);
   }
 
-  /// The type that counts in comparisons: elements stand for their array.
+  /// Returns the operand's type for comparisons, which for an array is its element type.
   private static @Nullable DataType comparedType(Operand operand) {
     return switch (operand) {
       case Operand.Constant(Value.ListOf(List<Value> elements), boolean _) ->
@@ -108,7 +109,7 @@ final class TypeChecker {
         || comparable(comparedType(left), comparedType(right));
   }
 
-  /// `left op right` where at least one side is no constant.
+  /// Builds `left op right`, where at least one side is not a constant.
   static Expr compare(CompareOp op, Operand left, Operand right) {
     boolean template =
         (left instanceof Operand.Constant l && l.template())
@@ -171,7 +172,7 @@ final class TypeChecker {
         });
   }
 
-  /// `left op right` where at least one side is no constant.
+  /// Builds `left op right`, where at least one side is not a constant.
   static Operand arithmetic(ArithOp op, Operand left, Operand right) {
     rejectWholeArray(left);
     rejectWholeArray(right);
@@ -237,7 +238,7 @@ final class TypeChecker {
     return left == DataType.JSON && isNumeric(right);
   }
 
-  /// `lower < field < upper` after casting the bounds.
+  /// Builds `lower < field < upper`, casting the bounds.
   static Expr range(
       FieldRef field, Value lower, boolean lowerIncluded, Value upper, boolean upperIncluded) {
     DataType type = field.scalarType();
@@ -271,7 +272,7 @@ final class TypeChecker {
     return type.isFloating() ? Value.of(value.asDouble()) : value;
   }
 
-  /// `field in [elements]` after casting each element.
+  /// Builds `field in [elements]`, casting each element.
   static Expr in(FieldRef field, List<Value> elements) {
     DataType type = field.comparedType();
     List<Value> values = new ArrayList<>(elements.size());
@@ -290,7 +291,7 @@ final class TypeChecker {
     return leaf(field, new Expr.In(field, values));
   }
 
-  /// `json_contains` and its forms.
+  /// Builds `json_contains`, `array_contains` or one of their variants.
   static Expr contains(FieldRef field, ContainsMode mode, Value value) {
     List<Value> expected;
     if (mode == ContainsMode.ONE) {

@@ -6,17 +6,18 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/// How indexes find the rows of a test; nothing is read before [#addTo].
+/// A way to find the rows of a predicate in scalar indexes. No postings are read until [#addTo] is
+/// called.
 ///
 /// Immutable.
 public abstract sealed class AccessPath {
-  /// Entries of indexes that finding the rows reads: its price.
+  /// The number of postings read, which is the cost of this path.
   final long entries;
 
-  /// It finds at most so many rows.
+  /// An upper bound of the number of rows found.
   final long maxRows;
 
-  /// Whether it finds just the rows of the test, or candidates among which they are.
+  /// True if the path finds exactly the matching rows, false if it finds a superset.
   final boolean isExact;
 
   private AccessPath(long entries, long maxRows, boolean isExact) {
@@ -25,13 +26,13 @@ public abstract sealed class AccessPath {
     this.isExact = isExact;
   }
 
-  /// Sets the bits of the rows.
+  /// Reads the indexes and sets the bit of each row found.
   abstract void addTo(long[] bits);
 
-  /// What is read, in words.
+  /// Appends a description for explain output.
   abstract void describe(StringBuilder out);
 
-  /// Runs of keys: pairs of the first one and the one behind the last.
+  /// Reads ranges of one index, given as pairs of inclusive start and exclusive end ordinals.
   static final class KeyRanges extends AccessPath {
     private final String field;
     private final ScalarIndex index;
@@ -70,7 +71,7 @@ public abstract sealed class AccessPath {
       out.append(field).append(':').append(entries);
     }
 
-    /// Whether both are one run of an index in which each row has one key at most.
+    /// Returns whether both paths read one range of the same single-valued index.
     boolean canIntersect(KeyRanges other) {
       return index.values() == other.index.values()
           && index.isSingleValued()
@@ -78,7 +79,7 @@ public abstract sealed class AccessPath {
           && other.ordinalRanges.length == 2;
     }
 
-    /// The rows of both; only when [#canIntersect].
+    /// Returns the overlap of both ranges. Requires [#canIntersect].
     KeyRanges intersect(KeyRanges other) {
       int from = Math.max(ordinalRanges[0], other.ordinalRanges[0]);
       int to = Math.max(from, Math.min(ordinalRanges[1], other.ordinalRanges[1]));
@@ -86,12 +87,12 @@ public abstract sealed class AccessPath {
     }
   }
 
-  /// The rows of a set that another access doesn't find.
+  /// The non-null rows that another path does not find.
   static final class Complement extends AccessPath {
     private final AccessPath excluded;
     private final long[] nonNullRows;
 
-    /// `excluded` has to be exact.
+    /// Creates the complement of `excluded`, which must be exact.
     Complement(AccessPath excluded, long[] nonNullRows, int rows) {
       super(excluded.entries + nonNullRows.length, rows, true);
       this.excluded = excluded;
@@ -114,7 +115,7 @@ public abstract sealed class AccessPath {
     }
   }
 
-  /// Rows that any of the parts finds.
+  /// The rows that at least one child finds.
   public static final class Union extends AccessPath {
     private final List<AccessPath> children;
 
@@ -123,6 +124,7 @@ public abstract sealed class AccessPath {
       this.children = children;
     }
 
+    /// Returns the union, which is exact if all children are.
     public static Union of(List<AccessPath> children) {
       long entries = 0;
       long maxRows = 0;
@@ -146,7 +148,7 @@ public abstract sealed class AccessPath {
     }
   }
 
-  /// Rows that all of the parts find.
+  /// The rows that all children find.
   public static final class Intersection extends AccessPath {
     private final List<AccessPath> children;
 
@@ -155,8 +157,10 @@ public abstract sealed class AccessPath {
       this.children = children;
     }
 
-    /// Takes the part that finds least, and the others as long as reading them costs less than
-    /// looking at the rows that are left. What isn't taken makes the rest candidates.
+    /// Intersects the most selective child with every other child that is cheaper to read than
+    /// testing the candidate rows. Skipping a child makes the result inexact.
+    ///
+    /// @param coversAllOperands whether the children represent the entire predicate
     public static AccessPath of(List<AccessPath> children, boolean coversAllOperands) {
       List<AccessPath> joined = intersectRanges(children);
       joined.sort(Comparator.comparingLong((AccessPath child) -> child.maxRows));
@@ -178,7 +182,7 @@ public abstract sealed class AccessPath {
           : new Intersection(selected, entries, exact);
     }
 
-    /// Bounds of one field from both sides become one run.
+    /// Combines ranges of the same index, so that `a > 1 and a < 5` reads a single range.
     private static List<AccessPath> intersectRanges(List<AccessPath> children) {
       List<AccessPath> joined = new ArrayList<>();
       for (AccessPath child : children) {

@@ -1,8 +1,8 @@
 package io.elanus.engine.expr.plan;
 
-/// How indexes find the rows of a filter.
+/// The index lookups that serve a filter on one column source.
 ///
-/// Immutable; valid as long as the rows that it was made for.
+/// Immutable. Valid as long as that source is.
 public final class IndexPlan {
   private final AccessPath access;
   private final int rows;
@@ -12,24 +12,26 @@ public final class IndexPlan {
     this.rows = rows;
   }
 
-  /// Whether just the rows that pass are found; otherwise each has still to be tested.
+  /// Returns true if [#rows] is the filter's result, false if the filter must still be applied to
+  /// it.
   public boolean isExact() {
     return access.isExact;
   }
 
-  /// The rows found, a bit each.
+  /// Runs the lookups and returns a new bit set with one bit per row.
   public long[] rows() {
     long[] bits = new long[Math.ceilDiv(rows, Long.SIZE)];
     access.addTo(bits);
     return bits;
   }
 
-  /// The most that finding and testing the rows costs, in entries of an index.
+  /// Returns the worst-case cost of the lookups and of testing the candidates, in postings.
   public long cost() {
     return access.entries + (access.isExact ? 0 : IndexPlanner.ROW_COST * access.maxRows);
   }
 
-  /// Fields with the number of index entries read, e.g. `(price:120 and not color:7), then tested`.
+  /// Lists each field with the number of postings read, for example `(price:120 and not color:7),
+  /// then tested`.
   @Override
   public String toString() {
     StringBuilder out = new StringBuilder();

@@ -20,14 +20,15 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The indexes that a plan may use, and prices in entries of an index.
+/// Creates access paths over the scalar indexes of one column source. Fields are addressed by slot,
+/// their index in the constructor's list.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class IndexPlanner {
-  /// Of fetching a single row and testing it.
+  /// The cost of fetching and testing one candidate row, in postings.
   static final long ROW_COST = 60;
 
-  /// Rows that are tested in the time that matching one key of an index takes.
+  /// The number of rows a scan tests in the time it takes to match a pattern against one index key.
   private static final int ROWS_PER_KEY_MATCH = 4;
 
   private final ColumnSource source;
@@ -42,7 +43,7 @@ public final class IndexPlanner {
     return source.rows();
   }
 
-  /// An index over the values at `path` of a field; null when there is none.
+  /// Returns the field's index of the given kind on `path`, or null if there is none.
   public @Nullable ScalarIndex index(int slot, Kind form, List<String> path) {
     for (ScalarIndex index : source.indexes(fields.get(slot).id())) {
       if (index.kind() == form && index.path().equals(path)) {
@@ -52,7 +53,7 @@ public final class IndexPlanner {
     return null;
   }
 
-  /// The rows with keys in any of the ranges.
+  /// Plans the rows that have a key in any of `ranges`.
   public AccessPath.KeyRanges planRanges(int slot, ScalarIndex index, List<KeyRange> ranges) {
     int[] ordinalRanges = new int[2 * ranges.size()];
     int n = 0;
@@ -67,8 +68,8 @@ public final class IndexPlanner {
     return pathOf(slot, index, Arrays.copyOf(ordinalRanges, n), !index.values().hasTruncatedKeys());
   }
 
-  /// The rows whose text matches, by the field's values or by its grams; null without an index, or
-  /// when the pattern is too vague for it.
+  /// Plans a pattern match on the field's value index or n-gram index. Returns null if there is no
+  /// index or the pattern is not selective enough.
   public @Nullable AccessPath planPattern(int slot, TextPattern pattern) {
     ScalarIndex values = index(slot, Kind.VALUES, List.of());
     if (values != null) {
@@ -77,7 +78,8 @@ public final class IndexPlanner {
     return pattern instanceof LikePattern like ? planNGrams(slot, List.of(), like) : null;
   }
 
-  /// Matches each different value that starts as the pattern does, unless they are too many.
+  /// Matches the pattern against each key that has its prefix. If there are too many keys, or keys
+  /// are truncated, the prefix range is returned as an inexact path.
   private @Nullable AccessPath scanDictionary(int slot, ScalarIndex index, TextPattern pattern) {
     byte[] prefix = pattern instanceof LikePattern like ? like.prefix() : new byte[0];
     ValueIndex values = index.values();
@@ -104,7 +106,8 @@ public final class IndexPlanner {
     return pathOf(slot, index, Arrays.copyOf(ordinalRanges, n), true);
   }
 
-  /// Candidates that hold the characters of the pattern's literals; null when it has none.
+  /// Plans the candidate rows that contain the grams of all literals of `pattern`. Returns null if
+  /// there is no n-gram index or no literal.
   public @Nullable AccessPath planNGrams(int slot, List<String> path, LikePattern pattern) {
     ScalarIndex index = index(slot, Kind.GRAMS, path);
     List<AccessPath> found = new ArrayList<>();
@@ -118,7 +121,8 @@ public final class IndexPlanner {
     return found.isEmpty() ? null : AccessPath.Intersection.of(found, false);
   }
 
-  /// The rows with values of a JSON column at `path`; null without an index of them.
+  /// Plans the rows whose value at `path` is in `typedRange`. Returns null if no JSON index covers
+  /// that path and type.
   public @Nullable AccessPath planJson(
       int slot, List<String> path, JsonIndexKeys.TypedRange typedRange) {
     for (ScalarIndex index : source.indexes(fields.get(slot).id())) {
@@ -141,12 +145,12 @@ public final class IndexPlanner {
     return new AccessPath.KeyRanges(fields.get(slot).name(), index, ordinalRanges, isExact);
   }
 
-  /// The rows that have a value and aren't found; null when only candidates are.
+  /// Plans the non-null rows that are not in `found`. Returns null if `found` is inexact.
   public @Nullable AccessPath complement(int slot, AccessPath found) {
     return found.isExact ? new AccessPath.Complement(found, nonNullRows(slot), rows()) : null;
   }
 
-  /// The rows in which a field isn't null.
+  /// Returns the field's validity bitmap as 64-bit words.
   private long[] nonNullRows(int slot) {
     long[] bits = new long[Math.ceilDiv(rows(), Long.SIZE)];
     Column column = source.column(fields.get(slot).id());

@@ -18,12 +18,13 @@ import java.util.ArrayDeque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Scratch memory of one evaluation, and the window on its columns: the rows `from .. from + rows`.
+/// Reads the columns of a [ColumnSource] one chunk at a time and owns the scratch memory of one
+/// evaluation. A column is addressed by its slot, the index of its field in the constructor's list.
 ///
-/// Values are copied from the columns into arrays a chunk at a time: loops over arrays stay fast
-/// whatever mix of heap, native and mapped memory the columns live in.
+/// Values are copied into arrays, because loops over arrays stay fast for any mix of heap, native
+/// and mapped columns. The arrays are reused and are valid until the next read of the same type.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ChunkCursor {
   public static final int CHUNK_ROWS = 4096;
   static final int CHUNK_WORDS = CHUNK_ROWS / 64;
@@ -82,7 +83,7 @@ public final class ChunkCursor {
     }
   }
 
-  /// One chunk of a field that the rows don't have.
+  /// Returns one chunk of default values for a field that the source does not have.
   private static Column defaultColumn(FieldSchema field) {
     ColumnBuilder builder = new ColumnBuilder(field.type(), field.dim(), CHUNK_ROWS);
     FieldSchema.DefaultValue value = field.defaultValue();
@@ -111,6 +112,10 @@ public final class ChunkCursor {
     return builder.build();
   }
 
+  /// Positions the cursor and checks for cancellation.
+  ///
+  /// @param newFrom the first row, a multiple of 64
+  /// @param newRows the row count, at most [#CHUNK_ROWS]
   public void moveTo(int newFrom, int newRows) {
     checkCancelled();
     from = newFrom;
@@ -122,24 +127,28 @@ public final class ChunkCursor {
     }
   }
 
+  /// Throws if the read has been cancelled.
   public void checkCancelled() {
     cancellation.check();
   }
 
+  /// Returns the number of rows in the current chunk.
   public int rows() {
     return rows;
   }
 
+  /// Returns the number of 64-bit words in a bit set of the current chunk.
   public int words() {
     return (rows + 63) >>> 6;
   }
 
-  /// Scratch bits of a chunk, content undefined.
+  /// Returns a chunk-sized scratch bit set with undefined content.
   public long[] borrow() {
     long[] bits = free.poll();
     return bits == null ? new long[CHUNK_WORDS] : bits;
   }
 
+  /// Returns a bit set obtained from [#borrow] to the pool.
   public void recycle(long[] bits) {
     free.push(bits);
   }
@@ -152,7 +161,9 @@ public final class ChunkCursor {
     return usesDefault[slot] ? 0 : from;
   }
 
-  /// Writes the presence bits of a field; answers false, writing nothing, when no row is null.
+  /// Copies the validity bitmap of the chunk to `out`. A set bit means not null.
+  ///
+  /// @return false, leaving `out` unchanged, if the column has no nulls
   public boolean validity(int slot, long[] out) {
     MemorySegment validity = columns[slot].validity();
     if (validity == null) {
@@ -171,11 +182,12 @@ public final class ChunkCursor {
     return true;
   }
 
-  /// `length` bytes of the data of a variable-width field, from the chunk's first value on.
+  /// Returns `length` bytes of a variable-width column, starting at the chunk's first value.
   public MemorySegment dataOf(int slot, int length) {
     return columns[slot].data().asSlice(columns[slot].offsetAt(start(slot)), length);
   }
 
+  /// Returns the values of an INT8 or BOOL column.
   public byte[] bytes(int slot) {
     byte[] buffer = bytes == null ? new byte[CHUNK_ROWS] : bytes;
     bytes = buffer;
@@ -183,6 +195,7 @@ public final class ChunkCursor {
     return buffer;
   }
 
+  /// Returns the values of an INT16 column.
   public short[] shorts(int slot) {
     short[] buffer = shorts == null ? new short[CHUNK_ROWS] : shorts;
     shorts = buffer;
@@ -190,6 +203,7 @@ public final class ChunkCursor {
     return buffer;
   }
 
+  /// Returns the values of an INT32 column.
   public int[] ints(int slot) {
     int[] buffer = ints == null ? new int[CHUNK_ROWS] : ints;
     ints = buffer;
@@ -197,6 +211,7 @@ public final class ChunkCursor {
     return buffer;
   }
 
+  /// Returns the values of a FLOAT column.
   public float[] floats(int slot) {
     float[] buffer = floats == null ? new float[CHUNK_ROWS] : floats;
     floats = buffer;
@@ -204,13 +219,13 @@ public final class ChunkCursor {
     return buffer;
   }
 
-  /// The values of an INT64, TIMESTAMPTZ, smaller integer or BOOL field, widened where needed.
+  /// Returns the values of an integer, TIMESTAMPTZ or BOOL column, widened to 64 bits.
   public long[] longs(int slot) {
     longs = wideLongs(slot, longs);
     return longs;
   }
 
-  /// Like [#longs], into a second array.
+  /// Like [#longs], but uses a second buffer so that two columns can be compared.
   public long[] otherLongs(int slot) {
     otherLongs = wideLongs(slot, otherLongs);
     return otherLongs;
@@ -242,13 +257,13 @@ public final class ChunkCursor {
     return buffer;
   }
 
-  /// The values of a FLOAT, DOUBLE or integer field as doubles.
+  /// Returns the values of a FLOAT or DOUBLE column as doubles.
   public double[] doubles(int slot) {
     doubles = wideDoubles(slot, doubles);
     return doubles;
   }
 
-  /// Like [#doubles], into a second array.
+  /// Like [#doubles], but uses a second buffer so that two columns can be compared.
   public double[] otherDoubles(int slot) {
     otherDoubles = wideDoubles(slot, otherDoubles);
     return otherDoubles;
@@ -267,7 +282,8 @@ public final class ChunkCursor {
     return buffer;
   }
 
-  /// Sets `out` to the rows of this chunk whose text matches; looks at those in `mask` at least.
+  /// Writes the rows that match `query` to `out`, using the source's term index if it has one. Bits
+  /// outside `mask` are undefined.
   public void matchTerms(int slot, TermQuery query, Analyzer analyzer, long[] mask, long[] out) {
     TermIndex terms =
         usesDefault[slot] || from % TermIndex.BLOCK_ROWS != 0
@@ -280,7 +296,7 @@ public final class ChunkCursor {
     }
   }
 
-  /// Reads the values of a variable-width field, positioned on this chunk.
+  /// Returns a reader for a variable-width column, positioned on the current chunk.
   public VariableWidthReader reader(int slot) {
     VariableWidthReader reader = readers[slot];
     if (reader == null) {

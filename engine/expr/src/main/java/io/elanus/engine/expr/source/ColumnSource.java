@@ -8,25 +8,29 @@ import io.elanus.engine.text.terms.TermIndex;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// The rows a predicate runs over.
+/// The columns and indexes that a filter is evaluated on, typically those of one segment.
 public interface ColumnSource {
+  /// Returns the number of rows, including deleted ones.
   int rows();
 
-  /// The column of a field, at least [#rows] long; null when the rows are older than the field,
-  /// which then holds its default value, or null without one, in every row.
+  /// Returns the column of a field, which has at least [#rows] rows.
+  ///
+  /// @return null if the field was added after the rows were written. Every row then reads as the
+  ///   field's default value, or as null if it has none.
   @Nullable Column column(FieldId id);
 
-  /// What is known of the terms of a VARCHAR field and kept for later reads; null when nothing is
-  /// kept.
+  /// Returns the text match index of a VARCHAR field, or null if values must be analyzed on each
+  /// read.
   default @Nullable TermIndex terms(FieldId id) {
     return null;
   }
 
-  /// The indexes of a field over these rows.
+  /// Returns the scalar indexes of a field. Each covers all rows of this source.
   default List<ScalarIndex> indexes(FieldId id) {
     return List.of();
   }
 
+  /// Returns a view of `batch` without indexes.
   static ColumnSource of(ColumnBatch batch) {
     return new ColumnSource() {
       @Override

@@ -6,10 +6,10 @@ import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 import java.util.Objects;
 
-/// Gives the bytes of variable-width values without an object per row: a window of the column's
-/// data is copied into one array that is used again and again.
+/// Reads the variable-width values of a chunk without allocating per row, by copying a window of
+/// the column into a reusable array. Rows are relative to the chunk.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class VariableWidthReader {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -43,12 +43,12 @@ public final class VariableWidthReader {
     }
   }
 
+  /// Returns the length of a row's value in bytes.
   public int length(int row) {
     return offsets[row + 1] - offsets[row];
   }
 
-  /// Makes the value of `row` readable in [#window]; answers where it starts there. The window
-  /// stays as it is until the next call.
+  /// Loads the value of `row` into [#window] and returns its offset there.
   public int locate(int row) {
     int start = offsets[row];
     int end = offsets[row + 1];
@@ -68,6 +68,7 @@ public final class VariableWidthReader {
     windowTo = start + byteCount;
   }
 
+  /// Returns the buffer. It is valid until the next call of [#locate].
   public byte[] window() {
     return window;
   }

@@ -1,9 +1,6 @@
 package io.elanus.engine.expr.tree;
 
-/// Arithmetic between a field and a constant, field on the left. The bitwise ones take integers
-/// only.
-///
-/// Immutable.
+/// The binary arithmetic and bitwise operators. Bitwise operators require integers.
 public enum ArithOp {
   ADD("+", "add"),
   SUB("-", "subtract"),
@@ -26,12 +23,12 @@ public enum ArithOp {
     return symbol;
   }
 
-  /// Whether it takes bits of integers apart.
+  /// Returns whether this is `&`, `|` or `^`.
   public boolean isBitwise() {
     return this == BIT_AND || this == BIT_OR || this == BIT_XOR;
   }
 
-  /// The name in error texts.
+  /// Returns the name used in error messages.
   public String displayName() {
     return displayName;
   }

@@ -1,8 +1,6 @@
 package io.elanus.engine.expr.tree;
 
-/// Comparison operators.
-///
-/// Immutable.
+/// The comparison operators.
 public enum CompareOp {
   LT("<"),
   LE("<="),
@@ -21,7 +19,7 @@ public enum CompareOp {
     return symbol;
   }
 
-  /// The operator that says the same with both sides swapped.
+  /// Returns the equivalent operator for swapped operands, such as `>` for `<`.
   public CompareOp swapped() {
     return switch (this) {
       case LT -> GT;
@@ -33,7 +31,7 @@ public enum CompareOp {
     };
   }
 
-  /// Whether `left op right` holds when `Comparator.compare(left, right)` gave `order`.
+  /// Returns whether `left op right` is true, given `order = compare(left, right)`.
   public boolean holds(int order) {
     return switch (this) {
       case LT -> order < 0;

@@ -1,10 +1,8 @@
 package io.elanus.engine.expr.tree;
 
-/// How many of the wanted elements an array must hold.
-///
-/// Immutable.
+/// The variants of `json_contains` and `array_contains`.
 public enum ContainsMode {
-  /// The one element given.
+  /// The array must contain the single given value.
   ONE("json_contains", "Contains"),
   ALL("json_contains_all", "ContainsAll"),
   ANY("json_contains_any", "ContainsAny");
@@ -21,7 +19,7 @@ public enum ContainsMode {
     return function;
   }
 
-  /// The name in error texts.
+  /// Returns the name used in error messages.
   public String wireName() {
     return wireName;
   }

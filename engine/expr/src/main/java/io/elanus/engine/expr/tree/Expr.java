@@ -3,8 +3,8 @@ package io.elanus.engine.expr.tree;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A filter after parsing: names are resolved, constants folded and cast, templates filled in.
-/// Every node is true, false or unknown for a row; only rows where the root is true pass.
+/// A parsed filter with names resolved, constants folded and cast, and template variables
+/// substituted. A node evaluates to true, false or unknown. A row matches only if the root is true.
 ///
 /// Immutable.
 public sealed interface Expr {
@@ -14,26 +14,27 @@ public sealed interface Expr {
   /// True or false for every row.
   record Constant(boolean value) implements Expr {}
 
-  /// All of at least two operands.
+  /// The conjunction of at least two operands.
   record And(List<Expr> operands) implements Expr {
     public And {
       operands = List.copyOf(operands);
     }
   }
 
-  /// Any of at least two operands.
+  /// The disjunction of at least two operands.
   record Or(List<Expr> operands) implements Expr {
     public Or {
       operands = List.copyOf(operands);
     }
   }
 
+  /// Negation. Unknown stays unknown.
   record Not(Expr operand) implements Expr {}
 
-  /// `field op value`; a bool field alone is `field == true`.
+  /// `field op value`. A bare BOOL field is parsed as `field == true`.
   record Compare(FieldRef field, CompareOp op, Value value) implements Expr {}
 
-  /// `left op right`, two columns without paths.
+  /// `left op right`, a comparison of two fields.
   record CompareFields(FieldRef left, CompareOp op, FieldRef right) implements Expr {}
 
   /// `(field arith operand) op value`.
@@ -43,7 +44,7 @@ public sealed interface Expr {
   /// `array_length(field) op value`.
   record ArrayLength(FieldRef field, CompareOp op, Value value) implements Expr {}
 
-  /// `lower < field < upper` with each bound in or out.
+  /// `lower < field < upper`, with each bound inclusive or exclusive.
   record Range(
       FieldRef field, Value lower, boolean lowerIncluded, Value upper, boolean upperIncluded)
       implements Expr {}
@@ -55,6 +56,7 @@ public sealed interface Expr {
     }
   }
 
+  /// `field like pattern`, or `starts_with(field, prefix)`.
   record Like(FieldRef field, LikePattern pattern) implements Expr {}
 
   /// `field =~ pattern`; `!~` is a [Not] around it.
@@ -73,11 +75,13 @@ public sealed interface Expr {
     }
   }
 
-  /// Any test of an ARRAY column: `predicate` is the test as it would be on JSON.
+  /// Marks a predicate as applying to an ARRAY column rather than a scalar or JSON column.
   record ArrayPredicate(Expr predicate) implements Expr {}
 
-  /// `match_any(struct, test)` and its kin: as many elements as `mode` says pass `predicate`, whose
-  /// fields are [FieldRef#ofElement]. The threshold is 0 for modes without one.
+  /// A quantifier over a struct array, such as `match_any(struct, predicate)`.
+  ///
+  /// @param threshold the element count that `mode` compares with; 0 if the mode has none
+  /// @param predicate a condition whose fields were created by [FieldRef#ofElement]
   record Match(String struct, MatchMode mode, long threshold, Expr predicate) implements Expr {}
 
   /// `text_match(field, query, minimum_should_match=N)`.
@@ -89,15 +93,19 @@ public sealed interface Expr {
   /// `phrase_match(field, query, slop)`.
   record PhraseMatch(FieldRef field, String query, long slop) implements Expr {}
 
-  /// `predicate and random_sample(factor)`, only ever the root; no predicate samples all rows.
+  /// `predicate and random_sample(factor)`. Occurs only as the root. A null predicate samples all
+  /// rows.
   record RandomSample(@Nullable Expr predicate, double factor) implements Expr {}
 
-  /// A spatial test, e.g. `st_within(field, wkt)`; `distance` counts for `st_dwithin` only, and
-  /// `wkt` is empty for `st_isvalid`.
+  /// A spatial predicate such as `st_within(field, wkt)`.
+  ///
+  /// @param function the lowercase function name
+  /// @param wkt the second geometry; empty for `st_isvalid`
+  /// @param distance the radius in metres; used only by `st_dwithin`
   record Spatial(FieldRef field, String function, String wkt, double distance) implements Expr {}
 
-  /// `field + shift op instant` on a TIMESTAMPTZ field. Without a shift it is a [Compare] with the
-  /// microseconds since 1970.
+  /// `field + shift op instant` on a TIMESTAMPTZ field. A comparison without a shift is a [Compare]
+  /// on epoch microseconds.
   record TimestampCompare(FieldRef field, TimeShift shift, CompareOp op, long instantMicros)
       implements Expr {}
 }

@@ -11,18 +11,19 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What can be told about a filter without data.
+/// Static analysis of expression trees, used for column selection, primary key lookups and
+/// partition pruning.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ExprAnalysis {
   private ExprAnalysis() {}
 
-  /// Whether every row passes, whatever it holds.
+  /// Returns whether the filter is the constant true.
   public static boolean isAlwaysTrue(Expr expr) {
     return expr instanceof Expr.Constant(boolean value) && value;
   }
 
-  /// The fields whose columns the filter reads, ascending.
+  /// Returns the ids of the fields that the filter reads.
   public static SortedSet<FieldId> referencedFields(Expr expr) {
     SortedSet<FieldId> ids = new TreeSet<>();
     collectFields(expr, ids);
@@ -64,7 +65,7 @@ public final class ExprAnalysis {
     }
   }
 
-  /// The `element_filter` that a filter is or ends in; null without one.
+  /// Returns the `element_filter` that is the whole filter or its last conjunct, or null.
   public static Expr.@Nullable Match elementFilter(Expr expr) {
     return switch (expr) {
       case Expr.Match match when match.mode() == MatchMode.FILTER -> match;
@@ -73,7 +74,7 @@ public final class ExprAnalysis {
     };
   }
 
-  /// What of the filter can't be evaluated yet, in words; null when all of it can.
+  /// Describes the first predicate that cannot be evaluated, or returns null if all can.
   public static @Nullable String unsupported(Expr expr) {
     return switch (expr) {
       case Expr.And(List<Expr> operands) -> firstUnsupported(operands);
@@ -122,9 +123,11 @@ public final class ExprAnalysis {
     return null;
   }
 
-  /// The primary keys the filter pins down: `pk == v`, `pk in [..]`, an `or` of these, or such a
-  /// form as one operand of an `and` (the shortest list when there are several). Null when it pins
-  /// none. Keys come in the filter's order, each once.
+  /// Extracts the primary keys that a filter is restricted to. Recognizes `pk == v`, `pk in [...]`
+  /// and disjunctions of these, as the whole filter or as a conjunct. Of several such conjuncts,
+  /// the one with the fewest keys is used.
+  ///
+  /// @return the distinct keys in filter order, or null if the filter has no such restriction
   public static @Nullable PrimaryKeyLookup primaryKeyLookup(Expr expr) {
     PrimaryKeys exactKeys = keysOf(expr);
     if (exactKeys != null) {
@@ -172,7 +175,8 @@ public final class ExprAnalysis {
     return PrimaryKeys.of(keys);
   }
 
-  /// Adds the keys of a pure key form and answers its field; null when `expr` is anything else.
+  /// Adds the keys of a key-only predicate to `values` and returns the key field. Returns null for
+  /// other predicates.
   private static @Nullable FieldRef collectKeys(Expr expr, Set<Value> values) {
     return switch (expr) {
       case Expr.Compare(FieldRef field, CompareOp op, Value value)
@@ -220,9 +224,8 @@ public final class ExprAnalysis {
     };
   }
 
-  /// Values that the field `id` has in every row that passes, each once; null when the filter
-  /// doesn't restrict it to a list. With a partition key's id this tells the partitions worth
-  /// asking.
+  /// Returns the distinct values that field `id` can have in a matching row, or null if the filter
+  /// does not restrict it to a list. Used to prune partitions by partition key.
   public static @Nullable List<Value> allowedValues(Expr expr, FieldId id) {
     return switch (expr) {
       case Expr.Compare(FieldRef field, CompareOp op, Value value)

@@ -5,10 +5,12 @@ import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
 import java.util.List;
 
-/// A field, or a place inside a JSON document or array: `path` holds keys and decimal indexes from
-/// the root, empty for the field itself. A dynamic key `k` is field `$meta` with path `[k]`.
+/// A reference to a field, a JSON path or an array element. The dynamic key `k` is the field
+/// `$meta` with path `[k]`.
 ///
 /// Immutable.
+///
+/// @param path object keys and decimal array indexes; empty for the field itself
 public record FieldRef(FieldSchema field, List<String> path) {
   public FieldRef {
     path = List.copyOf(path);
@@ -18,8 +20,8 @@ public record FieldRef(FieldSchema field, List<String> path) {
     this(field, List.of());
   }
 
-  /// `$[member]`: what an element of a struct has in the field `member`. It goes by the id of that
-  /// field, whose values are the lists of all elements, and by the type of one.
+  /// Returns the reference `$[member]`. It has the id of the ARRAY field that stores the member,
+  /// but the type of a single element.
   public static FieldRef ofElement(FieldSchema member) {
     String name = "$" + member.name().substring(member.name().indexOf('['));
     return new FieldRef(member.element().withName(name));
@@ -41,13 +43,14 @@ public record FieldRef(FieldSchema field, List<String> path) {
     return field.type() == DataType.ARRAY;
   }
 
-  /// The element type of an array field, the field's own type otherwise.
+  /// Returns the element type of an ARRAY field, otherwise the field's type.
   public DataType scalarType() {
     DataType element = field.elementType();
     return isArray() && element != null ? element : field.type();
   }
 
-  /// The type a constant must fit: the element type for an access by index, else the field's type.
+  /// Returns the type that constants are cast to: the element type for `array[i]`, otherwise the
+  /// field's type.
   public DataType comparedType() {
     return path.isEmpty() ? field.type() : scalarType();
   }

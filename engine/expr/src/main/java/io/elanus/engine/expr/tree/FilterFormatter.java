@@ -10,10 +10,10 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 
-/// Writes a tree as a filter that parses to an equal tree under the same schema. Template values
-/// come out as literals, so the text stands on its own.
+/// Formats a tree as a filter string that parses to an equal tree under the same schema. Template
+/// values become literals, so the string is self-contained.
 ///
-/// Confined to the caller.
+/// The static method is thread-safe.
 public final class FilterFormatter {
   private static final DateTimeFormatter ISO =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSSSS'Z'", Locale.ROOT);
@@ -22,7 +22,9 @@ public final class FilterFormatter {
 
   private FilterFormatter() {}
 
-  /// Error 1100 for a number that has no literal: infinite or not a number.
+  /// Formats `expr`.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if a constant is infinite or NaN, which has no literal
   public static String of(Expr expr) {
     FilterFormatter text = new FilterFormatter();
     text.write(expr);
@@ -173,7 +175,8 @@ public final class FilterFormatter {
   private FilterFormatter field(FieldRef field) {
     String name = field.field().name();
     int member = name.indexOf('[');
-    if (member > 0 && !field.path().isEmpty()) { // The index of a struct stands before its field.
+    if (member > 0
+        && !field.path().isEmpty()) { // The element index precedes the member: struct[0][member].
       return raw(name.substring(0, member))
           .raw("[" + field.path().getFirst() + "]")
           .raw(name.substring(member));

@@ -9,16 +9,18 @@ import org.locationtech.jts.io.ParseException;
 import org.locationtech.jts.io.WKBReader;
 import org.locationtech.jts.io.WKTReader;
 
-/// Shapes of filters, in well-known text.
+/// Decodes geometries from OGC well-known text (WKT) and well-known binary (WKB).
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class Geometries {
   private static final GeometryFactory FACTORY = new GeometryFactory();
 
   private Geometries() {}
 
-  /// Throws [IllegalArgumentException] when the text is none, is nested too deep, or can't be: a
-  /// line of one point, a ring that is open.
+  /// Parses well-known text.
+  ///
+  /// @throws IllegalArgumentException if it is malformed, nested too deeply, or degenerate, such as
+  ///   a one-point line or an unclosed ring
   public static Geometry readWkt(String wkt) {
     WellKnownText.checkDepth(wkt);
     try {

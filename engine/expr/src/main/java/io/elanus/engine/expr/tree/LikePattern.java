@@ -7,19 +7,18 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A LIKE pattern over UTF-8 bytes: `%` any run, `_` one code point, `\%` and `\_` the characters
-/// themselves; any other backslash stands for itself. Case-sensitive, whole value.
+/// A case-sensitive SQL LIKE pattern that matches whole UTF-8 values. `%` matches any sequence and
+/// `_` one code point. `\%` and `\_` are literal characters, as is any other backslash.
 ///
-/// A pattern is split at its `%` runs into pieces. The first piece is anchored at the start unless
-/// a `%` leads, the last one at the end unless a `%` trails, the others are found left to right,
-/// first occurrence first; so time is linear in the value for patterns without `_` inside middle
-/// pieces and value × piece at worst.
+/// The pattern is split at `%` into pieces. The first and last pieces are anchored unless the
+/// pattern starts or ends with `%`. The others are matched left to right at their first occurrence,
+/// so the worst-case time is the value length times the length of the longest piece.
 ///
 /// Immutable.
 public final class LikePattern implements TextPattern {
   private static final int ANY_CODE_POINT = -1;
 
-  /// With a longer piece, matching a single value can take long enough to need cancellation.
+  /// Searching for a longer piece can be slow enough to require cancellation checks.
   private static final int SHORT_PIECE = 256;
 
   private final String text;
@@ -47,7 +46,7 @@ public final class LikePattern implements TextPattern {
     this.minBytes = min;
   }
 
-  /// Every text is a legal pattern.
+  /// Compiles a pattern. Every string is valid.
   public static LikePattern of(String text) {
     byte[] raw = text.getBytes(StandardCharsets.UTF_8);
     List<int[]> pieces = new ArrayList<>();
@@ -80,7 +79,8 @@ public final class LikePattern implements TextPattern {
     return new LikePattern(text, pieces.toArray(int[][]::new), openStart, lastIsRun, null);
   }
 
-  /// A pattern that matches what starts with `prefix`, taken literally.
+  /// Returns a pattern that matches values starting with `prefix`, in which wildcards are not
+  /// interpreted.
   public static LikePattern startingWith(String prefix) {
     byte[] raw = prefix.getBytes(StandardCharsets.UTF_8);
     if (raw.length == 0) {
@@ -93,17 +93,17 @@ public final class LikePattern implements TextPattern {
     return new LikePattern(prefix + "%", new int[][] {piece}, false, true, prefix);
   }
 
-  /// The prefix asked for when this was made by [#startingWith] from one; null otherwise.
+  /// Returns the non-empty prefix passed to [#startingWith], or null for other patterns.
   @Nullable String literalPrefix() {
     return literalPrefix;
   }
 
-  /// What every match starts with, as UTF-8.
+  /// Returns the UTF-8 prefix shared by all matches, which may be empty.
   public byte[] prefix() {
     return openStart || pieces.length == 0 ? new byte[0] : literal(pieces[0], 0);
   }
 
-  /// Texts that every match holds, as UTF-8, each as long as it can be.
+  /// Returns the maximal wildcard-free substrings as UTF-8. Every match contains all of them.
   public List<byte[]> literals() {
     List<byte[]> literals = new ArrayList<>();
     for (int[] piece : pieces) {
@@ -118,7 +118,7 @@ public final class LikePattern implements TextPattern {
     return literals;
   }
 
-  /// The bytes of a piece from `from` up to its next `_`.
+  /// Returns the bytes of `piece` from `from` up to the next `_`.
   private static byte[] literal(int[] piece, int from) {
     int to = from;
     while (to < piece.length && piece[to] != ANY_CODE_POINT) {
@@ -169,7 +169,7 @@ public final class LikePattern implements TextPattern {
     return openEnd || matchesEnd(pieces[last], value, offset, to);
   }
 
-  /// End of `piece` when it stands at `offset`, else -1.
+  /// Matches `piece` at `offset` and returns the end of the match, or -1.
   private static int matchAt(int[] piece, byte[] value, int offset, int to) {
     int i = offset;
     for (int expected : piece) {
@@ -231,7 +231,7 @@ public final class LikePattern implements TextPattern {
     return b < 0xc0 ? 1 : b < 0xe0 ? 2 : b < 0xf0 ? 3 : 4;
   }
 
-  /// The pattern's meaning as a text, equal for equal patterns.
+  /// Returns a string that is equal for equal patterns.
   String canonical() {
     return (openStart ? "%" : "") + Arrays.deepToString(pieces) + (openEnd ? "%" : "");
   }

@@ -1,19 +1,17 @@
 package io.elanus.engine.expr.tree;
 
-/// How many elements of a row's structs must pass a test for the row to pass.
-///
-/// Immutable.
+/// The quantifiers that define how many elements of a struct array must match for the row to match.
 public enum MatchMode {
-  /// At least one. A search by single elements takes only those that pass.
+  /// At least one element. An element-level search also returns only the matching elements.
   FILTER("element_filter"),
-  /// Every one; a row without elements passes.
+  /// Every element. An empty array matches.
   ALL("match_all"),
   ANY("match_any"),
-  /// The threshold or more.
+  /// At least `threshold` elements.
   LEAST("match_least"),
-  /// The threshold or fewer.
+  /// At most `threshold` elements.
   MOST("match_most"),
-  /// As many as the threshold.
+  /// Exactly `threshold` elements.
   EXACT("match_exact");
 
   private final String function;
@@ -30,7 +28,7 @@ public enum MatchMode {
     return this == LEAST || this == MOST || this == EXACT;
   }
 
-  /// Whether a row passes of whose `count` elements `hits` do.
+  /// Returns whether a row matches if `hits` of its `count` elements do.
   public boolean holds(int hits, int count, long threshold) {
     return switch (this) {
       case FILTER, ANY -> hits > 0;

@@ -1,12 +1,15 @@
 package io.elanus.engine.expr.tree;
 
-/// Comparison by value across number types, and integer arithmetic that never wraps.
+/// Exact comparisons between integers and doubles, and integer arithmetic without overflow.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class NumericOps {
   private NumericOps() {}
 
-  /// The order of `x arith k` against `v`, as whole numbers of any size; `k` is not 0 for division.
+  /// Compares `x arith k` with `v` as if integers were unbounded.
+  ///
+  /// @param k must not be 0 for division and modulo
+  /// @return a negative number, zero or a positive number, like [Long#compare]
   public static int compareResult(ArithOp arith, long x, long k, long v) {
     return switch (arith) {
       case ADD -> {
@@ -30,7 +33,7 @@ public final class NumericOps {
     };
   }
 
-  /// Not for the bitwise operations.
+  /// Returns `x arith k`. The operator must not be bitwise.
   public static double apply(ArithOp arith, double x, double k) {
     return switch (arith) {
       case ADD -> x + k;
@@ -38,11 +41,12 @@ public final class NumericOps {
       case MUL -> x * k;
       case DIV -> x / k;
       case MOD -> x % k;
-      case BIT_AND, BIT_OR, BIT_XOR -> throw new IllegalStateException(arith + " of reals");
+      case BIT_AND, BIT_OR, BIT_XOR ->
+          throw new IllegalStateException(arith + " requires integers");
     };
   }
 
-  /// `a op b`; with NaN only `!=` holds.
+  /// Returns `a op b`. If an operand is NaN, only `!=` is true.
   public static boolean holds(CompareOp op, double a, double b) {
     return switch (op) {
       case LT -> a < b;
@@ -54,12 +58,12 @@ public final class NumericOps {
     };
   }
 
-  /// `a op b` by value, without rounding `a` to a double.
+  /// Returns `a op b` without rounding `a` to a double.
   public static boolean holds(CompareOp op, long a, double b) {
     return Double.isNaN(b) ? op == CompareOp.NE : op.holds(compare(a, b));
   }
 
-  /// The order of a whole number against a double that is no NaN.
+  /// Compares an integer exactly with a double that is not NaN.
   static int compare(long a, double b) {
     if (b >= 0x1p63) {
       return -1;

@@ -3,12 +3,13 @@ package io.elanus.engine.expr.tree;
 import io.elanus.base.column.PrimaryKeys;
 import org.jspecify.annotations.Nullable;
 
-/// The keys a filter restricts rows to, and what else it asks of them: null when the keys say it
-/// all.
+/// A filter decomposed into a list of primary keys and a residual predicate.
 ///
 /// Immutable.
+///
+/// @param remainder the predicate that the rows must also satisfy, or null if there is none
 public record PrimaryKeyLookup(PrimaryKeys keys, @Nullable Expr remainder) {
-  /// Whether the filter is nothing but these keys.
+  /// Returns whether the keys alone are equivalent to the filter.
   public boolean isExact() {
     return remainder == null;
   }

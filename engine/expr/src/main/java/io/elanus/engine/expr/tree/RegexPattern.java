@@ -3,13 +3,15 @@ package io.elanus.engine.expr.tree;
 import com.google.re2j.Pattern;
 import io.elanus.engine.text.regex.Regex;
 
-/// A regular expression in RE2's syntax, found anywhere in the text; its dot is any character, the
-/// end of a line too. Time is linear in the text, whatever the expression.
+/// An unanchored regular expression in RE2 syntax in which `.` also matches a newline. Matching
+/// takes time linear in the value.
 ///
 /// Immutable.
 public record RegexPattern(Regex regex) implements TextPattern {
 
-  /// Throws [com.google.re2j.PatternSyntaxException] for what is no regular expression.
+  /// Compiles a pattern.
+  ///
+  /// @throws com.google.re2j.PatternSyntaxException if it is malformed or too large
   public static RegexPattern of(String text) {
     return new RegexPattern(Regex.compile(text, Pattern.DOTALL));
   }

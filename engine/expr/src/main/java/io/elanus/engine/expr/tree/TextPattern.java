@@ -1,12 +1,12 @@
 package io.elanus.engine.expr.tree;
 
-/// What a text may match.
+/// A pattern that string values are matched against.
 ///
-/// Thread-safe: implementations are immutable.
+/// Immutable.
 public sealed interface TextPattern permits LikePattern, RegexPattern {
-  /// The pattern as written.
+  /// Returns the source text of the pattern.
   String text();
 
-  /// Whether `value[from .. to)`, a UTF-8 text, matches.
+  /// Returns whether the UTF-8 string `value[from, to)` matches.
   boolean matches(byte[] value, int from, int to);
 }

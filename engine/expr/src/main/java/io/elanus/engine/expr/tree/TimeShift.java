@@ -1,7 +1,7 @@
 package io.elanus.engine.expr.tree;
 
-/// A span of calendar time, negative to go back: months are added first, keeping the day of the
-/// month even where it runs over into the next one, then days, then seconds, all in UTC.
+/// A signed calendar interval. It is applied in UTC in the order months, days, seconds. A day
+/// beyond the end of the resulting month overflows into the next one.
 ///
 /// Immutable.
 public record TimeShift(long months, long days, long seconds) {}

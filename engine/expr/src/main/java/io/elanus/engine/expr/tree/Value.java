@@ -2,7 +2,7 @@ package io.elanus.engine.expr.tree;
 
 import java.util.List;
 
-/// A constant of a filter: a literal, or what a template variable stands for.
+/// A constant in a filter: a literal or the value of a template variable.
 ///
 /// Immutable.
 public sealed interface Value {
@@ -14,7 +14,7 @@ public sealed interface Value {
 
   record Text(String value) implements Value {}
 
-  /// An array; elements may differ in kind and may be arrays themselves.
+  /// A list whose elements may have different types and may be lists themselves.
   record ListOf(List<Value> elements) implements Value {
     public ListOf {
       elements = List.copyOf(elements);
@@ -41,12 +41,12 @@ public sealed interface Value {
     return new ListOf(elements);
   }
 
-  /// Whether this is an integer or a floating point number.
+  /// Returns whether this is an integer or a floating-point number.
   default boolean isNumber() {
     return this instanceof Int || this instanceof Real;
   }
 
-  /// The number as a double; 0 for other kinds.
+  /// Returns the number as a double, or 0 if this is not a number.
   default double asDouble() {
     return switch (this) {
       case Int(long v) -> v;
@@ -55,7 +55,7 @@ public sealed interface Value {
     };
   }
 
-  /// The form in which the contract's error texts show a value, e.g. `int64_val:7`.
+  /// Formats the value as Milvus does in error messages, for example `int64_val:7`.
   default String display() {
     return switch (this) {
       case Bool(boolean v) -> "bool_val:" + v;

@@ -1,5 +1,7 @@
-/// The typed tree of a filter and what can be asked of it without data: start at [Expr], then
-/// [ExprAnalysis].
+/// The typed expression tree of a filter, its operators and its static analysis.
+///
+/// Start at [Expr]. [ExprAnalysis] derives facts that need no data, and [FilterFormatter] converts
+/// a tree back to a string. Trees are immutable and bound to the schema they were parsed with.
 @NullMarked
 package io.elanus.engine.expr.tree;
 

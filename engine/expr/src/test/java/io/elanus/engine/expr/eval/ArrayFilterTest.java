@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests filters on ARRAY fields. Each case is a filter and the ids of the matching rows.
 final class ArrayFilterTest {
   private static byte @Nullable [] array(DataType element, @Nullable String list) {
     if (list == null) {

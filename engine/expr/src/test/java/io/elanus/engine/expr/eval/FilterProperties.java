@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/// Random filters over random rows, against the row-at-a-time [NaiveEvaluator].
-/// `-Delanus.seed=<seed>` runs one seed again, `-Delanus.rounds=<n>` runs more of them.
+/// Checks scans and index plans against [NaiveEvaluator] on random filters and rows.
+/// `-Delanus.seed=<seed>` replays one seed, and `-Delanus.rounds=<n>` sets the number of seeds.
 final class FilterProperties {
   private static final int ROUNDS = 50;
 

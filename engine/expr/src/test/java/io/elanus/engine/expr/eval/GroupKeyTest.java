@@ -17,6 +17,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests JSON casts and composite keys in [GroupKey].
 final class GroupKeyTest {
   private static final FieldSchema JSON = FieldSchema.of(103, "doc", DataType.JSON);
 

@@ -20,10 +20,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests when indexes are chosen and that they select the same rows as a scan.
 final class IndexedFilterTest {
   private static final int ROWS = 2000;
 
-  /// Every column of the table has an index.
+  /// Builds an index on every column.
   private static IndexedSource indexed(TestTable table) {
     ColumnBatch batch = table.batch();
     Map<FieldId, List<ScalarIndex>> all = new TreeMap<>();
@@ -41,7 +42,7 @@ final class IndexedFilterTest {
     return "" + FilterCompiler.compile(table.parse(filter)).plan(indexed(table));
   }
 
-  /// Compares with a scan; answers whether the index alone knew the rows.
+  /// Asserts that the index plan agrees with a scan and returns whether the plan is exact.
   private static boolean assertMatchesScan(TestTable table, IndexedSource source, String filter) {
     CompiledFilter predicate = FilterCompiler.compile(table.parse(filter));
     IndexPlan plan = Objects.requireNonNull(predicate.planIgnoringCost(source), filter);

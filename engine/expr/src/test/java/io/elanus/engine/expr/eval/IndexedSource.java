@@ -23,7 +23,8 @@ record IndexedSource(ColumnBatch batch, Map<FieldId, List<ScalarIndex>> indexesB
     "BOOL", "DOUBLE", "VARCHAR", "ARRAY_BOOL", "ARRAY_DOUBLE", "ARRAY_VARCHAR", "JSON", "JSON"
   };
 
-  /// Three of four columns get an index, JSON columns several.
+  /// Indexes each column with probability 3/4 and random parameters. JSON columns get three
+  /// indexes.
   static IndexedSource of(CollectionSchema schema, ColumnBatch batch, Rng rng) {
     Map<FieldId, List<ScalarIndex>> indexesByField = new TreeMap<>();
     for (FieldSchema field : schema.fields()) {

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests filters on JSON and dynamic fields. Each case is a filter and the ids of the matching
+/// rows.
 final class JsonFilterTest {
   private static TestTable table() {
     return new TestTable()

@@ -20,14 +20,14 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/// The semantics of filters, one row at a time and by other means than the product: null for
-/// unknown, exact decimal numbers, regular expressions for LIKE, whole documents for JSON.
+/// An independent, row-at-a-time reference implementation of filters. It uses arbitrary-precision
+/// numbers, regular expressions for LIKE, and fully parsed JSON documents.
 public final class NaiveEvaluator {
   private static final Object MISSING = new Object();
 
   private final CollectionSchema schema;
 
-  /// The element that `$[member]` speaks of.
+  /// The index of the struct element that `$[member]` refers to.
   private int element;
 
   public NaiveEvaluator(CollectionSchema schema) {
@@ -42,7 +42,7 @@ public final class NaiveEvaluator {
     return row[schema.fields().indexOf(field.field())];
   }
 
-  /// True, false, or null for unknown.
+  /// Evaluates one row. Returns null for unknown.
   public @Nullable Boolean eval(Expr expr, @Nullable Object[] row) {
     return switch (expr) {
       case Expr.Constant(boolean value) -> value;
@@ -207,7 +207,7 @@ public final class NaiveEvaluator {
     return field.scalarType() == DataType.FLOAT ? (Object) (float) value.asDouble() : object(value);
   }
 
-  /// Values of different families differ and have no order.
+  /// Compares two values. Values of incompatible types are unequal and unordered.
   private static boolean compare(Object a, CompareOp op, Object b) {
     if (a instanceof Boolean x && b instanceof Boolean y) {
       return op.holds(x.compareTo(y));

@@ -8,8 +8,8 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/// Generates tables and filter texts over them; values and constants come from small pools, so that
-/// they often meet.
+/// Generates random tables and filters. Values and constants are drawn from small pools so that
+/// matches are frequent.
 public final class RandomFilters {
   static final List<DataType> TYPES =
       List.of(
@@ -27,7 +27,7 @@ public final class RandomFilters {
     "[\"a\"]", "[\"b\"]", "[\"a\"][\"b\"]", "[\"l\"]", "[\"l\"][1]", ""
   };
 
-  /// What the structs of [#table] have: the types but JSON.
+  /// The member types of the struct array: all types except JSON.
   static final List<DataType> MEMBERS = TYPES.subList(0, TYPES.size() - 1);
 
   private static final String STRUCT = "s";
@@ -37,7 +37,7 @@ public final class RandomFilters {
 
   private final Rng rng;
 
-  /// Whether the filter is about an element of a struct.
+  /// True while generating a predicate on struct elements.
   private boolean inElement;
 
   public RandomFilters(Rng rng) {
@@ -64,12 +64,12 @@ public final class RandomFilters {
     return "[" + name(type, 0) + "]";
   }
 
-  /// The name of a field of this type at the level at hand.
+  /// Returns a field of `type` that is valid in the current scope.
   private String field(DataType type) {
     return inElement ? "$" + member(type) : name(type, rng.nextInt(2));
   }
 
-  /// Two columns a type, the second nullable, and an array of structs.
+  /// Returns a table with a non-nullable and a nullable column of each type, and a struct array.
   public TestTable table(int rows) {
     TestTable table = new TestTable();
     for (DataType type : TYPES) {
@@ -163,7 +163,7 @@ public final class RandomFilters {
     return String.format(Locale.ROOT, "%.3f", value);
   }
 
-  /// A filter over [#table], nested at most `depth` times.
+  /// Returns a filter for [#table] with at most `depth` levels of logical operators.
   public String filter(int depth) {
     if (depth > 0) {
       switch (rng.nextInt(5)) {

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests filters on scalar fields. Each case is a filter and the ids of the matching rows.
 final class ScalarFilterTest {
   private static final long NEAR_MAX = 9223372036854775806L;
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests the `st_*` predicates. Each case is a filter and the ids of the matching rows.
 final class SpatialFilterTest {
   private static TestTable table() {
     return new TestTable()
@@ -61,7 +62,7 @@ final class SpatialFilterTest {
     assertThat(table.select("not st_isvalid(g)")).containsExactly(8);
   }
 
-  /// One such row must not fail the reads of all others.
+  /// A geometry that JTS rejects must not fail the whole read.
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests filters on struct arrays. Each case is a filter and the ids of the matching rows.
 final class StructFilterTest {
   private static TestTable table() {
     return new TestTable()

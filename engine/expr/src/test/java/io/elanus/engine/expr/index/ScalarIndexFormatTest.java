@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
+/// Tests round trips, corruption detection and version compatibility of scalar index files.
 class ScalarIndexFormatTest {
   private static final String KEY = "indexes/7/3/1-9";
   private static final List<String> VALUES = List.of("b", "a", "", "b", "ab");
@@ -132,7 +133,7 @@ class ScalarIndexFormatTest {
         .withMessageContainingAll("format version 4", "reads up to 1");
   }
 
-  /// Written by the first release of the format.
+  /// Reads a file recorded from the first release of the format.
   @Test
   void readsVersion1() {
     assertRangeLookups(open(HexFormat.of().parseHex(VERSION_1), VALUES.size()));

@@ -9,6 +9,7 @@ import io.elanus.engine.expr.tree.FilterFormatter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests `text_match`, `phrase_match` and `text_match_fuzzy`.
 final class TextMatchTest {
   private static TestTable table() {
     return new TestTable()

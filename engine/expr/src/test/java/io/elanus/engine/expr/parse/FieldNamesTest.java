@@ -8,6 +8,7 @@ import io.elanus.base.schema.DataType;
 import io.elanus.engine.expr.TestTable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the resolution of output fields and JSON paths.
 final class FieldNamesTest {
   private final CollectionSchema schema =
       new TestTable()

@@ -16,6 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+/// Tests the codes and messages of rejected filters. Most messages must match those of Milvus.
 final class FilterErrorsTest {
   private final TestTable table =
       new TestTable()
@@ -231,14 +232,14 @@ final class FilterErrorsTest {
       quoteCharacter = '`',
       value = {
         "$[n] > 1; $[n] syntax can only be used inside element_filter or match_*",
-        "match_any(st, a > 1); a test of elements of st must use element-level fields, got: a",
+        "match_any(st, a > 1); a predicate on elements of st must use element-level fields, got: a",
         "match_any(st, $[n] > 1 and st[0][n] == 1); must use element-level fields, got: st[0][n]",
-        "match_any(st, true); predicate expression in match_any must be a test of element-level",
-        "match_any(st, $[n]); predicate expression in match_any must be a test of element-level",
+        "match_any(st, true); predicate expression in match_any must be a condition on element-level",
+        "match_any(st, $[n]); predicate expression in match_any must be a condition on element-level",
         "match_any(st, random_sample(0.5)); predicate expression in match_any must be",
         "match_any(st, $[x] > 1); struct field not found: st[x]",
         "match_any(a, $[n] > 1); struct array field a not exist",
-        "match_any(st, match_all(st, $[n] > 1)); tests of struct elements can't be nested",
+        "match_any(st, match_all(st, $[n] > 1)); element predicates cannot be nested",
         "match_any(st); mismatched input ')' expecting ','",
         "match_any(st, $[n] > 1, threshold=1); mismatched input ','",
         "match_least(st, $[n] > 1); mismatched input ')'",
@@ -252,9 +253,9 @@ final class FilterErrorsTest {
         "st[0][x] == 1; struct field not found: st[x]",
         "st[0][1][n] == 1; invalid struct index field identifier: st[0][1][n]",
         "st['k'][n] == 1; invalid struct index field identifier",
-        "st == 1; struct array field st is tested by its fields",
+        "st == 1; struct array field st must be filtered through its members",
         "st[n] > 1; can not comparisons array fields directly",
-        "array_contains(st, 1); struct array field st is tested by its fields",
+        "array_contains(st, 1); struct array field st must be filtered through its members",
       })
   void rejectsInvalidStructPredicates(String filter, String reason) {
     assertThatThrownBy(() -> FilterExpressions.parseForQuery(filter, schema, TEMPLATES))

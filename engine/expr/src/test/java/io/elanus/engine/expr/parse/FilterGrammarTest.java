@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests precedence, literals and constant folding by comparing parsed trees.
 final class FilterGrammarTest {
   private final TestTable table =
       new TestTable()

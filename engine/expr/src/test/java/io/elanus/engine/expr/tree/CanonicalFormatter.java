@@ -2,9 +2,9 @@ package io.elanus.engine.expr.tree;
 
 import java.util.List;
 
-/// Writes a tree in prefix form with field ids in place of names.
+/// Formats a tree in prefix notation with field ids, so that tests can assert on its structure.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class CanonicalFormatter {
   private final StringBuilder out = new StringBuilder();
 
@@ -119,7 +119,7 @@ public final class CanonicalFormatter {
     return this;
   }
 
-  /// Length first, so that no content can look like the end of the text.
+  /// Appends a length-prefixed string, which needs no escaping.
   private void quoted(String text) {
     out.append(text.length()).append(':').append(text);
   }

@@ -12,6 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the static analysis and formatting of expression trees.
 final class ExprAnalysisTest {
   private final TestTable table =
       new TestTable()

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests wildcards, escapes and multi-byte characters in LIKE patterns.
 final class LikePatternTest {
   private static boolean matches(String pattern, String value) {
     byte[] bytes = ("<<" + value + ">>").getBytes(StandardCharsets.UTF_8);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
+/// Tests regular expressions on slices of UTF-8 arrays.
 class RegexPatternTest {
   private static boolean finds(String regex, String text) {
     byte[] bytes = ("ab" + text + "a").getBytes(UTF_8);

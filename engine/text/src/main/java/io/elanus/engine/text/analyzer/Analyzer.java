@@ -11,14 +11,14 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// A tokenizer and what follows it.
+/// A tokenizer followed by a chain of token filters.
 ///
 /// Immutable.
 public final class Analyzer implements Tokenizer {
-  /// The heap of a retained token without its characters.
+  /// The heap size of a retained token, excluding its characters.
   private static final int TOKEN_BYTES = 80;
 
-  /// The arrays that a tokenizer keeps per character of its text.
+  /// The working memory of a tokenizer per input character.
   private static final int WORKING_BYTES = 32;
 
   /// A filter may emit this many characters per character of the text, plus [#EXTRA_CHARS].
@@ -36,7 +36,7 @@ public final class Analyzer implements Tokenizer {
     this.files = List.copyOf(files);
   }
 
-  /// The files that it uses; its first text reads them.
+  /// Returns the file resources that this analyzer loads on first use.
   public List<FileResourceRef> files() {
     return files;
   }
@@ -48,7 +48,7 @@ public final class Analyzer implements Tokenizer {
 
   /// Passes the tokens of `text` to `out`.
   ///
-  /// @throws DbException `PARAMETER_TOO_LARGE` if a filter expands the text out of proportion
+  /// @throws DbException `PARAMETER_TOO_LARGE` if a filter exceeds the expansion limit
   @Override
   public void tokenize(String text, Consumer<Token> out) {
     long workingBytes = (long) WORKING_BYTES * text.length();
@@ -75,8 +75,8 @@ public final class Analyzer implements Tokenizer {
   }
 
   /// Like [#tokenize], but stops at the expansion limit instead of failing. Writes reject such
-  /// texts; a flush must not be blocked by one that was stored before the limit or the analyzer
-  /// existed.
+  /// values, but one that was stored before the limit or the analyzer existed must not block a
+  /// flush.
   public void tokenizeStored(String text, Consumer<Token> out) {
     try {
       tokenize(text, out);
@@ -102,7 +102,7 @@ public final class Analyzer implements Tokenizer {
     };
   }
 
-  /// The tokens with offsets in UTF-16 units.
+  /// Returns the tokens of `text`, with offsets in UTF-16 code units.
   public List<Token> tokens(String text) {
     List<Token> tokens = new ArrayList<>();
     tokenize(
@@ -114,7 +114,7 @@ public final class Analyzer implements Tokenizer {
     return tokens;
   }
 
-  /// The tokens with offsets in bytes of the text's UTF-8 form.
+  /// Returns the tokens of `text`, with offsets in UTF-8 bytes as reported to clients.
   public List<Token> tokensWithByteOffsets(String text) {
     List<Token> tokens = tokens(text);
     int[] bytes = new int[text.length() + 1];

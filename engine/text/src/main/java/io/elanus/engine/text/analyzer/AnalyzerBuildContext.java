@@ -18,10 +18,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Tracks the files and the total size of the parameters of an analyzer. The files are read by the
-/// first text, so an analyzer is made without waiting, also of files that aren't there.
+/// State shared while an analyzer and its sub-analyzers are built: the file resources they
+/// reference and the running totals for size limits. Files are loaded lazily, so building does not
+/// block on them and succeeds even if one is missing.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class AnalyzerBuildContext {
   private static final int MAX_REGEX_BYTES = 4 << 20;
   private static final int MAX_FILTERS = 512;
@@ -33,12 +34,12 @@ final class AnalyzerBuildContext {
   private int filters;
   private int builtInStopWords;
 
-  /// @param paths where the contents of file resources lie, by name
+  /// Creates a context. `paths` maps file resource names to object store paths.
   AnalyzerBuildContext(Map<String, String> paths) {
     this.paths = paths;
   }
 
-  /// Counts a compiled expression. Their total is bounded because a schema keeps them.
+  /// Counts a compiled expression. The total is bounded because the schema retains them.
   void addRegex(Regex regex) {
     regexBytes += regex.sizeBytes();
     if (regexBytes > MAX_REGEX_BYTES) {
@@ -74,12 +75,13 @@ final class AnalyzerBuildContext {
     return words;
   }
 
-  /// The files that were named so far.
+  /// Returns the file resources referenced so far.
   List<FileResourceRef> files() {
     return files;
   }
 
-  /// A filter of the lines of the file that `params` have as `key`; `label` names it in errors.
+  /// Returns a filter that `factory` builds lazily from the lines of the file configured under
+  /// `key`. `label` describes the file in errors.
   TokenFilter filter(
       AnalyzerParams params,
       String key,
@@ -99,7 +101,7 @@ final class AnalyzerBuildContext {
     };
   }
 
-  /// The same for a tokenizer.
+  /// Like [#filter], but for a tokenizer.
   Tokenizer tokenizer(
       AnalyzerParams params, String key, String label, Function<List<String>, Tokenizer> factory) {
     Supplier<Tokenizer> component = loadLazily(params, key, label, Tokenizer.class, factory);
@@ -141,7 +143,7 @@ final class AnalyzerBuildContext {
     switch (type) {
       case "remote" -> {}
       case "local" ->
-          // Nodes may have different files there, and the terms of a collection must not differ.
+          // Local files could differ between nodes, which would then produce different terms.
           throw DbException.of(
               ErrorCode.UNIMPLEMENTED,
               "file type local of " + label + " is not supported: add the file as a file resource");
@@ -149,7 +151,7 @@ final class AnalyzerBuildContext {
     }
   }
 
-  /// Asks at the first call, and again after a failure.
+  /// A memoizing supplier. Failures are not cached.
   private static final class Lazy<T> implements Supplier<T> {
     private final Supplier<T> source;
     private volatile @Nullable T value;

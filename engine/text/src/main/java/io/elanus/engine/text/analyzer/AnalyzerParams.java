@@ -14,14 +14,15 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.json.JsonFactory;
 
-/// A JSON object of parameters, in its order. Values are [AnalyzerParams], lists, texts, [Long],
-/// [Double], [Boolean] or null.
+/// A parsed JSON object that preserves member order. Values are [AnalyzerParams], lists, strings,
+/// [Long], [Double], [Boolean] or null. Parsing and the typed accessors throw `PARAMETER_INVALID`
+/// on a mismatch.
 ///
 /// Immutable.
 record AnalyzerParams(Map<String, @Nullable Object> values) {
   private static final JsonFactory JSON = new JsonFactory();
 
-  /// Reads a text that holds one JSON object; error 1100 when it doesn't.
+  /// Parses a string that contains exactly one JSON object.
   static AnalyzerParams parse(String text) {
     Object value;
     try (JsonParser parser = JSON.createParser(ObjectReadContext.empty(), text)) {
@@ -73,7 +74,7 @@ record AnalyzerParams(Map<String, @Nullable Object> values) {
     return values.get(key);
   }
 
-  /// A text, or error 1100 with `message` when there is none.
+  /// Returns a required string, or fails with `message`.
   String string(String key, String message) {
     if (values.get(key) instanceof String text) {
       return text;
@@ -81,7 +82,7 @@ record AnalyzerParams(Map<String, @Nullable Object> values) {
     throw DbException.invalid(message);
   }
 
-  /// A list of texts; `label` names it in errors.
+  /// Returns a required list of strings. `label` describes it in errors.
   List<String> strings(String key, String label) {
     if (!(values.get(key) instanceof List<?> list)) {
       throw DbException.invalid(label + " should be array");
@@ -96,7 +97,7 @@ record AnalyzerParams(Map<String, @Nullable Object> values) {
     return strings;
   }
 
-  /// An object, or error 1100 with `message`.
+  /// Returns a required object, or fails with `message`.
   AnalyzerParams object(String key, String message) {
     if (values.get(key) instanceof AnalyzerParams params) {
       return params;

@@ -16,21 +16,26 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Builds analyzers. What can't be built is refused with error 1100.
+/// Builds analyzers from JSON parameters.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class Analyzers {
-  /// Each filter adds to the stack depth at which tokens are processed.
+  /// Bounds the stack depth, which grows with each filter in the chain.
   private static final int MAX_FILTERS = 64;
 
   private Analyzers() {}
 
-  /// The analyzer of a JSON text; of none or an empty object the `standard` one.
+  /// Builds an analyzer that uses no file resources; see [#of(String, Map)].
   public static Analyzer of(String params) {
     return of(params, Map.of());
   }
 
-  /// The same with files: `paths` tells by the names of file resources where their contents lie.
+  /// Builds an analyzer.
+  ///
+  /// @param params a JSON object; an empty string or object selects the `standard` analyzer
+  /// @param paths the object store path of each file resource, by resource name
+  /// @throws DbException `PARAMETER_INVALID` if the parameters are invalid, `UNIMPLEMENTED` if they
+  ///   name an unsupported component
   public static Analyzer of(String params, Map<String, String> paths) {
     return of(
         params.isEmpty() ? AnalyzerParams.empty() : AnalyzerParams.parse(params),

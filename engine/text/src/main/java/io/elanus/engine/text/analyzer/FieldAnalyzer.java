@@ -13,8 +13,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// How a VARCHAR field's texts are analysed: by one analyzer, or by the one that another field of
-/// the row names (`multi_analyzer_params`).
+/// The analyzer configuration of a VARCHAR field: one analyzer, or several of which another field
+/// selects one per row (`multi_analyzer_params`).
 ///
 /// Immutable.
 public final class FieldAnalyzer {
@@ -27,7 +27,8 @@ public final class FieldAnalyzer {
   /// The catalog cannot store more, so longer parameters are rejected before they are built.
   private static final int MAX_PARAM_CHARS = 1 << 20;
 
-  /// Shared by their parameters: a filter may need the same analyzer for thousands of clauses.
+  /// Instances are shared by parameters, because a filter may use one analyzer in thousands of
+  /// clauses.
   private static final Cache<Map<String, String>, FieldAnalyzer> IN_USE =
       Caffeine.newBuilder().weakValues().executor(Runnable::run).build();
 
@@ -42,17 +43,20 @@ public final class FieldAnalyzer {
     this.aliases = Map.copyOf(aliases);
   }
 
-  /// Whether texts of the field are analysed at all.
+  /// Returns whether the field has `enable_analyzer` set.
   public static boolean isEnabled(FieldSchema field) {
     return Booleans.isTrue(field.typeParams().get(ENABLE_ANALYZER));
   }
 
-  /// Whether filters may look for terms of the field.
+  /// Returns whether the field has `enable_match` set, which text match filters require.
   public static boolean isMatchEnabled(FieldSchema field) {
     return Booleans.isTrue(field.typeParams().get(ENABLE_MATCH));
   }
 
-  /// Builds what the field's parameters say; error 1100 when that can't be.
+  /// Returns the configuration defined by the field's type parameters.
+  ///
+  /// @throws DbException `PARAMETER_INVALID`, `PARAMETER_TOO_LARGE` or `UNIMPLEMENTED` if it cannot
+  ///   be built
   public static FieldAnalyzer of(FieldSchema field) {
     return field.files().isEmpty()
         ? IN_USE.get(field.typeParams(), _ -> build(field))
@@ -102,8 +106,8 @@ public final class FieldAnalyzer {
     return new FieldAnalyzer(byField, analyzers, aliases);
   }
 
-  /// The files that a field's analyzers use. Parameters that name none aren't looked at: they may
-  /// be wrong where nothing uses them.
+  /// Returns the file resources that the field's analyzers use. Parameters that mention no file are
+  /// not parsed, because unused parameters are allowed to be invalid.
   public static List<FileResourceRef> filesOf(FieldSchema field) {
     String params =
         field.typeParams().getOrDefault(PARAMS, "")
@@ -115,17 +119,20 @@ public final class FieldAnalyzer {
     return analyzers.values().stream().flatMap(a -> a.files().stream()).toList();
   }
 
-  /// Reads its files, which blocks, so that no text has to; error 1100 for what doesn't fit.
+  /// Loads all file resources eagerly. Blocks.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if a resource is unknown or malformed
   public void loadFiles() {
     files().forEach(file -> file.loader().run());
   }
 
-  /// The field whose values name analyzers; null when there is only one.
+  /// Returns the name of the field that selects the analyzer, or null if there is only one
+  /// analyzer.
   public @Nullable String byField() {
     return byField;
   }
 
-  /// The analyzer of a name or alias, the default one for others.
+  /// Returns the analyzer with this name or alias, falling back to the default analyzer.
   public Analyzer named(String name) {
     Analyzer found = analyzers.get(aliases.getOrDefault(name, name));
     return found == null ? defaultAnalyzer() : found;
@@ -135,7 +142,12 @@ public final class FieldAnalyzer {
     return Objects.requireNonNull(analyzers.get(DEFAULT));
   }
 
-  /// One analyzer for each of `textCount` texts, as `names` say: one for all or one each.
+  /// Returns one analyzer per input text.
+  ///
+  /// @param names one name for all inputs or one per input; ignored if the field has a single
+  ///   analyzer
+  /// @throws DbException `PARAMETER_MISSING` if there are no names, `PARAMETER_INVALID` if their
+  ///   number is wrong
   public List<Analyzer> forTexts(int textCount, List<String> names) {
     if (byField == null) {
       return Collections.nCopies(textCount, defaultAnalyzer());

@@ -7,10 +7,10 @@ import io.elanus.engine.text.token.Tokenizer;
 import java.util.ArrayList;
 import java.util.List;
 
-/// Parameters of the `lindera` tokenizer. The dictionaries are built in: where to build or download
-/// them doesn't matter.
+/// Parses the parameters of the `lindera` tokenizer. Dictionaries are bundled, so build directories
+/// and download URLs are ignored.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class LinderaParams {
   private LinderaParams() {}
 

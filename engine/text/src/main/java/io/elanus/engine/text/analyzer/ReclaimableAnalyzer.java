@@ -7,9 +7,9 @@ import java.lang.ref.SoftReference;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/// Holds an analyzer softly and rebuilds it after the garbage collector took it. Dictionaries and
-/// compiled patterns are many times larger than their parameters, and any number of schemas may
-/// have them.
+/// Holds an analyzer through a soft reference and rebuilds it after it is collected. Dictionaries
+/// and compiled patterns are many times larger than their parameters, and the number of schemas is
+/// unbounded.
 ///
 /// Thread-safe.
 final class ReclaimableAnalyzer implements Tokenizer {

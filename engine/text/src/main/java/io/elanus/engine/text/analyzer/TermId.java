@@ -3,17 +3,17 @@ package io.elanus.engine.text.analyzer;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32;
 
-/// The number of a term: CRC32 (IEEE) of its first 100 UTF-8 bytes, modulo 2^32 - 1. It is a term's
-/// dimension in BM25's sparse vectors.
+/// Maps a term to its dimension in BM25 sparse vectors: the CRC32 (IEEE) of its first 100 UTF-8
+/// bytes, modulo 2^32 - 1.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class TermId {
   private static final int PREFIX_BYTES = 100;
   private static final long MODULUS = 0xFFFFFFFFL;
 
   private TermId() {}
 
-  /// 0 .. 2^32 - 2.
+  /// Returns the term's id, between 0 and 2^32 - 2.
   public static long of(String term) {
     byte[] bytes = term.getBytes(StandardCharsets.UTF_8);
     CRC32 crc = new CRC32();

@@ -17,9 +17,10 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// Filters by name or by parameters.
+/// Creates a token filter from an entry of the `filter` parameter, which is a name or a JSON
+/// object.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class TokenFilters {
   private TokenFilters() {}
 

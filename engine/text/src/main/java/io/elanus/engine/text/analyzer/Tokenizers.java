@@ -20,11 +20,11 @@ import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Tokenizers by name or by parameters.
+/// Creates a tokenizer from the `tokenizer` parameter, which is a name or a JSON object.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class Tokenizers {
-  /// Segmentation takes time in proportion to the text times the longest word.
+  /// Bounds segmentation time, which is proportional to the text length times the longest word.
   private static final int MAX_WORD_CHARS = 1024;
 
   private Tokenizers() {}

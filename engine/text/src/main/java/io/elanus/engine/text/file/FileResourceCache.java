@@ -14,17 +14,16 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// What analyzers make of users' files. A file is read when the first text needs it; what was made
-/// of it is shared by all analyzers with the same parameters, and forgotten when others need the
-/// room.
+/// Caches the filters and tokenizers built from file resources. An entry is loaded on first use,
+/// shared by all analyzers with equal parameters, and evicted by size or under memory pressure.
 ///
-/// There is one for the JVM, since analyzers are made wherever a schema is. Servers that share a
-/// JVM don't get in each other's way: the last name of a path is the SHA-256 of the content, in
-/// hex, and a source whose content is another one is passed over.
+/// The cache is static because analyzers are built wherever a schema is available. Several servers
+/// can share it in one JVM: the last component of a path is the hex SHA-256 of the content, and a
+/// source that returns other content is skipped.
 ///
-/// Thread-safe. Reading blocks.
+/// Thread-safe. Loading blocks.
 public final class FileResourceCache {
-  /// Of all files that something is kept of. On the heap it takes some times that.
+  /// The maximum total file size of cached entries. Their heap size is a multiple of this.
   private static final long MAX_KB = 128 << 10;
 
   /// A dictionary and the lines it is built from take about this many times the size of the file.
@@ -39,19 +38,19 @@ public final class FileResourceCache {
           .executor(Runnable::run)
           .build();
 
-  /// A file, and the parameters that say what is made of it.
+  /// Identifies a file and the parameters of the component built from it.
   private record CacheKey(String path, Object params) {}
 
   private record CacheEntry(Object value, int sizeKb) {}
 
-  /// Where files are read from.
+  /// A store that file resources are read from.
   @FunctionalInterface
   public interface Source {
-    /// The whole content; a [io.elanus.base.error.DbException] when it can't be had here.
+    /// Returns the whole file, or throws [DbException] if this source cannot provide it. May block.
     byte[] read(String path);
   }
 
-  /// Ends when its source is no more.
+  /// A handle that unregisters a source when closed.
   public interface Registration extends AutoCloseable {
     @Override
     void close();
@@ -59,14 +58,18 @@ public final class FileResourceCache {
 
   private FileResourceCache() {}
 
-  /// Lets analyzers read from `source` until the answer is closed.
+  /// Makes `source` available to analyzers until the returned handle is closed.
   public static Registration register(Source source) {
     SOURCES.add(source);
     return () -> SOURCES.remove(source);
   }
 
-  /// What `factory` gives of the file's lines. Equal `params` have to stand for the same `factory`.
-  /// Error 1100 for what is no UTF-8, and what the file's sources answer when none has it.
+  /// Returns the component built from a file, loading it if necessary.
+  ///
+  /// @param params part of the cache key; equal values must imply an equivalent `factory`
+  /// @param factory builds the component from the file's lines
+  /// @throws DbException `PARAMETER_INVALID` if the file is not UTF-8, or the last source's error
+  ///   if none can provide it
   public static <T> T getOrLoad(
       String path, Object params, Class<T> type, Function<List<String>, T> factory) {
     CacheEntry entry =
@@ -103,7 +106,7 @@ public final class FileResourceCache {
     try {
       text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(content)).toString();
     } catch (CharacterCodingException e) {
-      throw DbException.invalid("the file is no UTF-8 text").causedBy(e);
+      throw DbException.invalid("the file is not valid UTF-8").causedBy(e);
     }
     return text.substring(text.startsWith("\uFEFF") ? 1 : 0).lines().toList();
   }

@@ -1,4 +1,7 @@
-/// Files that analyzers use besides their own dictionaries: lists of words that users bring.
+/// Loads and caches file resources, the word lists and dictionaries that users supply to analyzers.
+///
+/// The entry point is [FileResourceCache]. Files are content-addressed, so entries never become
+/// stale.
 @NullMarked
 package io.elanus.engine.text.file;
 

@@ -10,8 +10,8 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/// Replaces terms that consist of words of a list, one after the other, by these words. Always the
-/// longest word that fits is taken.
+/// Splits compound terms into dictionary words by greedy longest match. A term that cannot be split
+/// completely is left unchanged.
 ///
 /// Immutable.
 public final class DecompoundFilter implements TokenFilter {

@@ -8,16 +8,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.function.Consumer;
 
-/// Adds how Chinese terms are spoken, as people type it: in Latin letters without tones, `v` for
-/// `ü`. Other characters of a term say nothing. The readings of characters follow each other, so
-/// that phrases find them; other additions keep the term's position.
+/// Adds the pinyin of Chinese terms, without tones and with `v` for `ü`. Non-Han characters are
+/// ignored. Syllables get consecutive positions so that phrase queries match them; other added
+/// tokens keep the term's position.
 ///
-/// Thread-safe: readings only ever join the map.
+/// Thread-safe.
 public final class PinyinFilter implements TokenFilter {
   private static final ConcurrentMap<Integer, String> READINGS = new ConcurrentHashMap<>();
 
-  /// What a term becomes: itself, the reading of each character, all readings as one word, their
-  /// first letters as one word; in this order.
+  /// Selects the tokens to emit, in this order: the original term, one syllable per character, the
+  /// joined syllables, and the joined initials.
   public record Options(boolean original, boolean syllables, boolean joined, boolean initials) {
     public static final Options DEFAULT = new Options(true, true, false, false);
   }
@@ -63,7 +63,7 @@ public final class PinyinFilter implements TokenFilter {
     };
   }
 
-  /// Empty for the few characters that nobody knows how to say.
+  /// Returns a character's pinyin, or an empty string if ICU has none.
   private static String reading(int character) {
     return READINGS.computeIfAbsent(
         character,
@@ -73,7 +73,7 @@ public final class PinyinFilter implements TokenFilter {
         });
   }
 
-  /// Loaded with the first Chinese term, as its rules take a while.
+  /// A lazy holder, because the transliteration rules are slow to load.
   private static final class Latin {
     static final Transliterator FROM_HAN =
         Transliterator.getInstance(

@@ -24,9 +24,9 @@ import org.tartarus.snowball.ext.SwedishStemmer;
 import org.tartarus.snowball.ext.TamilStemmer;
 import org.tartarus.snowball.ext.TurkishStemmer;
 
-/// Snowball's stemmers.
+/// Stems terms with a Snowball stemmer.
 ///
-/// Immutable: each text gets a stemmer of its own.
+/// Immutable. Snowball stemmers are stateful, so each token stream gets a new one.
 public final class StemmerFilter implements TokenFilter {
   private final Supplier<SnowballStemmer> stemmers;
 
@@ -34,7 +34,7 @@ public final class StemmerFilter implements TokenFilter {
     this.stemmers = stemmers;
   }
 
-  /// The stemmer of a language by its English name in lower case; null when there is none.
+  /// Returns the filter for a lowercase English language name, or null if it is not supported.
   public static @Nullable StemmerFilter of(String language) {
     Supplier<SnowballStemmer> stemmers =
         switch (language) {

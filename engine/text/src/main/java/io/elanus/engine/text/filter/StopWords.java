@@ -11,9 +11,9 @@ import org.apache.lucene.analysis.WordlistLoader;
 import org.apache.lucene.analysis.en.EnglishAnalyzer;
 import org.apache.lucene.analysis.snowball.SnowballFilter;
 
-/// Lists of words that say too little to be found by.
+/// The built-in stop word lists, provided by Lucene.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class StopWords {
   private static final Set<String> SNOWBALL =
       Set.of(
@@ -32,12 +32,12 @@ public final class StopWords {
 
   private StopWords() {}
 
-  /// English words, 33 of them.
+  /// Returns Lucene's 33 English stop words.
   public static Set<String> english() {
     return toStrings(EnglishAnalyzer.ENGLISH_STOP_WORDS_SET);
   }
 
-  /// The words with the names of lists (`_german_`) replaced by what is in these lists.
+  /// Returns `words` with each list name, such as `_german_`, replaced by the words of that list.
   public static Set<String> expand(Collection<String> words) {
     Set<String> all = new TreeSet<>();
     for (String word : new TreeSet<>(words)) {

@@ -12,19 +12,24 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Replaces terms by what means the same, all at the place of the term. Of a rule `a, b, c` each
-/// term stands for all of them, or with `expand` off for the first; `a, b => c, d` gives `c` and
-/// `d` for `a` and for `b`, and with `expand` the term itself too. A backslash goes before a comma,
-/// blank, backslash or `=>` that belongs to a term.
+/// Replaces a term with its synonyms, all at the term's position. There are two kinds of rule:
+///
+/// - `a, b, c` maps each term to all three, or only to `a` if `expand` is false.
+/// - `a, b => c, d` maps `a` and `b` to `c` and `d`, and keeps the original if `expand` is true.
+///
+/// A comma, space, backslash or `=>` within a term must be escaped with a backslash.
 ///
 /// Immutable.
 public final class SynonymFilter implements TokenFilter {
-  /// The rules of a term. They share their lists; merging them would take quadratic memory.
+  /// The synonym lists of each term. Terms share the lists, because merging them would take
+  /// quadratic memory.
   private final Map<String, List<List<String>>> rulesByTerm = new HashMap<>();
 
   private final boolean expand;
 
-  /// Error 1100 for a rule that can't be read.
+  /// Parses the rules.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if a rule is malformed
   public SynonymFilter(List<String> rules, boolean expand) {
     this.expand = expand;
     rules.forEach(rule -> add(new Rule(rule)));
@@ -78,7 +83,7 @@ public final class SynonymFilter implements TokenFilter {
     };
   }
 
-  /// A rule as it is read: terms, and behind `=>` what they become.
+  /// A parsed rule. `right` is null unless the rule contains `=>`.
   private static final class Rule {
     private final List<String> left = new ArrayList<>();
     private @Nullable List<String> right;
@@ -104,8 +109,7 @@ public final class SynonymFilter implements TokenFilter {
           right = new ArrayList<>();
           offset++;
         } else if (afterSpace) {
-          throw DbException.invalid(
-              "synonym rule has a blank in a term, which takes a \\ before it: " + text);
+          throw DbException.invalid("synonym rule has an unescaped space in a term: " + text);
         } else {
           term.append(c);
         }
@@ -119,7 +123,7 @@ public final class SynonymFilter implements TokenFilter {
           return sequence;
         }
       }
-      throw DbException.invalid("synonym rule has a \\ before nothing that needs one: " + text);
+      throw DbException.invalid("synonym rule has an invalid escape sequence: " + text);
     }
 
     private void endTerm() {

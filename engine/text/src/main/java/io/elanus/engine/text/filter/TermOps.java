@@ -4,13 +4,13 @@ import io.elanus.engine.text.token.CharClasses;
 import java.nio.charset.StandardCharsets;
 import org.apache.lucene.analysis.miscellaneous.ASCIIFoldingFilter;
 
-/// Tests and changes of single terms.
+/// The predicates and transformations behind the simple token filters.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class TermOps {
   private TermOps() {}
 
-  /// Lower case character by character: a sigma at the end of a word is like any other.
+  /// Lowercases each code point independently, so a final sigma gets no special treatment.
   public static String lowerCase(String term) {
     for (int i = 0; i < term.length(); i++) {
       char c = term.charAt(i);
@@ -35,7 +35,7 @@ public final class TermOps {
     return out.toString();
   }
 
-  /// Letters with marks become plain ones where ASCII has them.
+  /// Replaces characters with their ASCII equivalents where they exist.
   public static String foldToAscii(String term) {
     if (term.chars().allMatch(c -> c < 128)) {
       return term;
@@ -54,17 +54,19 @@ public final class TermOps {
     return term.codePoints().anyMatch(CharClasses::isHan);
   }
 
-  /// Whether there is something of a Chinese or English word, or a digit.
+  /// Returns whether the term contains a Han character or an ASCII letter or digit.
   public static boolean hasHanOrAlphanumeric(String term) {
     return term.codePoints()
         .anyMatch(c -> CharClasses.isAsciiAlphanumeric(c) || CharClasses.isHan(c));
   }
 
+  /// Returns whether the term contains neither punctuation nor whitespace.
   public static boolean hasNoPunctuation(String term) {
     return term.codePoints()
         .noneMatch(c -> CharClasses.isPunctuation(c) || CharClasses.isWhitespace(c));
   }
 
+  /// Returns the term's length in UTF-8.
   public static int lengthBytes(String term) {
     return term.getBytes(StandardCharsets.UTF_8).length;
   }

@@ -5,12 +5,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/// A step of an analyzer. Tokens that are left keep their positions.
+/// A stage of an analyzer that transforms, removes or adds tokens. Removing a token leaves a gap in
+/// the positions.
 ///
 /// Thread-safe.
 @FunctionalInterface
 public interface TokenFilter {
-  /// Where the tokens of one text go in; what is left of them goes to `next`.
+  /// Returns a consumer that filters the tokens of one text and passes the result to `next`. The
+  /// consumer is not thread-safe.
   Consumer<Token> wrap(Consumer<Token> next);
 
   /// Returns whether one token can become many, or a much longer one.
@@ -18,6 +20,7 @@ public interface TokenFilter {
     return false;
   }
 
+  /// Returns a filter that keeps only tokens whose term satisfies `accept`.
   static TokenFilter filtering(Predicate<String> accept) {
     return next ->
         token -> {
@@ -27,6 +30,7 @@ public interface TokenFilter {
         };
   }
 
+  /// Returns a filter that replaces each term with the result of `mapper`.
   static TokenFilter mapping(UnaryOperator<String> mapper) {
     return next -> token -> next.accept(token.withTerm(mapper.apply(token.term())));
   }

@@ -13,14 +13,15 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// Fills a SPARSE_FLOAT_VECTOR field with the counted terms of a VARCHAR field's texts.
+/// Computes the term frequencies of a VARCHAR field as a SPARSE_FLOAT_VECTOR. BM25 weights are
+/// applied at search time.
 ///
 /// Immutable.
 public final class Bm25Function extends TextFunction {
   private final FieldAnalyzer analyzer;
   private final @Nullable FieldSchema analyzerNames;
 
-  /// A checked function of a schema.
+  /// Creates the function from a validated schema.
   Bm25Function(FunctionSchema function, CollectionSchema schema) {
     super(function, schema);
     this.analyzer = FieldAnalyzer.of(input());
@@ -47,7 +48,7 @@ public final class Bm25Function extends TextFunction {
     return out.build();
   }
 
-  /// The analyzer of queries; `name` chooses one of several.
+  /// Returns the analyzer for query strings. `name` selects one on a multi-analyzer field.
   public Analyzer queryAnalyzer(String name) {
     return analyzer.named(name);
   }

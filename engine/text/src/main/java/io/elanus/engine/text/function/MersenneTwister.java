@@ -1,9 +1,10 @@
 package io.elanus.engine.text.function;
 
-/// The 64-bit Mersenne Twister (Nishimura and Matsumoto, 2000, MT19937-64): signatures must come
-/// out of the same numbers wherever they are computed, for ever.
+/// The 64-bit Mersenne Twister MT19937-64 (Nishimura, "Tables of 64-bit Mersenne Twisters", 2000),
+/// seeded like C++'s `std::mt19937_64`. It generates the MinHash permutations, so its output must
+/// match Milvus's and must never change.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class MersenneTwister {
   private static final int WORDS = 312;
   private static final int MIDDLE = 156;
@@ -19,7 +20,7 @@ final class MersenneTwister {
     }
   }
 
-  /// The next number, unsigned.
+  /// Returns the next unsigned 64-bit value.
   long next() {
     if (next == WORDS) {
       twist();

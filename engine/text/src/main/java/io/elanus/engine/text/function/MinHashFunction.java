@@ -11,9 +11,9 @@ import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import java.util.List;
 import java.util.Objects;
 
-/// Fills a BINARY_VECTOR field with the signatures of a VARCHAR field's texts. The share of places
-/// at which two signatures are equal estimates how many shingles their texts have in common, of all
-/// that they have (Broder, 1997).
+/// Computes the MinHash signatures of a VARCHAR field as a BINARY_VECTOR. The fraction of equal
+/// components in two signatures estimates the Jaccard similarity of their shingle sets (Broder, "On
+/// the resemblance and containment of documents", 1997).
 ///
 /// Immutable.
 public final class MinHashFunction extends TextFunction {
@@ -22,7 +22,7 @@ public final class MinHashFunction extends TextFunction {
   private final long[] factors;
   private final long[] offsets;
 
-  /// A checked function of a schema.
+  /// Creates the function from a validated schema.
   MinHashFunction(FunctionSchema function, CollectionSchema schema) {
     super(function, schema);
     this.params = MinHashFunctionParams.read(function, output());
@@ -47,7 +47,7 @@ public final class MinHashFunction extends TextFunction {
     return out.build();
   }
 
-  /// The field has one analyzer, whatever `analyzerName` says.
+  /// Ignores `analyzerName`: MinHash always uses the field's default analyzer.
   @Override
   public Column encodeQueries(List<String> texts, String analyzerName) {
     MinHasher hasher = new MinHasher(params, analyzer, factors, offsets);

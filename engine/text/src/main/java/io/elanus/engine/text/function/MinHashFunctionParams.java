@@ -6,18 +6,24 @@ import io.elanus.base.schema.FunctionSchema;
 import java.util.Locale;
 import java.util.Map;
 
-/// How a MinHash function makes signatures of `numHashes` 32-bit numbers: shingles of `shingleSize`
-/// neighbouring terms or, when `isByteLevel`, of so many bytes of UTF-8.
+/// The parameters of a MinHash function.
 ///
 /// Immutable.
+///
+/// @param numHashes the number of 32-bit components in a signature
+/// @param shingleSize the number of consecutive terms or bytes in a shingle
+/// @param isByteLevel whether shingles consist of UTF-8 bytes (`token_level=char`) instead of terms
+/// @param isSha1 whether shingles are hashed with SHA-1 instead of XXH3
 public record MinHashFunctionParams(
     int numHashes, int shingleSize, boolean isByteLevel, boolean isSha1, long seed) {
   private static final int HASH_BITS = 32;
   private static final int DEFAULT_SHINGLE = 3;
   private static final long DEFAULT_SEED = 1234;
 
-  /// Reads a function's parameters, by its output field; error 1100 for what can't be. Names may be
-  /// in any case; unknown ones are ignored.
+  /// Parses a function's parameters. Names are case-insensitive, and unknown names are ignored.
+  ///
+  /// @throws DbException `PARAMETER_INVALID` if a value is invalid or conflicts with the dimension
+  ///   of `output`
   public static MinHashFunctionParams read(FunctionSchema function, FieldSchema output) {
     int numHashes = 0;
     int shingleSize = DEFAULT_SHINGLE;

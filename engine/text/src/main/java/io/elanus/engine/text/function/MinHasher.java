@@ -12,13 +12,13 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Arrays;
 
-/// Computes signatures: of each shingle a 32-bit hash, and for each place of the signature the
-/// least of the hashes after a permutation `(factor × hash + offset) mod (2^61 - 1)` of which 32
-/// bits stay. A text without shingles has all bits set.
+/// Computes MinHash signatures. Each shingle is hashed to 32 bits. Component `i` is the minimum,
+/// over all shingles, of the low 32 bits of `(factors[i] * hash + offsets[i]) mod (2^61 - 1)`,
+/// where the sum wraps at 64 bits. An input without shingles has all bits set.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class MinHasher {
-  /// 2^61 - 1.
+  /// The Mersenne prime 2^61 - 1.
   static final long PRIME = (1L << 61) - 1;
 
   /// The hash behind `hash_function=xxhash64`. Despite that name, Milvus uses 64-bit XXH3.
@@ -31,7 +31,7 @@ final class MinHasher {
   private final MessageDigest sha1;
   private final Cancellation cancellation = WorkScope.cancellation();
 
-  /// The terms of a text one after another, and where each ends.
+  /// The concatenated UTF-8 terms of the current input; `ends` holds their end offsets.
   private byte[] terms = new byte[256];
 
   private int[] ends = new int[64];
@@ -47,11 +47,11 @@ final class MinHasher {
     try {
       this.sha1 = MessageDigest.getInstance("SHA-1");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e); // Every Java platform has it.
+      throw new IllegalStateException(e); // Every Java platform must support SHA-1.
     }
   }
 
-  /// The bytes of a BINARY_VECTOR, each number little-endian.
+  /// Returns the signature as a BINARY_VECTOR value with little-endian components.
   byte[] signature(String text) {
     int shingles = params.isByteLevel() ? hashBytes(text) : hashTerms(text);
     ByteBuffer out = ByteBuffer.allocate(4 * factors.length).order(ByteOrder.LITTLE_ENDIAN);
@@ -73,7 +73,8 @@ final class MinHasher {
     return (int) min;
   }
 
-  /// Hashes all runs of `shingle` bytes, or all bytes when there are fewer.
+  /// Hashes the byte shingles and returns their count. An input shorter than a shingle counts as
+  /// one.
   private int hashBytes(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     int length = Math.min(params.shingleSize(), bytes.length);
@@ -85,7 +86,7 @@ final class MinHasher {
     return shingles;
   }
 
-  /// The same of terms.
+  /// Like [#hashBytes], but for shingles of terms.
   private int hashTerms(String text) {
     count = 0;
     analyzer.tokenize(text, token -> add(token.term().getBytes(StandardCharsets.UTF_8)));
@@ -128,7 +129,7 @@ final class MinHasher {
       return XXH3.hashBytesToLong(bytes, from, length) & 0xFFFFFFFFL;
     }
     sha1.update(bytes, from, length);
-    // Signed, as Milvus computes it: signatures must be the same.
+    // The value is sign-extended to produce the same signatures as Milvus.
     return ByteBuffer.wrap(sha1.digest()).order(ByteOrder.LITTLE_ENDIAN).getInt();
   }
 }

@@ -7,17 +7,16 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.Arrays;
 
-/// Texts as sparse vectors: how often each term is there, under the term's number
-/// ([io.elanus.engine.text.analyzer.TermId]).
+/// Encodes a text as a sparse vector that maps each [TermId] to its term frequency.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class TermCounter {
   private static final int ENTRY_BYTES = 8;
 
   private int[] terms = new int[64];
   private int count;
 
-  /// The row of a SPARSE_FLOAT_VECTOR column; no bytes for a text without terms.
+  /// Returns a SPARSE_FLOAT_VECTOR value, which is empty if the text has no terms.
   byte[] count(String text, Analyzer analyzer) {
     count = 0;
     analyzer.tokenize(text, token -> add((int) TermId.of(token.term())));
@@ -35,7 +34,7 @@ final class TermCounter {
     return Arrays.copyOf(row.array(), row.position());
   }
 
-  /// With the highest bit turned, unsigned numbers are sorted as signed ones.
+  /// Adds a term id with its sign bit flipped, so that a signed sort gives unsigned order.
   private void add(int term) {
     if (count == terms.length) {
       // Also covers the row, which has an entry per term until duplicates are merged.

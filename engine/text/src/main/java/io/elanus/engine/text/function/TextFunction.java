@@ -9,7 +9,7 @@ import io.elanus.base.schema.FunctionType;
 import java.util.List;
 import java.util.Objects;
 
-/// Computes a vector field of a field of texts, for rows as for queries.
+/// A schema function that converts strings to vectors, for both stored rows and queries.
 ///
 /// Immutable.
 public abstract sealed class TextFunction permits Bm25Function, MinHashFunction {
@@ -17,7 +17,7 @@ public abstract sealed class TextFunction permits Bm25Function, MinHashFunction 
   private final FieldSchema input;
   private final FieldSchema output;
 
-  /// A checked function of a schema.
+  /// Creates the function from a validated schema.
   TextFunction(FunctionSchema function, CollectionSchema schema) {
     this.type = function.type();
     this.input = Objects.requireNonNull(schema.field(function.inputs().getFirst()));
@@ -28,7 +28,7 @@ public abstract sealed class TextFunction permits Bm25Function, MinHashFunction 
     return type;
   }
 
-  /// The field of texts.
+  /// Returns the VARCHAR input field.
   public FieldSchema input() {
     return input;
   }
@@ -37,15 +37,20 @@ public abstract sealed class TextFunction permits Bm25Function, MinHashFunction 
     return output;
   }
 
-  /// The fields that [#apply] reads.
+  /// Returns the fields that [#apply] reads.
   public List<FieldSchema> inputs() {
     return List.of(input);
   }
 
-  /// The output for rows `from` to `to` of those that have all inputs; null counts as an empty
-  /// text.
+  /// Computes the output column for the rows `[from, to)`. A null input is treated as an empty
+  /// string.
+  ///
+  /// @param rows a batch that contains all of [#inputs]
   public abstract Column apply(ColumnBatch rows, int from, int to);
 
-  /// The vectors of queries, a row each; `analyzerName` chooses one of several analyzers.
+  /// Returns one vector per query string.
+  ///
+  /// @param analyzerName selects the analyzer of a multi-analyzer field; an unknown name selects
+  ///   the default
   public abstract Column encodeQueries(List<String> texts, String analyzerName);
 }

@@ -18,23 +18,24 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// The functions of a schema, ready to run.
+/// Runs the BM25 and MinHash functions of a schema on written rows, and enforces the expansion
+/// limit of text match analyzers.
 ///
 /// Immutable.
 public final class TextFunctions {
-  /// Rows whose output is computed before it is accounted for.
+  /// The number of rows computed between two memory reservations.
   private static final int STEP_ROWS = 16;
 
   private final List<TextFunction> functions;
 
-  /// The analyzers of text indexes that may reject a text.
+  /// The analyzers of text match fields that can exceed the expansion limit.
   private final Map<FieldId, Analyzer> expandingAnalyzers = new TreeMap<>();
 
-  /// Of a checked schema.
+  /// Creates the functions of a validated schema.
   public TextFunctions(CollectionSchema schema) {
     this.functions =
         schema.functions().stream()
-            .filter(f -> f.type() != FunctionType.TEXT_EMBEDDING) // Services of models run these.
+            .filter(f -> f.type() != FunctionType.TEXT_EMBEDDING) // Run by model providers.
             .<TextFunction>map(f -> function(f, schema))
             .toList();
     for (FieldSchema field : schema.fields()) {
@@ -56,11 +57,12 @@ public final class TextFunctions {
     };
   }
 
+  /// Returns whether [#complete(ColumnBatch)] has nothing to compute or check.
   public boolean isEmpty() {
     return functions.isEmpty() && expandingAnalyzers.isEmpty();
   }
 
-  /// The function that fills a field; null when none does.
+  /// Returns the function that produces `output`, or null if there is none.
   public @Nullable TextFunction of(FieldSchema output) {
     for (TextFunction function : functions) {
       if (function.output().id().equals(output.id())) {
@@ -70,7 +72,10 @@ public final class TextFunctions {
     return null;
   }
 
-  /// Rows that have every field but outputs of functions, with these; those that are there stay.
+  /// Returns `rows` with the missing function outputs added. Existing columns are kept.
+  ///
+  /// @throws io.elanus.base.error.DbException `PARAMETER_TOO_LARGE` if a value exceeds its
+  ///   analyzer's expansion limit
   public ColumnBatch complete(ColumnBatch rows) {
     return complete(rows, _ -> {});
   }

@@ -1,5 +1,7 @@
-/// Functions that fill a vector field from a field of texts: counted terms for full text search,
-/// signatures that find near duplicates. Start at [TextFunctions].
+/// Schema functions that compute a vector field from a VARCHAR field: term frequencies for BM25,
+/// and MinHash signatures for near-duplicate detection.
+///
+/// The entry point is [TextFunctions]. Outputs are persisted and must stay compatible with Milvus.
 @NullMarked
 package io.elanus.engine.text.function;
 

@@ -8,13 +8,16 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
-/// Cuts fragments out of a text, around terms that are put between tags (search contract, section
-/// 9). The n-th mark of a fragment gets the n-th tags, in turns.
+/// Extracts fragments around the matching terms of a text and wraps each match in tags. Successive
+/// matches within a fragment cycle through the tag lists, which must not be empty.
 ///
 /// Immutable.
 public record Highlighter(List<String> preTags, List<String> postTags, FragmentOptions options) {
-  /// How fragments are cut, in characters: each begins `offset` in front of its first mark, is
-  /// `size` long, or longer when a mark reaches over its end, and there are at most `count`.
+  /// Fragment boundaries, in code points.
+  ///
+  /// @param size the fragment length, extended if a match crosses its end
+  /// @param offset the length of the context before the first match
+  /// @param count the maximum number of fragments
   public record FragmentOptions(int size, int offset, int count) {}
 
   public Highlighter {
@@ -22,10 +25,12 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
     postTags = List.copyOf(postTags);
   }
 
-  /// From one character to another, in code points.
+  /// A half-open range of code points.
   private record Span(int from, int to) {}
 
-  /// The fragments of a text, none when it has none of the terms.
+  /// Returns the highlighted fragments in text order, or an empty list if nothing matches.
+  ///
+  /// @param terms the analyzed query terms
   public List<String> fragments(String text, Analyzer analyzer, Set<String> terms) {
     List<Span> matches = findMatches(text, analyzer, terms);
     int[] codePoints = text.codePoints().toArray();
@@ -45,7 +50,7 @@ public record Highlighter(List<String> preTags, List<String> postTags, FragmentO
     return fragments;
   }
 
-  /// Where the terms are; those that touch or overlap are one.
+  /// Returns the ranges of the matching tokens, with adjacent and overlapping ones merged.
   private static List<Span> findMatches(String text, Analyzer analyzer, Set<String> terms) {
     List<Token> found = new ArrayList<>();
     analyzer.tokenize(

@@ -1,4 +1,6 @@
-/// Parts of texts in which terms are marked.
+/// Lexical highlighting of search results.
+///
+/// [Highlighter] analyzes the stored value again, so it needs no offsets from an index.
 @NullMarked
 package io.elanus.engine.text.highlight;
 

@@ -5,20 +5,20 @@ import java.util.Arrays;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/// Cuts texts, given as characters (code points), into words without gaps.
+/// Partitions a sequence of code points into the most probable sequence of dictionary words.
 ///
 /// Immutable.
 final class DictionarySegmenter {
   private final JiebaDictionary dictionary;
   private final @Nullable HmmSegmenter hmm;
 
-  /// Without a model for unknown words their characters stand alone.
+  /// Creates a segmenter. If `hmm` is null, unknown Han characters become single-character words.
   DictionarySegmenter(JiebaDictionary dictionary, @Nullable HmmSegmenter hmm) {
     this.dictionary = dictionary;
     this.hmm = hmm;
   }
 
-  /// The ends of the words, ascending.
+  /// Returns the exclusive end offset of each word, in ascending order.
   int[] wordEnds(int[] text) {
     int[] ends = new int[text.length];
     int[] count = {0};
@@ -76,7 +76,8 @@ final class DictionarySegmenter {
     flush(text, pending, to, out);
   }
 
-  /// For each character the end of the word that starts there on the likeliest way to the end.
+  /// Returns, for each start offset, the end of the first word on the most probable path from
+  /// there. Uses dynamic programming from right to left.
   private int[] bestPath(int[] text, int from, int to) {
     double logTotal = Math.log((double) dictionary.total());
     int n = to - from;
@@ -106,7 +107,8 @@ final class DictionarySegmenter {
     return next;
   }
 
-  /// Ends a run of characters that stood alone.
+  /// Emits a run of single-character words, regrouping it with the HMM unless the run is a
+  /// dictionary word.
   private void flush(int[] text, int from, int to, IntConsumer out) {
     if (to - from <= 1 || hmm == null) {
       if (to > from) {
@@ -145,7 +147,8 @@ final class DictionarySegmenter {
     }
   }
 
-  /// The end of letters and digits, with one sign and more digits (`v2.6`), and a percent sign.
+  /// Returns the end of an alphanumeric run with an optional separator and digits (`v2.6`) and an
+  /// optional `%`.
   private static int endOfNumber(int[] text, int from, int to) {
     int offset = from;
     while (offset < to && CharClasses.isAsciiAlphanumeric(text[offset])) {

@@ -3,12 +3,13 @@ package io.elanus.engine.text.jieba;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
 
-/// Splits Han characters that no dictionary word covers: the likeliest sequence of states "begins,
-/// is inside of, ends a word" and "is a word" by a hidden Markov model.
+/// Segments out-of-vocabulary Han text with a hidden Markov model and the Viterbi algorithm. Each
+/// character is tagged as the beginning, middle or end of a word, or as a single-character word.
+/// Probabilities are natural logarithms.
 ///
 /// Immutable.
 final class HmmSegmenter {
-  // In the order that decides between equally likely states.
+  // The order of the states breaks ties.
   private static final int BEGIN = 0;
   private static final int END = 1;
   private static final int MIDDLE = 2;
@@ -23,7 +24,7 @@ final class HmmSegmenter {
     {END, SINGLE}, {BEGIN, MIDDLE}, {BEGIN, MIDDLE}, {END, SINGLE}
   };
 
-  /// `CHANGES[a][b]`: the logarithm of how likely state b follows a.
+  /// `TRANSITIONS[a][b]` is the log probability that state `b` follows state `a`.
   private static final double[][] TRANSITIONS = {
     {LOG_ZERO, -0.510825623765990, -0.916290731874155, LOG_ZERO},
     {-0.5897149736854513, LOG_ZERO, LOG_ZERO, -0.8085250474669937},
@@ -31,7 +32,7 @@ final class HmmSegmenter {
     {-0.7211965654669841, LOG_ZERO, LOG_ZERO, -0.6658631448798212}
   };
 
-  /// Character → its place in `emissions`, 0 for those that the model doesn't know.
+  /// Maps a character to its row in `emissions`. Row 0 is for unknown characters.
   private final short[] ordinals = new short[1 << 16];
 
   private double[] emissions = new double[1 << 12];
@@ -57,7 +58,7 @@ final class HmmSegmenter {
     static final HmmSegmenter LOADED = new HmmSegmenter();
   }
 
-  /// Loads the model at the first call.
+  /// Returns the shared model, loading it on first use.
   static HmmSegmenter model() {
     return Model.LOADED;
   }
@@ -78,7 +79,8 @@ final class HmmSegmenter {
     return emissions[ordinals[character] * STATES + state];
   }
 
-  /// Gives the ends of the words in `text[from .. to)`, characters of the Basic Multilingual Plane.
+  /// Passes the end offset of each word in `text[from, to)` to `end`. All characters must be in the
+  /// Basic Multilingual Plane.
   void split(int[] text, int from, int to, IntConsumer end) {
     int n = to - from;
     double[] scores = new double[STATES];

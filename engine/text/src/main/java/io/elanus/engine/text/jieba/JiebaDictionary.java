@@ -6,8 +6,8 @@ import io.elanus.base.error.DbException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Words with their frequencies, and all beginnings of words, in one table of 64-bit hashes: some
-/// 12 MB for the 350,000 words of the standard dictionary.
+/// A prefix dictionary with word frequencies. Words and all their prefixes are stored as 64-bit
+/// hashes in one open-addressing table, about 12 MB for the 350,000 standard words.
 ///
 /// Immutable once built.
 final class JiebaDictionary {
@@ -47,7 +47,7 @@ final class JiebaDictionary {
     }
   }
 
-  /// The standard dictionary, loaded at the first call.
+  /// Returns the standard dictionary, loading it on first use.
   static JiebaDictionary standard() {
     return Standard.WORDS;
   }
@@ -56,7 +56,7 @@ final class JiebaDictionary {
     return new JiebaDictionary(null, 0);
   }
 
-  /// This dictionary and more words, each frequent enough to be found in a text.
+  /// Returns an extended dictionary in which each new word is frequent enough not to be split.
   JiebaDictionary withWords(List<String> words) {
     int characters = 0;
     for (String word : words) {
@@ -70,7 +70,7 @@ final class JiebaDictionary {
     return extended;
   }
 
-  /// The same with frequencies, where lines have them behind their words.
+  /// Like [#withWords], for lines of the form `word [frequency]`.
   JiebaDictionary withEntries(List<String> lines) {
     JiebaDictionary extended = new JiebaDictionary(this, 8 * lines.size());
     for (String line : lines) {
@@ -88,7 +88,7 @@ final class JiebaDictionary {
       return Integer.parseInt(text);
     } catch (NumberFormatException e) {
       throw DbException.invalid(
-              "jieba dictionary: frequency " + text + " is no number in line " + line)
+              "jieba dictionary: frequency " + text + " is not a number in line " + line)
           .causedBy(e);
     }
   }
@@ -138,7 +138,8 @@ final class JiebaDictionary {
     return slot;
   }
 
-  /// The hash of a word from that of the word without its last character; never 0.
+  /// Returns the hash of a prefix extended by one code point. Never returns 0, which marks empty
+  /// slots.
   static long extendHash(long hash, int character) {
     long extended = HASHER.hashLongIntToLong(hash, character);
     return extended == 0 ? 1 : extended;
@@ -153,7 +154,8 @@ final class JiebaDictionary {
     return slot;
   }
 
-  /// How frequent a word is; 0 for what only begins words, below 0 for what doesn't.
+  /// Returns the frequency of a word, 0 if it is only a prefix of other words, or -1 if it is
+  /// absent.
   int frequency(long hash) {
     int slot = slot(hash);
     int own = hashes[slot] == 0 ? ABSENT : frequencies[slot];
@@ -168,7 +170,7 @@ final class JiebaDictionary {
     return frequency(hash);
   }
 
-  /// The sum of all frequencies.
+  /// Returns the sum of all frequencies.
   long total() {
     return total;
   }

@@ -10,9 +10,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.Consumer;
 
-/// Data files of the library.
+/// Reads the data files of the jieba-analysis library from the class path.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class JiebaResources {
   private JiebaResources() {}
 

@@ -6,16 +6,17 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Chinese words; blanks and punctuation are tokens too. Positions count characters.
+/// The `jieba` tokenizer for Chinese. Whitespace and punctuation are emitted as tokens, and
+/// positions count code points.
 ///
-/// Thread-safe: immutable but for what the first text loads.
+/// Thread-safe. Dictionaries are loaded on first use.
 public final class JiebaTokenizer implements Tokenizer {
   private final Dictionaries dictionaries;
   private final boolean searchMode;
   private final boolean useHmm;
   private volatile @Nullable Loaded loaded;
 
-  /// Which words are known: the standard dictionary's or not, and the user's own.
+  /// The vocabulary: optionally the standard dictionary, plus user-defined words.
   public record Dictionaries(boolean standard, List<String> userWords) {
     public static final Dictionaries STANDARD = new Dictionaries(true, List.of());
 
@@ -31,16 +32,20 @@ public final class JiebaTokenizer implements Tokenizer {
 
   private record Loaded(JiebaDictionary dictionary, DictionarySegmenter segmenter) {}
 
-  /// `searchMode` (mode `search`) gives the words of two and three characters inside of longer ones
-  /// as well; `useHmm` joins characters to words that the dictionary doesn't have.
+  /// Creates a tokenizer.
+  ///
+  /// @param searchMode whether to also emit the two- and three-character words within longer words
+  /// @param useHmm whether to detect out-of-vocabulary words with the hidden Markov model
   public JiebaTokenizer(Dictionaries dictionaries, boolean searchMode, boolean useHmm) {
     this.dictionaries = dictionaries;
     this.searchMode = searchMode;
     this.useHmm = useHmm;
   }
 
-  /// A tokenizer that knows the words of a dictionary file too. Each line has a word and, if it is
-  /// known, how frequent that is; the rest of the line means nothing.
+  /// Returns a tokenizer extended by a dictionary file.
+  ///
+  /// @param lines entries of the form `word [frequency]`; further columns are ignored
+  /// @throws io.elanus.base.error.DbException `PARAMETER_INVALID` if a frequency is not an integer
   public JiebaTokenizer withEntries(List<String> lines) {
     JiebaTokenizer extended = new JiebaTokenizer(dictionaries, searchMode, useHmm);
     extended.loaded = load(loaded().dictionary().withEntries(lines));

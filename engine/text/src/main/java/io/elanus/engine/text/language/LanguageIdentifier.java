@@ -9,16 +9,16 @@ import java.util.Map;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// The English name of a text's language, or `default` when nothing tells it: by the script that
-/// most letters are of, and by the frequency of letters where a script has several languages. The
-/// names are those of the library that users know an identifier by.
+/// Detects the language of a text from its dominant script, and from character n-grams if several
+/// languages share that script. Both constants use the same classifier, but report the language
+/// names of the library they emulate.
 ///
-/// Thread-safe: profiles are loaded at the first text that needs them.
+/// Thread-safe. Language profiles are loaded on first use.
 public enum LanguageIdentifier {
   WHATLANG("Mandarin"),
   LINGUA("Chinese");
 
-  /// What is looked at of a long text.
+  /// Only this many leading characters are examined.
   private static final int MAX_CHARS = 2000;
 
   private final String chineseName;
@@ -43,7 +43,8 @@ public enum LanguageIdentifier {
     return new NGramLanguageClassifier(List.of(languages.split(" ", -1)));
   }
 
-  /// Names languages that are likelier than `confidence`, 0 to 1.
+  /// Returns a function from a text to the English name of its language. It yields `default` unless
+  /// the probability exceeds `confidence`, a value from 0 to 1.
   public UnaryOperator<String> withThreshold(double confidence) {
     return text -> {
       String head = text.length() > MAX_CHARS ? text.substring(0, MAX_CHARS) : text;
@@ -70,7 +71,8 @@ public enum LanguageIdentifier {
     };
   }
 
-  /// The script of most letters; Japanese counts as Hiragana, however much of it is Han.
+  /// Returns the most frequent script, or null if there are no letters. Japanese is reported as
+  /// Hiragana even if it is mostly Han.
   private static @Nullable UnicodeScript mainScript(String text) {
     Map<UnicodeScript, Integer> letters = new EnumMap<>(UnicodeScript.class);
     text.codePoints()
@@ -84,7 +86,7 @@ public enum LanguageIdentifier {
     }
     Integer han = letters.get(UnicodeScript.HAN);
     Integer kana = letters.get(UnicodeScript.HIRAGANA);
-    // Chinese texts quote a few kana at most.
+    // Chinese text contains at most a few quoted kana.
     if (han != null && kana != null && 10 * kana >= han) {
       letters.merge(UnicodeScript.HIRAGANA, han, Integer::sum);
     }

@@ -13,23 +13,23 @@ import tools.jackson.core.JsonToken;
 import tools.jackson.core.ObjectReadContext;
 import tools.jackson.core.json.JsonFactory;
 
-/// Tells languages of one script apart by how frequent their runs of one to three characters are, a
-/// naive Bayes classifier. The frequencies are those of the library language-detector.
+/// A naive Bayes classifier over character 1- to 3-grams that distinguishes languages of the same
+/// script. It uses the profiles of the language-detector library.
 ///
 /// Immutable.
 final class NGramLanguageClassifier {
   private static final int MAX_GRAM = 3;
 
-  /// What a run is worth to a language that doesn't have it.
+  /// Added to each frequency so that an unseen n-gram does not rule out a language.
   private static final double SMOOTHING = 5e-5;
 
   private final List<String> languages;
   private final Map<String, float[]> frequencies = new HashMap<>();
 
-  /// A language and how likely it is, 0 to 1.
+  /// A language code and its probability.
   record Prediction(String language, double probability) {}
 
-  /// Loads the profiles of `languages`, given by their codes.
+  /// Loads the profiles for the given ISO 639-1 codes.
   NGramLanguageClassifier(List<String> languages) {
     this.languages = List.copyOf(languages);
     JsonFactory json = new JsonFactory();
@@ -46,7 +46,8 @@ final class NGramLanguageClassifier {
     }
   }
 
-  /// `{"freq": {run: count, ...}, "n_words": [sum of counts by length of run], "name": ...}`.
+  /// Reads a profile of the form `{"freq": {gram: count, ...}, "n_words": [total per gram length],
+  /// "name": ...}`.
   private void read(JsonParser parser, int language) {
     Map<String, Long> counts = new HashMap<>();
     long[] sums = new long[MAX_GRAM];

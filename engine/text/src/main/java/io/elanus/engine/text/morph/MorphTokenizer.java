@@ -17,18 +17,18 @@ import org.apache.lucene.analysis.ko.KoreanTokenizer;
 import org.apache.lucene.analysis.tokenattributes.CharTermAttribute;
 import org.apache.lucene.analysis.tokenattributes.OffsetAttribute;
 
-/// Words by a dictionary of a language; punctuation is a token too. Positions count the words
-/// before any filter.
+/// A dictionary-based tokenizer for Japanese and Korean. Punctuation is emitted as tokens, and
+/// positions are assigned before filtering.
 ///
-/// Immutable: each text gets a Lucene tokenizer of its own.
+/// Immutable. Each call creates its own Lucene tokenizer.
 public final class MorphTokenizer implements Tokenizer {
-  /// The languages with a dictionary.
+  /// The languages with a bundled dictionary.
   public enum Language {
     JAPANESE,
     KOREAN
   }
 
-  /// The heap of a word with its token, term and tag.
+  /// The heap size of a morpheme, including its token, term and tag.
   private static final long WORD_BYTES = 176;
 
   private final Language language;

@@ -6,23 +6,26 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/// What the tokenizer does with words by their parts of speech.
+/// Filters or merges morphemes by their part-of-speech tags.
 ///
 /// Immutable.
 public sealed interface MorphemeFilter {
+  /// Returns the filtered morphemes of one text. Does not modify `words`.
   List<Morpheme> apply(List<Morpheme> words);
 
-  /// Keeps only words with one of the tags, or only those without.
+  /// Returns a filter that keeps only the morphemes with one of `tags` if `keep` is true, and
+  /// otherwise removes them.
   static MorphemeFilter tagged(List<String> tags, boolean keep) {
     return new Tagged(normalize(tags), keep);
   }
 
-  /// Joins neighbours that all have one of the tags to one word with the tag `newTag`.
+  /// Returns a filter that merges adjacent morphemes with one of `tags` into a compound tagged
+  /// `newTag`.
   static MorphemeFilter joined(List<String> tags, String newTag) {
     return new Joined(normalize(tags), newTag);
   }
 
-  /// Users may write open levels (`助詞,*`) or not.
+  /// Strips trailing wildcard levels, so that `助詞,*` equals `助詞`.
   private static Set<String> normalize(List<String> tags) {
     return tags.stream()
         .map(MorphemeFilter::stripWildcardLevels)

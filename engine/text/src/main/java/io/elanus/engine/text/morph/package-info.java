@@ -1,5 +1,7 @@
-/// Japanese and Korean words with their parts of speech, from Lucene's dictionaries, which are read
-/// at the first use.
+/// Morphological analysis of Japanese and Korean for the `lindera` tokenizer.
+///
+/// The entry point is [MorphTokenizer], which uses Lucene's Kuromoji and Nori. Their dictionaries
+/// are loaded on first use.
 @NullMarked
 package io.elanus.engine.text.morph;
 

@@ -4,11 +4,11 @@ import com.google.re2j.PatternSyntaxException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// Computes an upper bound of a compiled regular expression from its text. RE2/J lacks the size
-/// limits of RE2: it unrolls nested repetitions without bound, and recurses over nested groups and
-/// over chains of optional parts. Malformed input is left for its parser to report.
+/// Computes an upper bound of a regular expression's compiled size from its source. RE2/J lacks the
+/// size limits of RE2: it unrolls nested repetitions without bound, and recurses over nested groups
+/// and chains of optional parts. Syntax errors are left for RE2/J to report.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RegexSizeEstimator {
   private static final int MAX_INSTRUCTIONS = 16_000;
   private static final int MAX_BYTES = 4 << 20;
@@ -58,7 +58,7 @@ final class RegexSizeEstimator {
     return bytes;
   }
 
-  /// Returns the instructions up to the end of the current group.
+  /// Returns the instruction count up to the end of the current group.
   private long sequence(int depth) {
     require(depth <= MAX_DEPTH, MAX_DEPTH + " nested groups");
     long before = 0;
@@ -87,7 +87,7 @@ final class RegexSizeEstimator {
         matcher.group(3) != null
             ? Long.parseLong(matcher.group(3))
             : matcher.group(2) != null ? min + 1 : min;
-    // The library takes a count with a leading zero for a literal, so count its characters too.
+    // RE2/J treats a count with a leading zero as a literal, so its characters are counted too.
     return Math.max(1, max) * operand + Math.max(0, max - min) * BRANCH + matcher.group().length();
   }
 
@@ -160,7 +160,7 @@ final class RegexSizeEstimator {
     }
     if (low <= LAST_UNFOLDABLE && high >= FIRST_UNFOLDABLE) {
       throw new PatternSyntaxException(
-          "a case-insensitive expression cannot contain U+1C80 to U+1C88, also not in a range");
+          "a case-insensitive expression cannot contain U+1C80 to U+1C88, even within a range");
     }
     classBytes += 8L * Math.clamp(high - low, 0, Character.MAX_VALUE); // Folded one by one.
   }

@@ -9,13 +9,18 @@ import java.util.List;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/// The terms of the rows of one block, as they are kept and stored: the places of term `i` are the
-/// bytes `starts[i] .. starts[i + 1]` of `postings`, written by [PositionPostings]. Terms rise.
+/// The term dictionary and postings of one block of rows, in their stored form. All numbers are
+/// little-endian.
 ///
-/// Immutable; the segments hold little-endian numbers, on or off the heap.
+/// Immutable.
+///
+/// @param terms the int64 term hashes in ascending order
+/// @param starts int32 offsets; the postings of term `i` are the bytes from `starts[i]` to
+///   `starts[i + 1]`
+/// @param postings the concatenated postings, encoded by [PositionPostings]
 public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegment postings) {
-  /// What terms and places are made of: with another number they have to be made anew. To be raised
-  /// when an analyzer cuts texts in another way than before.
+  /// The analysis version. Stored postings of another version are ignored and the values are
+  /// analyzed again. Increment it whenever an analyzer's output changes.
   public static final int VERSION = 1;
 
   private static final ValueLayout.OfInt INT =
@@ -54,7 +59,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     return null;
   }
 
-  /// Merges runs of ascending, disjoint rows.
+  /// Merges runs that cover disjoint, ascending row ranges.
   static PackedTerms merge(List<PackedTerms> runs, SegmentAllocator allocator) {
     record Head(long term, int run, int index) {}
     Builder out =
@@ -87,7 +92,7 @@ public record PackedTerms(MemorySegment terms, MemorySegment starts, MemorySegme
     return out.build();
   }
 
-  /// Takes terms in ascending order, each after its places.
+  /// Builds a run. For each term in ascending order, call [#drain] and then [#endTerm].
   static final class Builder {
     private final PackedTerms buffers;
     private int count;

@@ -4,11 +4,11 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 
-/// Where one term occurs in the rows of a block: bytes that are written once and read from the
-/// start. A place in another row than the last is `row delta * 2 + 1, position`, one in the same
-/// row `position delta * 2`, the delta in zigzag form; all are variable-length integers.
+/// The append-only postings of one term in a block, with positions. The first occurrence in a row
+/// is encoded as `rowDelta * 2 + 1, position`, and each further one as `zigzag(positionDelta) * 2`.
+/// All values are varints.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class PositionPostings {
   private byte[] bytes = new byte[8];
   private int length;
@@ -43,7 +43,8 @@ final class PositionPostings {
     return length;
   }
 
-  /// Moves the bytes written so far to `out` and returns their count. Later places continue them.
+  /// Moves the buffered bytes to `out` and returns their count. Delta encoding continues across
+  /// calls.
   int drainTo(MemorySegment out, int offset) {
     int count = length;
     MemorySegment.copy(bytes, 0, out, ValueLayout.JAVA_BYTE, offset, count);
@@ -55,7 +56,7 @@ final class PositionPostings {
     return new Reader(MemorySegment.ofArray(bytes), 0, length);
   }
 
-  /// Goes through the places.
+  /// Iterates over the (row, position) pairs of encoded postings.
   static final class Reader {
     private final MemorySegment bytes;
     private final int end;
@@ -69,7 +70,7 @@ final class PositionPostings {
       this.end = end;
     }
 
-    /// Moves to the next place; false behind the last.
+    /// Advances to the next occurrence. Returns false if there is none.
     boolean next() {
       if (offset == end) {
         return false;

@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// The terms of at most [#ROWS] rows. It takes rows in ascending order until it is packed. The
-/// newest rows are in a map on the heap; when that gets large they become a packed run.
+/// The inverted index of up to [#ROWS] rows, which are added in ascending order. New postings are
+/// buffered on the heap and flushed to a packed run when the buffer is full.
 ///
-/// Confined to the caller; once packed immutable.
+/// Not thread-safe. Immutable after [#pack].
 final class TermBlock {
   static final int ROWS = 4096;
 
@@ -28,7 +28,7 @@ final class TermBlock {
   private Map<Long, PositionPostings> buffer = new HashMap<>();
   private long bufferedPositions;
 
-  /// Finds the places of a term in some of the rows.
+  /// Looks up the postings of a term in one run or in the buffer.
   private interface TermDictionary {
     PositionPostings.@Nullable Reader find(long term);
   }
@@ -37,7 +37,7 @@ final class TermBlock {
     this.allocator = allocator;
   }
 
-  /// A block that takes no more rows.
+  /// Creates a read-only block from stored postings.
   TermBlock(PackedTerms packed) {
     this(Columns.HEAP);
     runs.add(packed);
@@ -57,12 +57,12 @@ final class TermBlock {
         });
   }
 
-  /// Returns the approximate heap size of the rows that are not in a run.
+  /// Returns the approximate heap size of the buffered postings.
   long bufferedBytes() {
     return (long) TERM_BYTES * buffer.size() + POSITION_BYTES * bufferedPositions;
   }
 
-  /// Keeps little on the heap until more rows come.
+  /// Flushes a large buffer so that an idle block uses little heap.
   void trim() {
     if (bufferedBytes() > MAX_IDLE_BYTES) {
       flushRun();
@@ -84,7 +84,7 @@ final class TermBlock {
     bufferedPositions = 0;
   }
 
-  /// Merges all rows into one run and returns it. The block takes no more rows.
+  /// Merges all postings into one run and returns it. No rows may be added afterwards.
   PackedTerms pack() {
     if (!buffer.isEmpty()) {
       flushRun();
@@ -164,8 +164,8 @@ final class TermBlock {
     }
   }
 
-  /// Whether some choice of one start of each term has them within `slop`: the smallest start moves
-  /// on until they have, or there is none left.
+  /// Returns whether one phrase start per term can be chosen so that all are within `slop`.
+  /// Repeatedly advances the term with the smallest start.
   private static boolean isWithinSlop(PhrasePositions[] phraseTerms, long slop) {
     int[] cursors = new int[phraseTerms.length];
     while (true) {
@@ -187,7 +187,8 @@ final class TermBlock {
     }
   }
 
-  /// Where a phrase would start in one row if a term of it stood where it does, ascending.
+  /// Iterates over the rows of one phrase term. For the current row, `starts` holds the term's
+  /// positions minus its offset in the phrase, in ascending order.
   private static final class PhrasePositions {
     private final PositionPostings.Reader postings;
     private final int offset;
@@ -202,7 +203,7 @@ final class TermBlock {
       this.hasNext = postings.next();
     }
 
-    /// Reads the first row from `target` on that has the term; answers it, [#ROWS] when none has.
+    /// Advances to the first row at or after `target` and returns it, or [#ROWS] if there is none.
     int advance(int target) {
       while (row < target) {
         if (!hasNext) {

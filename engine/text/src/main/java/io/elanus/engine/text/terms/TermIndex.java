@@ -11,11 +11,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/// The terms of a column, by blocks of 4096 rows. Texts are analysed at the first query that looks
-/// at them, once, unless their terms were stored. Rows may still be appended to the column; those
-/// that are there never change.
+/// The positional inverted index of a VARCHAR column, in blocks of 4096 rows. Unless postings are
+/// stored, each row is analyzed once, by the first query that reaches it. The column may grow, but
+/// existing rows must not change.
 ///
-/// Thread-safe: a block that is not full has a lock of its own, a full one is immutable.
+/// Thread-safe. An incomplete block has its own lock, and a complete one is immutable.
 public final class TermIndex {
   public static final int BLOCK_ROWS = TermBlock.ROWS;
 
@@ -26,12 +26,14 @@ public final class TermIndex {
   private final AtomicReferenceArray<@Nullable LazyBlock> blocks;
   private final @Nullable IntFunction<PackedTerms> stored;
 
-  /// An index for a column of up to `capacity` rows.
+  /// Creates an on-heap index for a column of up to `capacity` rows.
   public TermIndex(int capacity) {
     this(capacity, null);
   }
 
-  /// The same of a column that is complete, whose blocks `stored` reads by their number.
+  /// Creates an index for a sealed column of `capacity` rows.
+  ///
+  /// @param stored returns the stored postings by block number; null to build them lazily
   public TermIndex(int capacity, @Nullable IntFunction<PackedTerms> stored) {
     this(capacity, stored, Columns.HEAP);
   }
@@ -101,8 +103,12 @@ public final class TermIndex {
     }
   }
 
-  /// Sets `out` to the rows `from .. from + rows` of a column that match, row `from` at bit 0.
-  /// `from` is a multiple of [#BLOCK_ROWS] and `rows` at most that; `analyzer` is always the same.
+  /// Runs a query on one block of the column.
+  ///
+  /// @param from the first row, a multiple of [#BLOCK_ROWS]
+  /// @param rows the row count, at most [#BLOCK_ROWS]
+  /// @param analyzer must be equivalent in all calls
+  /// @param out a bit set of [#BLOCK_ROWS] bits that receives the matches, with row `from` at bit 0
   public void match(
       TermQuery query, Column column, int from, int rows, Analyzer analyzer, long[] out) {
     int blockIndex = from / BLOCK_ROWS;
@@ -120,8 +126,8 @@ public final class TermIndex {
     lazyBlock.match(query, column, rows, analyzer, out);
   }
 
-  /// The same for single rows, whose terms are forgotten again: of `from .. from + rows` those in
-  /// `mask`.
+  /// Like [#match], but analyzes only the rows set in `mask` and retains nothing. `from` need not
+  /// be aligned.
   public static void matchUnindexed(
       TermQuery query,
       Column column,
@@ -146,7 +152,7 @@ public final class TermIndex {
     System.arraycopy(found, 0, out, 0, found.length);
   }
 
-  /// Memory held; stored terms are read in place.
+  /// Returns the size of the postings built in memory. Stored postings are not counted.
   public long sizeBytes() {
     long total = 0;
     for (int i = 0; i < blocks.length(); i++) {

@@ -6,9 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Makes the blocks of a [TermIndex] from all texts of a column.
+/// Builds the stored blocks of a [TermIndex] from all values of a column.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class TermIndexWriter {
   private final Analyzer analyzer;
   private final List<PackedTerms> blocks = new ArrayList<>();
@@ -23,7 +23,7 @@ public final class TermIndexWriter {
     this.analyzer = analyzer;
   }
 
-  /// Adds the next row.
+  /// Adds the next row. A null row has no terms.
   public void add(@Nullable String text) {
     if (text != null) {
       block.add(rows, text, analyzer);
@@ -40,7 +40,7 @@ public final class TermIndexWriter {
     rows = 0;
   }
 
-  /// The blocks of all rows, in order.
+  /// Completes the last block and returns all blocks in row order.
   public List<PackedTerms> finish() {
     if (rows > 0) {
       endBlock();

@@ -4,21 +4,25 @@ import io.elanus.engine.text.analyzer.Analyzer;
 import io.elanus.engine.text.token.Token;
 import java.util.List;
 
-/// What a text has to hold. Terms are 64-bit hashes.
+/// A query on a [TermIndex]. Terms are represented by their [#hash].
 ///
-/// Immutable; nobody may write the arrays.
+/// Immutable. The arrays must not be modified.
 public sealed interface TermQuery {
-  /// At least `minimum` of the terms; one that is asked for twice counts twice.
+  /// Matches rows that contain at least `minimum` of the terms. A repeated query term counts
+  /// repeatedly.
   record AtLeast(long[] terms, int minimum) implements TermQuery {}
 
-  /// All terms, each `offsets[i]` behind the phrase's start. How far apart the starts may be that
-  /// the terms' places tell is the `slop`: `a b` is found in `a x b` with 1, in `b a` with 2.
+  /// Matches rows that contain each term `i` at `offsets[i]` from a common start. The starts
+  /// implied by the terms may differ by up to `slop`: `a b` matches `a x b` with slop 1 and `b a`
+  /// with slop 2.
   record Phrase(long[] terms, int[] offsets, long slop) implements TermQuery {}
 
+  /// Analyzes `text` into the query for `text_match`.
   static TermQuery atLeast(Analyzer analyzer, String text, int minimum) {
     return new AtLeast(hashes(analyzer.tokens(text)), minimum);
   }
 
+  /// Analyzes `text` into the query for `phrase_match`.
   static TermQuery phrase(Analyzer analyzer, String text, long slop) {
     List<Token> tokens = analyzer.tokens(text);
     return new Phrase(hashes(tokens), tokens.stream().mapToInt(Token::position).toArray(), slop);
@@ -28,7 +32,9 @@ public sealed interface TermQuery {
     return tokens.stream().mapToLong(token -> hash(token.term())).toArray();
   }
 
-  /// The same term gives the same number in every process.
+  /// Returns the dictionary key of a term. Segment files store these keys, so the function is part
+  /// of the format. It is FNV-1a over UTF-16 code units with an extra xor-shift per step, which no
+  /// standard hash reproduces.
   static long hash(String term) {
     long hash = 0xcbf29ce484222325L;
     for (int i = 0; i < term.length(); i++) {

@@ -3,9 +3,9 @@ package io.elanus.engine.text.token;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/// Kinds of characters.
+/// Character class predicates on code points.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class CharClasses {
   private CharClasses() {}
 
@@ -32,12 +32,12 @@ public final class CharClasses {
     return c > ' ' && c < 127 && !isAsciiLetter(c) && !isAsciiDigit(c);
   }
 
-  /// Unicode's White_Space.
+  /// Returns whether `c` has the Unicode White_Space property.
   public static boolean isWhitespace(int c) {
     return (c >= 9 && c <= 13) || c == 0x85 || Character.isSpaceChar(c);
   }
 
-  /// Unicode's general category P.
+  /// Returns whether `c` is in the Unicode general category P.
   public static boolean isPunctuation(int c) {
     return switch (Character.getType(c)) {
       case Character.CONNECTOR_PUNCTUATION,
@@ -71,12 +71,12 @@ public final class CharClasses {
     return isAsciiLetter(c) || isAsciiDigit(c);
   }
 
-  /// The class of a `char_group` tokenizer's name, null when there is none.
+  /// Returns the class for a `char_group` delimiter name, or null if the name is unknown.
   public static @Nullable IntPredicate ofName(String name) {
     return switch (name) {
       case "whitespace" -> CharClasses::isWhitespace;
       case "letter" -> Character::isAlphabetic;
-      // Milvus counts only 0 to 9 here, whatever the name promises.
+      // In Milvus, "digit" also matches only 0 to 9.
       case "digit", "ascii_digit" -> CharClasses::isAsciiDigit;
       case "punctuation" -> CharClasses::isPunctuation;
       case "symbol" -> CharClasses::isSymbol;

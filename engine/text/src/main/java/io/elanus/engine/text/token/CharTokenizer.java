@@ -3,14 +3,14 @@ package io.elanus.engine.text.token;
 import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 
-/// Terms are the longest runs of characters that belong to terms.
+/// Emits each maximal run of token characters as one token, like Lucene's class of the same name.
 ///
 /// Immutable.
 public final class CharTokenizer implements Tokenizer {
-  /// Letters and digits of any script.
+  /// The `standard` tokenizer, whose tokens consist of letters and digits of any script.
   public static final Tokenizer STANDARD = new CharTokenizer(CharTokenizer::isLetterOrDigit);
 
-  /// All but blanks, tabs, line ends and form feeds.
+  /// The `whitespace` tokenizer, which splits at ASCII whitespace.
   public static final Tokenizer WHITESPACE =
       new CharTokenizer(c -> !CharClasses.isAsciiWhitespace(c));
 

@@ -4,10 +4,11 @@ import com.ibm.icu.text.BreakIterator;
 import com.ibm.icu.util.ULocale;
 import java.util.function.Consumer;
 
-/// Unicode's word segmentation, with dictionaries for scripts without blanks. Blanks and
-/// punctuation are tokens too; positions count characters.
+/// The `icu` tokenizer: Unicode word segmentation (UAX #29), with dictionaries for scripts written
+/// without spaces. Whitespace and punctuation are emitted as tokens, and positions count code
+/// points.
 ///
-/// Thread-safe: the rules are loaded at the first text, each call works on a copy of them.
+/// Thread-safe. The rules are loaded on first use, and each call clones the iterator.
 public final class IcuTokenizer implements Tokenizer {
   private static final class Rules {
     static final BreakIterator WORDS = BreakIterator.getWordInstance(ULocale.ROOT);

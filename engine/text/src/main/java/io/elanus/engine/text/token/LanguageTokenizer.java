@@ -5,7 +5,8 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 
-/// Finds out a text's language and has it analysed by the analyzer of that name, or by `default`.
+/// The `language_identifier` tokenizer. It detects the language of each text and delegates to that
+/// language's analyzer, or to `default`.
 ///
 /// Immutable.
 public final class LanguageTokenizer implements Tokenizer {
@@ -15,8 +16,11 @@ public final class LanguageTokenizer implements Tokenizer {
   private final Map<String, Tokenizer> analyzers;
   private final Map<String, String> names;
 
-  /// `identifier` gives the name of a text's language; `names` maps such names to analyzers, one of
-  /// which is [#DEFAULT].
+  /// Creates a tokenizer.
+  ///
+  /// @param identifier returns the language name of a text
+  /// @param analyzers the analyzers by name, including [#DEFAULT]
+  /// @param names maps language names to analyzer names; an unmapped language uses its own name
   public LanguageTokenizer(
       UnaryOperator<String> identifier,
       Map<String, Tokenizer> analyzers,

@@ -2,14 +2,16 @@ package io.elanus.engine.text.token;
 
 import java.util.function.Consumer;
 
-/// Splits a text into tokens, in the order of their positions.
+/// Splits text into tokens.
 ///
 /// Thread-safe.
 @FunctionalInterface
 public interface Tokenizer {
+  /// Passes the tokens of `text` to `out` on the calling thread. Positions ascend, except among
+  /// overlapping tokens.
   void tokenize(String text, Consumer<Token> out);
 
-  /// Returns whether the size of the tokens can be out of proportion to the text.
+  /// Returns whether the output can be disproportionately larger than the input.
   default boolean canExpand() {
     return false;
   }

@@ -18,7 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/// Analyzers that use files.
+/// Tests analyzers that load file resources.
 class AnalyzerFilesTest {
   private final Map<String, byte[]> objects = new HashMap<>();
   private final AtomicInteger reads = new AtomicInteger();
@@ -89,7 +89,8 @@ class AnalyzerFilesTest {
     assertThat(terms(Analyzers.of("{\"tokenizer\":\"jieba\"}"), "向量数据库")).doesNotContain("向量数据库");
     assertThat(terms(params, "向量数据库 5 n\n\n语义搜索\n", "向量数据库语义搜索")).containsExactly("向量数据库", "语义搜索");
     assertThatThrownBy(() -> terms(params, "向量 many", "向量"))
-        .hasMessageContaining("file resource words: jieba dictionary: frequency many is no number");
+        .hasMessageContaining(
+            "file resource words: jieba dictionary: frequency many is not a number");
   }
 
   @Test

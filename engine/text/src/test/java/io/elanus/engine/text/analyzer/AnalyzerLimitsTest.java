@@ -12,6 +12,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/// Tests that hostile analyzer parameters cannot exhaust the heap or the stack.
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class AnalyzerLimitsTest {
   private static Analyzer withFilters(int count, String filter) {

@@ -15,6 +15,8 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
+/// Tests the output of the analyzers, tokenizers and filters, and the validation of their
+/// parameters.
 class AnalyzersTest {
   private static List<String> terms(String params, String text) {
     return Analyzers.of(params).tokens(text).stream().map(Token::term).toList();
@@ -53,7 +55,7 @@ class AnalyzersTest {
     assertThat(analyzer.tokens("end of time").stream().map(Token::position)).containsExactly(0, 2);
   }
 
-  /// The answers of jieba-rs 0.6.8, which Milvus 2.6 uses.
+  /// Compares with the recorded output of jieba-rs 0.6.8, which Milvus 2.6 uses.
   @Test
   void segmentsChineseLikeJiebaRs() throws IOException {
     Map<String, Analyzer> analyzers = new HashMap<>();
@@ -94,7 +96,7 @@ class AnalyzersTest {
     assertThat(terms(template.formatted("\"_default_\","), text))
         .containsExactly("milvus", "结巴分词器", "中文", "测试");
     assertThat(terms(template.formatted(""), text)).contains("结巴分词器");
-    // Other analyzers don't know the word.
+    // User words must not leak into the shared dictionary.
     assertThat(terms("{\"tokenizer\":\"jieba\"}", text)).doesNotContain("结巴分词器");
   }
 

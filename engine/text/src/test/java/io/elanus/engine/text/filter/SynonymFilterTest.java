@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests the parsing and application of synonym rules.
 class SynonymFilterTest {
   private static List<String> apply(String term, boolean expand, String... rules) {
     List<Token> tokens = new ArrayList<>();
@@ -40,9 +41,9 @@ class SynonymFilterTest {
   @Test
   void rejectsAmbiguousRules() {
     assertThatThrownBy(() -> apply("a", true, "new york, a"))
-        .hasMessageContaining("blank in a term");
+        .hasMessageContaining("unescaped space");
     assertThatThrownBy(() -> apply("a", true, "a => b => c")).hasMessageContaining("more than one");
-    assertThatThrownBy(() -> apply("a", true, "a\\b")).hasMessageContaining("before nothing");
-    assertThatThrownBy(() -> apply("a", true, "a\\")).hasMessageContaining("before nothing");
+    assertThatThrownBy(() -> apply("a", true, "a\\b")).hasMessageContaining("invalid escape");
+    assertThatThrownBy(() -> apply("a", true, "a\\")).hasMessageContaining("invalid escape");
   }
 }

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Tests MinHash signatures and parameter validation.
 class MinHashFunctionTest {
   private static final FieldSchema TEXT = FieldSchema.of(101, "text", DataType.VARCHAR);
   private static final FieldSchema SIGNATURE =
@@ -42,8 +43,8 @@ class MinHashFunctionTest {
     return signature(function.encodeQueries(List.of(text), ""), 0);
   }
 
-  /// Worked out by the definition, with the reference implementation of the hashes; Milvus's own
-  /// tests compare their server with the same program.
+  /// The expected values were computed from the definition with reference hash implementations.
+  /// Milvus's test suite checks its server in the same way.
   @Test
   void matchesMilvusSignatures() {
     Map<String, String> byteLevel = Map.of("token_level", "char");

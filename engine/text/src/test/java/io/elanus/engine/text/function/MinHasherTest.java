@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/// Pins the shingle hash, on which stored signatures depend.
 class MinHasherTest {
-  /// What the reference implementation (xxHash 0.8) answers, for every range of lengths.
+  /// The vectors were recorded from xxHash 0.8 and cover each length class of XXH3.
   @ParameterizedTest
   @CsvSource({
     "0, 2d06800538d394c2",

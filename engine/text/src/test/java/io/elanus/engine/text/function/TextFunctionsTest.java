@@ -21,6 +21,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the sparse vectors that a BM25 function produces.
 class TextFunctionsTest {
   private static final FieldSchema LANGUAGE = FieldSchema.of(100, "lang", DataType.VARCHAR);
   private static final FieldSchema TERMS =

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/// Tests fragment boundaries and tag placement.
 class HighlighterTest {
   private static List<String> fragments(int size, int offset, int count, String text) {
     Highlighter highlighter =

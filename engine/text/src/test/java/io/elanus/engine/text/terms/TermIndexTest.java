@@ -16,6 +16,7 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests term and phrase queries on lazily built and stored postings.
 class TermIndexTest {
   private static final int ROWS = 2 * TermIndex.BLOCK_ROWS + 100;
   private static final Analyzer ANALYZER = Analyzers.of("{\"tokenizer\":\"whitespace\"}");
@@ -28,7 +29,7 @@ class TermIndexTest {
     }
     StringBuilder text = new StringBuilder();
     for (int i = random.nextInt(maxWords + 1); i > 0; i--) {
-      // Some words are more frequent than others.
+      // Skews the term distribution.
       text.append((char) ('a' + random.nextInt(1 + random.nextInt(8)))).append(' ');
     }
     return text.toString().strip();
@@ -54,7 +55,7 @@ class TermIndexTest {
     return queryTerms.stream().filter(words::contains).count() >= minimum;
   }
 
-  /// Tries every place of every word.
+  /// Tries every combination of term positions.
   private static boolean hasPhrase(List<String> words, List<String> queryTerms, int slop) {
     return !queryTerms.isEmpty() && hasPhrase(words, queryTerms, 0, new int[0], slop);
   }

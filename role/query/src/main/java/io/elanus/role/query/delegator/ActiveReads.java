@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 
-/// The reads of a shard that are waiting, queued or running, so that releasing or dropping their
-/// data can stop them.
+/// Tracks the in-flight reads of a shard so that they can be cancelled when their data is released
+/// or dropped.
 ///
 /// Thread-safe.
 final class ActiveReads {
@@ -33,8 +33,8 @@ final class ActiveReads {
     snapshot().forEach(read -> read.cancellation().cancel(reason));
   }
 
-  /// Cancels the reads that name a partition that is gone. Reads of the whole collection continue
-  /// on their view.
+  /// Cancels reads that explicitly name a removed partition. Collection-wide reads continue on
+  /// their pinned view.
   void cancelForPartitions(Predicate<PartitionId> isRemoved) {
     for (ShardRead read : snapshot()) {
       read.scope().partitions().stream()

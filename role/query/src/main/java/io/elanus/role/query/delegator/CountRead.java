@@ -18,9 +18,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// How many rows of a shard pass a filter.
-///
-/// Thread-safe: as [ShardRead].
+/// Counts the rows of a shard that match a filter. See [ShardRead] for threading.
 final class CountRead extends ShardRead {
   private final List<CompletableFuture<SegmentRows>> calls = new ArrayList<>();
   private @Nullable SegmentScan work;

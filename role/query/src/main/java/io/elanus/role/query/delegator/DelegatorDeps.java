@@ -10,7 +10,7 @@ import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
 import io.elanus.wire.service.WalTail;
 
-/// What delegators are made of.
+/// The dependencies shared by all delegators of a node.
 ///
 /// Immutable.
 public record DelegatorDeps(

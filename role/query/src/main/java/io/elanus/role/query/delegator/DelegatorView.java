@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// Everything that a read of the shard looks at: each row that was consumed is in exactly one of
-/// the segments. A read pins the view; its segments stay in memory until the last pin is gone.
+/// A snapshot of a shard's segments and schema in which each row is in exactly one segment. Reads
+/// pin the view, and its segments stay loaded until the last pin is released.
 ///
-/// Thread-safe: immutable but for the count of pins.
+/// Thread-safe. Only the pin count is mutable.
 final class DelegatorView {
   private final long version;
   private final HybridTs readableFrom;
@@ -20,7 +20,9 @@ final class DelegatorView {
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private final CompletableFuture<Void> allDrained;
 
-  /// Takes hold of the local segments. `previousDrained` is what reads used until now.
+  /// Retains the local segments. The view starts with one pin, owned by the delegator.
+  ///
+  /// @param previousDrained completes when all earlier views are unpinned
   DelegatorView(
       long version,
       HybridTs readableFrom,
@@ -43,7 +45,7 @@ final class DelegatorView {
     return version;
   }
 
-  /// Rows deleted before are missing: no read may be at an earlier moment.
+  /// Returns the oldest readable timestamp. Rows deleted before it may have been compacted away.
   HybridTs readableFrom() {
     return readableFrom;
   }
@@ -60,7 +62,7 @@ final class DelegatorView {
     return remote;
   }
 
-  /// False when the view is not current any more and nobody else uses it.
+  /// Adds a pin. Returns false if the view has already been replaced and drained.
   boolean pin() {
     while (true) {
       int count = pins.get();
@@ -84,7 +86,7 @@ final class DelegatorView {
     }
   }
 
-  /// Completes when no read uses this view or one before it.
+  /// Returns a future that completes when this view and all earlier ones are unpinned.
   CompletableFuture<Void> allDrained() {
     return allDrained;
   }

@@ -17,9 +17,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/// The shard delegators of a StreamingNode.
+/// Implements [DelegatorService] by routing each call to the [ShardDelegator] of its VChannel.
+/// There is one instance per StreamingNode.
 ///
-/// Thread-safe: the map of shards is concurrent, each shard is owned by its loop.
+/// Thread-safe.
 public final class Delegators implements DelegatorService, AutoCloseable {
   private final DelegatorDeps deps;
   private final GrowingIndexer indexer;
@@ -33,7 +34,7 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     deps.metrics().gauge("read_task_concurrency", deps.pool(), pool -> pool.pendingTasks());
   }
 
-  /// To be called after a shard came or went.
+  /// Registers or removes the PChannel's lag gauge after a shard was added or removed.
   private void updateLagGauge(PChannel pchannel) {
     lagGauges.compute(
         pchannel,
@@ -62,8 +63,9 @@ public final class Delegators implements DelegatorService, AutoCloseable {
     return lag;
   }
 
-  /// Completes when every node of the view that is not known here is gone for good. One that came
-  /// just now must be known before it is read: taken for gone, it would not get the deletes.
+  /// Refreshes the membership if the view names an unknown node. Otherwise a node that has just
+  /// joined would be mistaken for dead and would miss deletes. Any node still unknown afterwards
+  /// has left permanently.
   private CompletableFuture<Void> discoverNodes(QueryView view) {
     Set<NodeId> liveNodes = new TreeSet<>(deps.nodes().nodes());
     return view.segments().stream().allMatch(copy -> liveNodes.contains(copy.node()))
@@ -89,7 +91,8 @@ public final class Delegators implements DelegatorService, AutoCloseable {
         return created.caughtUp().copy();
       }
     }
-    // Watched already, perhaps for a coordinator that was restarted: only the view may be newer.
+    // The shard is already watched, for example after a coordinator restart. Only the view can be
+    // newer.
     ShardDelegator shard = existing;
     UpdateView update = new UpdateView(vchannel, request.load(), request.indexes(), request.view());
     return shard.update(update).thenCompose(switched -> shard.caughtUp());

@@ -20,12 +20,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Deletes of the WAL that are not in the delta logs of the view yet, in tick order: a segment that
-/// joins the view gets them first. Trimmed whenever a view's delta tick moves, so its size is what
-/// the flusher leaves between two checkpoints. That has no bound, so the deletes are kept off the
-/// heap, in blocks that can spill.
+/// Buffers, in time tick order, the deletes that the view's delta logs do not cover yet. They are
+/// replayed on each segment that joins the view.
 ///
-/// Owned by: the shard's loop.
+/// The buffer is trimmed when the view's delta tick advances, so it holds the deletes between two
+/// flush checkpoints. That volume is unbounded, so entries are kept off-heap in blocks that can
+/// spill to disk.
+///
+/// Confined to the delegator's event loop.
 final class DeleteBuffer {
   private static final int MIN_BLOCK_BYTES = 4 << 10;
   private static final int MAX_BLOCK_BYTES = 1 << 20;
@@ -93,7 +95,7 @@ final class DeleteBuffer {
     sizeBytes += out.size();
   }
 
-  /// Forgets deletes up to `deltaTick`: they are in delta logs.
+  /// Discards the deletes up to and including `deltaTick`, which are persisted in delta logs.
   void trim(HybridTs deltaTick) {
     trimmedTo = HybridTs.max(trimmedTo, deltaTick);
     while (!blocks.isEmpty() && trimmedTo.isAtLeast(blocks.getFirst().lastTick)) {
@@ -103,7 +105,7 @@ final class DeleteBuffer {
     }
   }
 
-  /// Deletes up to here are gone from the buffer.
+  /// Returns the time tick up to which deletes have been discarded.
   HybridTs trimmedTo() {
     return trimmedTo;
   }

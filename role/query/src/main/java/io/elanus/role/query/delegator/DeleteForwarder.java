@@ -23,13 +23,14 @@ import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Sends deletes to segments on other nodes, and lets ServiceTime pass a tick only when every
-/// delete up to it is acknowledged. A call that fails is repeated until it succeeds, or no view
-/// needs the segment there any more, or the node is gone; ServiceTime waits. A node that was known
-/// and is gone never comes back under its id, so nothing can be read there without the delete; were
-/// it waited for, the view that does without it might wait for ServiceTime in turn.
+/// Forwards deletes to segments on other nodes and holds back ServiceTime until they are
+/// acknowledged.
 ///
-/// Owned by: the shard's loop.
+/// A failed call is retried until it succeeds, the segment copy leaves the view, or the node leaves
+/// the cluster. Skipping a dead node is safe because node ids are never reused. Waiting for it
+/// could deadlock, since the view that replaces it may itself wait for ServiceTime.
+///
+/// Confined to the delegator's event loop.
 final class DeleteForwarder {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
@@ -59,7 +60,8 @@ final class DeleteForwarder {
     this.advance = advance;
   }
 
-  /// Sends deletes; the next [#advanceWhenAcked] waits for them, and so does the answer.
+  /// Sends deletes and returns their acknowledgement, which the next [#advanceWhenAcked] also waits
+  /// for.
   CompletableFuture<Done> send(NodeId node, ApplyDeletes deletes) {
     CompletableFuture<Done> ack = new CompletableFuture<>();
     attempt(node, deletes, ack);
@@ -102,8 +104,8 @@ final class DeleteForwarder {
     }
   }
 
-  /// Everything up to `tick` is applied here: ServiceTime may follow once what was sent is
-  /// acknowledged.
+  /// Advances ServiceTime to `tick` once all deletes sent so far are acknowledged. All messages up
+  /// to `tick` must have been applied locally.
   void advanceWhenAcked(HybridTs tick) {
     @Nullable CompletableFuture<Void> acks = null;
     if (!inFlight.isEmpty()) {

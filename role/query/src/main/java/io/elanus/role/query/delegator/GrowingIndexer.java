@@ -23,15 +23,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Gives full parts of growing segments that are searched a lot the index that their field has in
-/// sealed ones, one part at a time, so that fresh rows don't stay slow.
+/// Builds interim vector indexes on the full chunks of frequently searched growing segments, with
+/// the index type defined for the field.
 ///
-/// Thread-safe: builds run on a thread of their own.
+/// Thread-safe. Builds run one at a time on a dedicated thread.
 final class GrowingIndexer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GrowingIndexer.class);
   private static final int MAX_QUEUED_BUILDS = 1024;
 
-  // All collections share one builder, so no graph may take arbitrarily long.
+  // All collections share one builder thread, so the cost of an HNSW build is capped.
   private static final int MAX_M = 64;
   private static final int MAX_EF_CONSTRUCTION = 512;
 
@@ -41,7 +41,8 @@ final class GrowingIndexer implements AutoCloseable {
     this.builder = threads.pool("query/growing-index", 1, MAX_QUEUED_BUILDS);
   }
 
-  /// To be called after a search of `field` in `targets`, which the caller still holds.
+  /// Schedules the builds that are due after a search on `field`. The caller must still hold
+  /// references to `targets`.
   void onSearched(List<SegmentTarget> targets, FieldId field, ShardSchema schema) {
     IndexMeta index = schema.index(field);
     IndexType type = index == null ? null : schema.indexType(field);
@@ -70,14 +71,14 @@ final class GrowingIndexer implements AutoCloseable {
           (workspace.cancellation().isCancelled() ? log.atDebug() : log.atWarn())
               .addKeyValue("index", index.id())
               .setCause(e)
-              .log("rows of a growing segment stay without an index");
+              .log("failed to build interim index for growing segment");
         } finally {
           segment.release();
         }
       });
     } catch (RejectedExecutionException e) {
       segment.release();
-      log.debug("a part of a growing segment stays without an index", e);
+      log.debug("interim index build rejected by the executor", e);
     }
   }
 
@@ -104,7 +105,7 @@ final class GrowingIndexer implements AutoCloseable {
             new BuildContext(1, Runnable::run, 1, workspace)));
   }
 
-  /// Ends a build that runs. Idempotent.
+  /// Cancels any running build and stops the builder thread. Idempotent.
   @Override
   public void close() {
     builder.cancel();

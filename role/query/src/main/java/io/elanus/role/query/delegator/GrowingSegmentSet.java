@@ -14,10 +14,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/// The growing segments of a shard, flushed ones included until a view has them, and the ids that
-/// are not to grow here (again), because a view has their rows or they were dropped.
+/// The growing segments of a shard. A flushed segment stays here until a query view contains its
+/// sealed form. Retired segment ids and dropped partitions are remembered so that WAL replay does
+/// not recreate them.
 ///
-/// Owned by: the shard's loop.
+/// Confined to the delegator's event loop.
 final class GrowingSegmentSet {
   private record Growing(PartitionId partition, GrowingSegment segment) {}
 
@@ -25,7 +26,7 @@ final class GrowingSegmentSet {
   private final Set<SegmentId> retired = new TreeSet<>();
   private final Set<PartitionId> droppedPartitions = new TreeSet<>();
 
-  /// Segments that a truncation at the tick ended.
+  /// The segments that existed at each truncation, by its time tick.
   private final TreeMap<HybridTs, List<SegmentId>> truncated = new TreeMap<>();
 
   private final MemoryBudget budget;
@@ -34,7 +35,7 @@ final class GrowingSegmentSet {
     this.budget = budget;
   }
 
-  /// Appends rows; true when that made a new segment.
+  /// Appends rows and returns whether this created a segment.
   boolean insert(Message.Insert insert, CollectionSchema schema, HybridTs tick) {
     SegmentId id = insert.segmentId();
     if (retired.contains(id) || droppedPartitions.contains(insert.partitionId())) {
@@ -43,8 +44,7 @@ final class GrowingSegmentSet {
     Growing existing = growing.get(id);
     boolean isNew = existing == null;
     if (existing == null) {
-      // Replayed rows may be older than some fields. Reads supply those, as they did before the
-      // replay.
+      // Replayed rows may predate some fields. Reads fill in their defaults, as before the replay.
       List<FieldSchema> present =
           schema.fields().stream()
               .filter(field -> insert.rows().column(field.id()) != null)
@@ -69,7 +69,7 @@ final class GrowingSegmentSet {
     return droppedPartitions.contains(partition);
   }
 
-  /// The rows of these segments are in a view: growing copies go, and don't come back on replay.
+  /// Removes the growing copies of these segments and ignores later inserts into them.
   void retire(Iterable<SegmentId> ids) {
     for (SegmentId id : ids) {
       retired.add(id);
@@ -91,13 +91,12 @@ final class GrowingSegmentSet {
     retire(removed);
   }
 
-  /// All rows up to `tick` are gone for reads from then on. Earlier reads still look for them, so
-  /// they stay until [#freeTruncated].
+  /// Records a truncation. The segments remain available to older snapshots until [#freeTruncated].
   void truncate(HybridTs tick) {
     truncated.put(tick, List.copyOf(growing.keySet()));
   }
 
-  /// No read is before `readableFrom` any more.
+  /// Retires the segments truncated at or before `readableFrom`, the oldest readable timestamp.
   void freeTruncated(HybridTs readableFrom) {
     while (!truncated.isEmpty() && readableFrom.isAtLeast(truncated.firstKey())) {
       retire(truncated.pollFirstEntry().getValue());

@@ -18,23 +18,27 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Reads that wait until ServiceTime reaches their guarantee, smallest guarantee first, each until
-/// its deadline (rule C-01).
+/// Holds reads until ServiceTime reaches their guarantee timestamp or their deadline expires (rule
+/// C-01). Reads are released in timestamp order.
 ///
-/// Thread-safe: guarded by `lock`; waiters are woken outside of it.
+/// Thread-safe. Callbacks are invoked outside the lock.
 final class GuaranteeWaitQueue {
-  /// Who waits.
+  /// A waiting read. Once it is queued, exactly one of its callbacks is invoked.
   interface Waiter {
+    /// Returns the ServiceTime that the read needs. Must not change.
     HybridTs requiredTs();
 
+    /// Returns the time at which the wait fails with `DEADLINE_EXCEEDED`.
     Deadline deadline();
 
-    /// Ends the wait early. It belongs to this waiter alone, so listeners need not be removed.
+    /// Returns the signal that aborts the wait. It must be private to this waiter, because
+    /// listeners are not removed.
     Cancellation cancellation();
 
-    /// ServiceTime has reached what is needed.
+    /// Called when ServiceTime has reached [#requiredTs].
     void onReady();
 
+    /// Called on timeout, cancellation or shutdown.
     void onFailure(Throwable reason);
   }
 
@@ -85,8 +89,11 @@ final class GuaranteeWaitQueue {
     this.metrics = metrics;
   }
 
-  /// Queues a waiter. False when ServiceTime has reached what it needs meanwhile. Error 4 when the
-  /// queue is full.
+  /// Queues a waiter.
+  ///
+  /// @return false, without queuing it, if ServiceTime has already reached its timestamp
+  /// @throws DbException `TOO_MANY_REQUESTS` if the queue is full, `CHANNEL_NOT_AVAILABLE` if it is
+  ///   closed
   boolean add(Waiter waiter) {
     Entry entry;
     synchronized (lock) {
@@ -140,7 +147,7 @@ final class GuaranteeWaitQueue {
     timer = timers.after(deadline.remaining(clock), timerExecutor, this::expire);
   }
 
-  /// Wakes everybody whose guarantee is reached.
+  /// Releases all waiters whose timestamp is at most `newServiceTime`.
   void advance(HybridTs newServiceTime) {
     List<Waiter> ready = new ArrayList<>();
     synchronized (lock) {
@@ -175,7 +182,7 @@ final class GuaranteeWaitQueue {
       }
       timerDeadline = Deadline.NONE;
       if (!next.isNone()) {
-        // At least a millisecond on, so that rounding can't make the timer spin.
+        // Wait at least a millisecond so that rounding cannot make the timer spin.
         Deadline soon = Deadline.after(clock, Duration.ofMillis(1));
         arm(next.atNanos() - soon.atNanos() < 0 ? soon : next);
       }
@@ -186,7 +193,7 @@ final class GuaranteeWaitQueue {
     }
   }
 
-  /// Fails everybody who waits, and who comes later.
+  /// Fails all current waiters and rejects future ones.
   void close(Throwable reason) {
     List<Waiter> all = new ArrayList<>();
     synchronized (lock) {

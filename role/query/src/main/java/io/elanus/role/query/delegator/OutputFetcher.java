@@ -20,12 +20,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
-/// Reads output fields of winners: those of this process in place, those of other nodes by one call
-/// a node (late materialisation).
+/// Fetches the output fields of the rows that survive the merge (late materialization). Local
+/// segments are read directly, remote ones with one call per node.
 ///
-/// Confined to the read that made it.
+/// Not thread-safe.
 final class OutputFetcher {
-  /// What another node answered about: `refs[i]` locates its row `i`.
+  /// The rows in a node's response; `refs[i]` locates its row `i`.
   record Remote(NodeId node, RowRef[] refs) {}
 
   private final ShardRead read;
@@ -47,7 +47,8 @@ final class OutputFetcher {
     this.remote = remote;
   }
 
-  /// Returns the fields of rows; sources count the local targets first, then the nodes.
+  /// Returns a batch whose row `i` is row `rows[i]` of source `sources[i]`. Local segments are
+  /// numbered first, then remote nodes.
   CompletableFuture<ColumnBatch> fetch(int[] sources, int[] rows) {
     limit.check(rows.length * OutputMaterializer.rowBytes(fields));
     if (fields.isEmpty()) {
@@ -101,7 +102,7 @@ final class OutputFetcher {
     Column column = batch.column(field.id());
     if (column == null) {
       throw DbException.described(
-          ErrorCode.SERVICE_INTERNAL, "a node did not answer field " + field.name());
+          ErrorCode.SERVICE_INTERNAL, "QueryNode response is missing field " + field.name());
     }
     return Segment.FieldReader.of(column);
   }

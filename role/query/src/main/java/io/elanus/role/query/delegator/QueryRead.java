@@ -20,9 +20,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Rows of a shard by filter, in key order.
-///
-/// Thread-safe: as [ShardRead].
+/// Retrieves the rows of a shard that match a filter, in primary key order. See [ShardRead] for
+/// threading.
 final class QueryRead extends ShardRead {
   private record Call(NodeId node, CompletableFuture<SegmentRows> result) {}
 
@@ -47,7 +46,7 @@ final class QueryRead extends ShardRead {
     long rowBytes =
         OutputMaterializer.rowBytes(
             OutputMaterializer.fields(view().schema().schema(), query.outputs()));
-    // One row more than can be answered: whether there are others makes no difference.
+    // One row beyond the output limit is enough to detect an oversized result.
     long maxRows = query.outputLimit().bytes() / rowBytes + 1;
     limit = query.limit() < 0 ? maxRows : Math.min(query.limit(), maxRows);
     targets = local;

@@ -9,9 +9,9 @@ import io.elanus.role.query.reduce.HitSource;
 import io.elanus.wire.service.QueryNodeService.SegmentHits;
 import java.util.Map;
 
-/// Hits that another node answered; a hit's row is its index in the answer.
+/// Adapts a QueryNode's search response for merging. The row of a hit is its index in the response.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RemoteHits implements HitSource {
   private final SegmentHits hits;
   private final int[] starts;

@@ -10,16 +10,18 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/// The segments of a view on other nodes. Deletes go to every copy, a read asks for one of each.
+/// The routing table for a view's sealed segments on other nodes. Deletes go to every copy, while a
+/// read uses one copy of each segment.
 ///
-/// Thread-safe: nothing is added once it is in a view.
+/// Thread-safe once published in a view; [#add] must not be called after that.
 final class RemoteSegments {
   private final Set<SegmentId> local;
   private final SortedMap<NodeId, List<SegmentId>> copies = new TreeMap<>();
   private final SortedMap<SegmentId, List<NodeId>> nodesBySegment = new TreeMap<>();
   private final AtomicInteger roundRobin = new AtomicInteger();
 
-  /// `local` are segments that have a copy in this process too.
+  /// Creates an empty table. Segments in `local` have a copy in this process and are never read
+  /// remotely.
   RemoteSegments(Set<SegmentId> local) {
     this.local = local;
   }
@@ -29,7 +31,7 @@ final class RemoteSegments {
     nodesBySegment.computeIfAbsent(segment, _ -> new ArrayList<>(1)).add(node);
   }
 
-  /// All copies, by node.
+  /// Returns all remote copies by node.
   SortedMap<NodeId, List<SegmentId>> copies() {
     return copies;
   }
@@ -39,8 +41,8 @@ final class RemoteSegments {
     return onNode != null && onNode.contains(segment);
   }
 
-  /// What the next read asks each node for: what is not here, from each of its nodes in turn, and
-  /// from one that is not `liveNodes` only when no other has it.
+  /// Assigns each non-local segment to a node for one read, round-robin over its copies. A node
+  /// outside `liveNodes` is chosen only if there is no other.
   SortedMap<NodeId, List<SegmentId>> route(Collection<NodeId> liveNodes) {
     int turn = roundRobin.getAndIncrement();
     SortedMap<NodeId, List<SegmentId>> route = new TreeMap<>();

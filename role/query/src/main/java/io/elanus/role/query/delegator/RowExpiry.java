@@ -14,20 +14,20 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// The property `ttl_field` names a field that says when each row is gone; without a value it
-/// stays.
+/// Implements entity-level TTL by rewriting filters. The collection property `ttl_field` names the
+/// field with each row's expiry time. Rows where it is null never expire.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class RowExpiry {
   private static final long MICROS_PER_SECOND = 1_000_000;
 
-  /// Only filters with this word may have to be taken apart.
+  /// Filters that contain this function must be parsed, because it has to stay at the root.
   private static final String SAMPLE = "random_sample";
 
   private RowExpiry() {}
 
-  /// `filter` for the rows that are there at `readTs`. Time goes by whole seconds, so that reads of
-  /// one second share a compiled filter.
+  /// Restricts `filter` to rows that have not expired at `readTs`. The time is rounded down to
+  /// seconds so that reads within one second share a compiled filter.
   static String excludeExpired(
       String filter, CollectionSchema schema, @Nullable String ttlField, HybridTs readTs) {
     FieldSchema field = ttlField == null ? null : schema.field(ttlField);
@@ -50,11 +50,11 @@ final class RowExpiry {
               unexpired,
               FilterExpressions.parse(filter, schema, Map.of(), FilterExpressions.QUERY_PREFIX)));
     }
-    // Not parsed here: each read comes by, and the text is what compiled filters are found by.
+    // This runs for every read and the filter cache is keyed by text, so avoid parsing.
     return "(" + FilterFormatter.of(unexpired) + ") and (" + filter + ")";
   }
 
-  /// A sample is taken of the rows that are there.
+  /// Returns the conjunction, applying expiry before any sampling.
   private static Expr conjoin(Expr unexpired, Expr filter) {
     if (filter instanceof Expr.RandomSample(Expr predicate, double factor)) {
       return new Expr.RandomSample(

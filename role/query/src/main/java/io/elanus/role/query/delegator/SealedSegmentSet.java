@@ -14,10 +14,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// The sealed segments of one query view: the first copy in this process is held in memory, the
-/// others are reached by node.
+/// The sealed segments of one query view. The first in-process copy of each segment is referenced
+/// directly. All other copies are accessed through their node.
 ///
-/// Owned by: the shard's loop.
+/// Confined to the delegator's event loop.
 final class SealedSegmentSet {
   static final SealedSegmentSet EMPTY = new SealedSegmentSet();
 
@@ -26,8 +26,10 @@ final class SealedSegmentSet {
 
   private SealedSegmentSet() {}
 
-  /// Takes hold of a view's segments; error 601 when one is not loaded in this process though the
-  /// view says so. Other nodes may be gone: reads take another copy then, or fail.
+  /// Acquires references to the view's local segments. Dead nodes are tolerated: reads then use
+  /// another copy or fail.
+  ///
+  /// @throws DbException `SEGMENT_NOT_LOADED` if a segment assigned to this process is not loaded
   static SealedSegmentSet acquire(QueryView view, NodeLinks<QueryNodeService> nodes) {
     SealedSegmentSet set = new SealedSegmentSet();
     try {

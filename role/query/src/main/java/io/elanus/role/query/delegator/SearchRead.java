@@ -23,9 +23,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// A vector search of a shard.
-///
-/// Thread-safe: as [ShardRead].
+/// Runs a vector search on a shard. See [ShardRead] for threading.
 final class SearchRead extends ShardRead {
   private record Call(NodeId node, CompletableFuture<SegmentHits> result) {}
 
@@ -51,7 +49,7 @@ final class SearchRead extends ShardRead {
     view().schema().requireField(spec.field());
     IndexType type = view().schema().indexType(spec.field());
     if (type != null) {
-      spec.paramsFor(type); // Refuses wrong parameters whether or not a segment has the index yet.
+      spec.paramsFor(type); // Validates the parameters even if no segment is indexed yet.
     }
     targets = local;
     ShardSchema schema = view().schema();

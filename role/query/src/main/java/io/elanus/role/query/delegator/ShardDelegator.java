@@ -32,14 +32,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One shard: follows its WAL into growing segments, keeps ServiceTime, and switches query views.
+/// Serves one shard: applies its WAL to growing and sealed segments, tracks ServiceTime, and
+/// switches query views.
 ///
-/// A view is switched in one step of the loop: segments that join get the buffered deletes first,
-/// then one new [DelegatorView] holds them and no longer the growing copies of the same rows. Every
-/// change of what reads see is such a new view, so a read that pinned one is complete whatever
-/// happens meanwhile.
+/// Segments that join a view first receive the buffered deletes. A single step of the loop then
+/// publishes a [DelegatorView] that contains them instead of their growing copies. Every change to
+/// the segment set or schema publishes a new view, so a read that has pinned one is unaffected by
+/// concurrent changes.
 ///
-/// Owned by: its loop. [#read] and [#status] come from any thread and use volatile state only.
+/// Mutable state is confined to the delegator's event loop. [#read] and [#status] may be called
+/// from any thread.
 final class ShardDelegator implements WalTail.Listener {
   private static final Logger LOG = LoggerFactory.getLogger(ShardDelegator.class);
   private static final int MAILBOX_CAPACITY = 65_536;
@@ -56,9 +58,15 @@ final class ShardDelegator implements WalTail.Listener {
   private final GrowingSegmentSet growing;
   private final DeleteBuffer deletes;
   private final List<PendingUpdate> updates = new ArrayList<>();
+
+  /// The wall-clock time of the watch request. No read runs until ServiceTime reaches it.
   private final HybridTs catchUpTo;
+
   private SealedSegmentSet sealed = SealedSegmentSet.EMPTY;
+
+  /// The segments of the next view while they catch up on deletes, otherwise null.
   private @Nullable SealedSegmentSet incoming;
+
   private QueryView queryView;
   private ShardSchema schema;
   private WalTail.@Nullable Subscription subscription;
@@ -130,7 +138,7 @@ final class ShardDelegator implements WalTail.Listener {
     return indexer;
   }
 
-  /// Completes when the WAL is caught up.
+  /// Returns a future that completes when WAL replay has caught up.
   CompletableFuture<Done> caughtUp() {
     return caughtUp;
   }
@@ -161,7 +169,7 @@ final class ShardDelegator implements WalTail.Listener {
     growing.freeTruncated(newView.readableFrom());
   }
 
-  /// Makes what is here now the view of reads that start from now on.
+  /// Publishes the current segments and schema as the view for new reads.
   private void publishView() {
     List<ShardSegment> local = new ArrayList<>();
     for (LoadedSegment segment : sealed.local().values()) {
@@ -181,7 +189,7 @@ final class ShardDelegator implements WalTail.Listener {
     }
   }
 
-  // The WAL.
+  // WAL consumption
 
   @Override
   public void onBatch(TailBatch batch) {
@@ -202,12 +210,12 @@ final class ShardDelegator implements WalTail.Listener {
       deps.metrics().recordConsumed(batch.messages().size());
       forwarder.advanceWhenAcked(batch.tick());
     } catch (RuntimeException e) {
-      LOG.atError().addKeyValue("vchannel", vchannel).setCause(e).log("shard can't follow its WAL");
+      LOG.atError().addKeyValue("vchannel", vchannel).setCause(e).log("failed to apply WAL batch");
       close(e);
     }
   }
 
-  /// True when reads need a new view.
+  /// Applies a message and returns whether a new view must be published.
   private boolean apply(WalMessage message) {
     return switch (message.body()) {
       case Message.Insert insert -> growing.insert(insert, schema.schema(), message.timeTick());
@@ -252,7 +260,7 @@ final class ShardDelegator implements WalTail.Listener {
     long[] ticks = delete.ticks();
     growing.delete(delete, ticks);
     if (queryView.deltaTick().isAtLeast(delete.tick())) {
-      return; // Replay: the delta logs that every sealed segment has loaded hold it.
+      return; // Replayed delete: every sealed segment already has it from the delta logs.
     }
     deletes.add(delete);
     applyTo(sealed, delete, ticks);
@@ -287,7 +295,7 @@ final class ShardDelegator implements WalTail.Listener {
       LOG.atInfo()
           .addKeyValue("vchannel", vchannel)
           .addKeyValue("serviceTime", tick)
-          .log("shard is served");
+          .log("delegator caught up and is serving reads");
       caughtUp.complete(Done.INSTANCE);
     }
   }
@@ -297,9 +305,10 @@ final class ShardDelegator implements WalTail.Listener {
     close(reason);
   }
 
-  // Views.
+  // View updates
 
-  /// Answers, once the view is switched, when no read uses an older one.
+  /// Queues a view update. The outer future completes when the view is switched, the inner one when
+  /// no read uses an older view. Both complete without effect if the version is not newer.
   CompletableFuture<CompletableFuture<Void>> update(UpdateView request) {
     CompletableFuture<CompletableFuture<Void>> result = new CompletableFuture<>();
     try {
@@ -334,7 +343,8 @@ final class ShardDelegator implements WalTail.Listener {
     }
   }
 
-  /// True when the update has ended; else it goes on when other nodes have acknowledged.
+  /// Returns true if the update is complete, false if it continues after remote nodes acknowledge
+  /// their deletes.
   private boolean startUpdate(PendingUpdate update) {
     QueryView next = update.request.view();
     if (next.version() <= queryView.version()) {
@@ -372,12 +382,13 @@ final class ShardDelegator implements WalTail.Listener {
     return false;
   }
 
-  /// Gives the buffered deletes to the segments that are new in the set.
+  /// Applies the buffered deletes to the copies that are new in `set` and returns the pending
+  /// remote acknowledgements.
   private List<CompletableFuture<Done>> replayDeletes(SealedSegmentSet set) {
     List<CompletableFuture<Done>> acks = new ArrayList<>();
 
     for (LoadedSegment segment : set.local().values()) {
-      if (segment.equals(sealed.local().get(segment.id()))) { // Not another node's copy.
+      if (segment.equals(sealed.local().get(segment.id()))) { // This very copy is up to date.
         continue;
       }
       deletes.forEach(delete -> {
@@ -417,7 +428,7 @@ final class ShardDelegator implements WalTail.Listener {
     }
     deletes.trim(queryView.deltaTick());
     DelegatorView previousView = view;
-    // Growing copies leave the set before the new view is made, and live on in older views.
+    // Retire before publishing so that no row appears twice. Older views keep their references.
     retireGrowing(queryView);
     publishView();
     old.release();
@@ -431,8 +442,9 @@ final class ShardDelegator implements WalTail.Listener {
         previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained());
   }
 
-  // Reads.
+  // Reads
 
+  /// Starts a read, or queues it until ServiceTime reaches its guarantee timestamp.
   CompletableFuture<ReadReply> read(CallContext context, ReadRequest request) {
     ShardRead read = ShardRead.of(this, context, request, catchUpTo);
     HybridTs requiredTs = read.requiredTs();
@@ -454,7 +466,7 @@ final class ShardDelegator implements WalTail.Listener {
                   + lagMs
                   + " ms, at most "
                   + deps.config().maxTimestampLag().toMillis()
-                  + " ms are waited for"));
+                  + " ms is allowed"));
     }
     read.register();
     read.startWaitSpan(now);
@@ -470,7 +482,9 @@ final class ShardDelegator implements WalTail.Listener {
     return read.result();
   }
 
-  /// The current view, pinned: unpin it after use. Error 503 when the shard is not served.
+  /// Pins and returns the current view. The caller must unpin it.
+  ///
+  /// @throws DbException `CHANNEL_NOT_AVAILABLE` if the shard is not being served
   DelegatorView pin() {
     while (true) {
       DelegatorView current = view;
@@ -487,13 +501,15 @@ final class ShardDelegator implements WalTail.Listener {
     return unavailable(vchannel);
   }
 
-  /// The shard is not served here, or not yet: look again where it is.
+  /// Returns the retriable error that makes the caller look up the shard's delegator again.
   static DbException unavailable(VChannel vchannel) {
     return DbException.withFields(ErrorCode.CHANNEL_NOT_AVAILABLE, "channel", vchannel)
         .asRetriable();
   }
 
-  /// Error 503 when the shard is not served.
+  /// Returns the shard's progress and growing segments.
+  ///
+  /// @throws DbException `CHANNEL_NOT_AVAILABLE` if the shard is not being served
   ShardStatus status() {
     DelegatorView current = pin();
     try {
@@ -515,13 +531,13 @@ final class ShardDelegator implements WalTail.Listener {
   private boolean isUnderMemoryPressure(List<GrowingStatus> segments) {
     MemoryPool rows = deps.memory().pool(MemoryUse.SEGMENTS);
     MemoryPool heap = deps.memory().pool(MemoryUse.METADATA);
-    // Unlike the pool, the segments' own sizes include what has spilled.
+    // Unlike the pool's total, the segment sizes include spilled data.
     long growingBytes = segments.stream().mapToLong(GrowingStatus::memoryBytes).sum();
     return Math.max(growingBytes, rows.reservedBytes()) > rows.guaranteedBytes()
         || heap.reservedBytes() > heap.limitBytes() / 2;
   }
 
-  // The end.
+  // Shutdown
 
   CompletableFuture<Done> stop() {
     CompletableFuture<Done> result = new CompletableFuture<>();
@@ -531,7 +547,7 @@ final class ShardDelegator implements WalTail.Listener {
         result.complete(Done.INSTANCE);
       });
     } catch (RejectedExecutionException e) {
-      result.complete(Done.INSTANCE); // It has ended already.
+      result.complete(Done.INSTANCE); // The loop is already closed.
     }
     return result;
   }
@@ -570,7 +586,7 @@ final class ShardDelegator implements WalTail.Listener {
     LOG.atInfo()
         .addKeyValue("vchannel", vchannel)
         .addKeyValue("reason", String.valueOf(reason.getMessage()))
-        .log("shard is not served any more");
+        .log("delegator closed");
     loop.close();
   }
 }

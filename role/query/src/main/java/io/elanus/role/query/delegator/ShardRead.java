@@ -35,18 +35,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/// One read of a shard, from its arrival to its answer:
+/// The life cycle of one read on a shard. Subclasses supply the per-segment work and the merge.
 ///
-/// | state | what happens | next |
+/// | state | activity | next |
 /// | --- | --- | --- |
-/// | waiting | ServiceTime is below what is needed | ready |
-/// | ready | queued for the pool, one task | running |
-/// | running | pins a view; other nodes are asked, local segments read here and on idle threads | merging |
-/// | merging | whoever ends last merges and fetches outputs | answered |
+/// | waiting | ServiceTime is below the required timestamp | ready |
+/// | ready | queued as one task on the read pool | running |
+/// | running | pins a view, calls remote nodes, reads local segments in parallel | merging |
+/// | merging | the last part to finish triggers the merge and output fetch | completed |
 ///
-/// Thread-safe: each state hands over to the next through the pool or an atomic count.
+/// Thread-safe. State is handed between threads through the pool or an atomic counter.
 abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
-  /// The bound of a read whose caller gave none.
+  /// Caps the caller's deadline for the time before execution starts.
   private static final Duration MAX_WAIT = Duration.ofMinutes(10);
 
   private final ShardDelegator shard;
@@ -83,7 +83,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     this.requiredTs = snapshotTs == null ? minTs : HybridTs.max(minTs, snapshotTs);
   }
 
-  /// The read for a request. Nothing is read before ServiceTime has passed `caughtUpAt`.
+  /// Creates the read for a request. It does not run before ServiceTime reaches `caughtUpAt`.
   static ShardRead of(
       ShardDelegator shard, CallContext context, ReadRequest request, HybridTs caughtUpAt) {
     return switch (request) {
@@ -110,7 +110,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     return execution;
   }
 
-  /// Is cancelled by the caller, and by the shard when the data is released or dropped.
+  /// Returns the read's cancellation, which the caller triggers, or the shard when its data is
+  /// released or dropped.
   @Override
   public final Cancellation cancellation() {
     return context.cancellation();
@@ -120,7 +121,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     return request.scope();
   }
 
-  /// Makes the read cancellable until it ends; to be called before it waits or is queued.
+  /// Makes the read cancellable until it completes. Must be called before it waits or is queued.
   final void register() {
     shard.activeReads().add(this);
     callerRegistration = caller.onCancel(cancellation()::cancel);
@@ -140,7 +141,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     return deadline;
   }
 
-  /// The shard has only reached `serviceTime`: to be called before the read is queued for more.
+  /// Starts the trace span of the guarantee wait. Must be called before the read enters the wait
+  /// queue.
   final void startWaitSpan(HybridTs serviceTime) {
     waitSpan =
         context
@@ -198,8 +200,9 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     }
   }
 
-  /// The moment is chosen before the view, which then has every row up to it. But a view that took
-  /// its place between may lack rows that were deleted since: then a later moment is chosen.
+  /// Chooses the read timestamp and then pins a view, so that the view has every row up to that
+  /// timestamp. A view published in between may have compacted away rows that were visible then. In
+  /// that case a later timestamp is tried, unless the request fixes it.
   private void pinView() {
     HybridTs snapshotTs = request.guarantee().readTs();
     while (true) {
@@ -211,7 +214,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       }
       current.unpin();
       if (snapshotTs == null && !shard.serviceTime().isAfter(readTs)) {
-        throw shard.unavailable(); // It reads the log first.
+        throw shard.unavailable(); // WAL consumption has not reached the view yet.
       }
       if (snapshotTs != null) {
         throw DbException.described(
@@ -226,7 +229,8 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     }
   }
 
-  /// Partitions that a request names are checked by the proxy.
+  /// Fails a collection-wide iterator whose snapshot has lost a partition. The proxy checks
+  /// explicitly named partitions.
   private void checkPartitionsOfIterator() {
     if (request.guarantee().iterating()
         && scope().partitions().isEmpty()
@@ -237,24 +241,24 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     }
   }
 
-  /// That of the request, less the rows that have expired.
+  /// Returns the request's filter, extended to exclude expired rows.
   final String filter() {
     return filter;
   }
 
-  /// For other nodes.
+  /// Returns the snapshot that remote nodes must read at.
   ReadSnapshot moment() {
     ShardSchema schema = view().schema();
     return new ReadSnapshot(readTs, schema.truncatedTo(readTs), schema.schema(), schema.ttlMs());
   }
 
-  /// The rows of segments of another node that this read is after.
+  /// Builds the request to query `segments` on a remote node.
   final QuerySegments remoteRequest(List<SegmentId> segments, long limit, boolean countOnly) {
     List<Long> partitions = request.scope().partitions().stream().map(PartitionId::value).toList();
     return new QuerySegments(segments, moment(), filter, partitions, limit, countOnly);
   }
 
-  /// The local segments that may have what is asked for.
+  /// Returns the local segments to read, after pruning by partition and filter.
   private List<SegmentTarget> targets(@Nullable SegmentFilter compiled) {
     ShardSchema schema = view().schema();
     ReadPoint readPoint = ReadPoint.of(readTs, schema.ttlMs()).after(schema.truncatedTo(readTs));
@@ -281,7 +285,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     return targets;
   }
 
-  /// Calls other nodes; the local work counts as one part.
+  /// Sends the remote requests. Each counts as one pending part, as does the local work.
   private void callRemoteNodes() {
     RemoteSegments remote = view().remote();
     SortedMap<NodeId, List<SegmentId>> route =
@@ -306,7 +310,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       if (view().remote().copies().isEmpty() || failure.get() != null) {
         mergeAll();
       } else {
-        // The last reply came on a thread of the link: merging belongs on the pool.
+        // The last part may have completed on an RPC thread, which must not run the merge.
         runOnPool(this::mergeAll);
       }
     }
@@ -333,7 +337,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
       cancellation().check();
       reply = merge();
     } catch (RuntimeException | Error e) {
-      // Whatever it was, the caller is answered and the view let go.
+      // Even after an Error, the caller must get a response and the view must be unpinned.
       reply = CompletableFuture.failedFuture(e);
     }
     completeWith(reply);
@@ -343,7 +347,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     execution.finishAfter(reply, ReadReply::heapBytes).whenComplete(this::complete);
   }
 
-  /// Answers and lets go of the view.
+  /// Unpins the view and completes the result.
   private void complete(@Nullable ReadReply reply, @Nullable Throwable error) {
     dropIntermediates();
     view().unpin();
@@ -354,7 +358,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     } else {
       result.completeExceptionally(
           error == null
-              ? new IllegalStateException("read ended without an answer")
+              ? new IllegalStateException("read completed without a result")
               : Futures.unwrap(error));
     }
   }
@@ -379,10 +383,10 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
         shard.deps().pool().queued());
   }
 
-  /// What is to be done with `targets`, the local segments; nothing is read yet.
+  /// Creates the work for the local segments without starting it. A null filter matches all rows.
   abstract SegmentWork prepare(List<SegmentTarget> targets, @Nullable SegmentFilter filter);
 
-  /// Asks another node for its segments.
+  /// Starts the read of `segments` on a remote node and keeps the response for [#merge].
   abstract CompletableFuture<?> callRemote(
       NodeId id, QueryNodeService node, List<SegmentId> segments);
 

@@ -17,10 +17,12 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/// What a read needs to know of the shard's collection. `truncations` are the ticks at which all
-/// rows up to then went, in order.
+/// The collection metadata that the reads of a shard depend on.
 ///
 /// Immutable.
+///
+/// @param expiryField the `ttl_field` property, or null if it is not set
+/// @param truncations the time ticks of the collection's truncations, in ascending order
 record ShardSchema(
     CollectionId collection,
     CollectionSchema schema,
@@ -40,10 +42,10 @@ record ShardSchema(
         meta.id(), meta.schema(), meta.ttlMs(), meta.expiryField(), load, indexes, truncations);
   }
 
-  /// The same with what AlterCollection made of the collection.
+  /// Returns a copy that reflects an AlterCollection message.
   ShardSchema withCollection(CollectionMeta after) {
     if (after.schema().version() < schema.version()) {
-      return this; // An old message on replay: what the recovery gave is newer.
+      return this; // A replayed message that is older than the recovered schema.
     }
     return of(after, load, indexes, truncations);
   }
@@ -55,14 +57,14 @@ record ShardSchema(
 
   ShardSchema withTruncation(HybridTs tick) {
     if (!truncations.isEmpty() && truncations.getLast().isAtLeast(tick)) {
-      return this; // An old message on replay.
+      return this; // A replayed truncation that is already recorded.
     }
     List<HybridTs> extended = new ArrayList<>(truncations);
     extended.add(tick);
     return new ShardSchema(collection, schema, ttlMs, expiryField, load, indexes, extended);
   }
 
-  /// Up to which tick rows are gone for a read at `readTs`; zero when none are.
+  /// Returns the last truncation at or before `readTs`, or zero if there is none.
   HybridTs truncatedTo(HybridTs readTs) {
     for (HybridTs tick : truncations.reversed()) {
       if (readTs.isAtLeast(tick)) {
@@ -72,7 +74,7 @@ record ShardSchema(
     return HybridTs.ZERO;
   }
 
-  /// Error 1700 for a field that was dropped since the request was made.
+  /// Throws `FIELD_NOT_FOUND` if the field was dropped after the request was planned.
   void requireField(FieldId field) {
     OutputMaterializer.fields(schema, List.of(field));
   }
@@ -91,7 +93,7 @@ record ShardSchema(
         && !Set.copyOf(load.partitions()).containsAll(previous.load.partitions());
   }
 
-  /// The index that is defined on a field; null when none is.
+  /// Returns the index defined on a field, or null if there is none.
   @Nullable IndexMeta index(FieldId field) {
     for (IndexMeta index : indexes) {
       if (index.fieldId().equals(field)) {
@@ -101,7 +103,7 @@ record ShardSchema(
     return null;
   }
 
-  /// The kind of that index; null also for one that is not known here.
+  /// Returns the type of the field's index, or null if there is no index or its type is unknown.
   @Nullable IndexType indexType(FieldId field) {
     IndexMeta index = index(field);
     if (index == null) {

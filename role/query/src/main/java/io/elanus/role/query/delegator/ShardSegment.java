@@ -4,7 +4,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.segment.Segment;
 
-/// A segment of this process as a view lists it.
+/// A local growing or sealed segment in a [DelegatorView].
 ///
 /// Immutable.
 record ShardSegment(SegmentId id, PartitionId partition, Segment segment, boolean isGrowing) {}

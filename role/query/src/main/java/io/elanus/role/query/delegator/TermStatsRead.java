@@ -19,9 +19,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// What BM25 has to know of the rows of a shard.
-///
-/// Thread-safe: as [ShardRead].
+/// Collects a shard's BM25 statistics: row count, total length and document frequencies. See
+/// [ShardRead] for threading.
 final class TermStatsRead extends ShardRead {
   private final ReadRequest.CountTerms request;
   private final List<CompletableFuture<SegmentTerms>> calls = new ArrayList<>();

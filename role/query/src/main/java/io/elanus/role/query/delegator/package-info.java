@@ -1,8 +1,10 @@
-/// Shard delegators. [Delegators] is the service, [ShardDelegator] one shard: it follows the WAL,
-/// keeps ServiceTime, and gives each read one complete [DelegatorView].
+/// Shard delegators, which serve all reads of a VChannel.
 ///
-/// Invariants: ServiceTime passes a tick only when everything up to it is applied, deletes to
-/// sealed segments included; a row is in exactly one segment of every view.
+/// [Delegators] implements the service. Each [ShardDelegator] consumes its WAL, tracks ServiceTime
+/// (Milvus's tSafe), and publishes the [DelegatorView] that a [ShardRead] runs on.
+///
+/// ServiceTime passes a time tick only after all messages up to it are applied, including deletes
+/// on remote sealed segments. In every view, each row is in exactly one segment.
 @NullMarked
 package io.elanus.role.query.delegator;
 

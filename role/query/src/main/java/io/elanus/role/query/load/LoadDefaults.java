@@ -8,66 +8,69 @@ import io.elanus.wire.meta.WarmupPolicy;
 import java.util.List;
 import java.util.Objects;
 
-/// How a node loads data whose collection doesn't say it, and with that the one decision of how a
-/// file is loaded.
+/// A node's default mmap and warm-up settings, which apply unless the collection overrides them.
 ///
 /// Immutable.
 public record LoadDefaults(Mapped mapped, Warmups warmups) {
   public static final List<Class<? extends Record>> RECORDS = List.of(Mapped.class, Warmups.class);
 
-  /// Whether files are mapped from the disk, or held in memory.
+  /// Selects, per kind of data, whether files are memory-mapped or copied into memory.
   public record Mapped(
       @Key(
               value = "queryNode.mmap.scalarField",
               defaultValue = "true",
-              doc =
-                  "Whether scalar fields are mapped from the disk when loaded, or held in memory.")
+              doc = "Whether scalar fields are memory-mapped instead of copied into memory.")
           boolean scalarField,
       @Key(
               value = "queryNode.mmap.scalarIndex",
               defaultValue = "true",
-              doc = "The same for scalar indexes.")
+              doc = "Whether scalar indexes are memory-mapped instead of copied into memory.")
           boolean scalarIndex,
       @Key(
               value = "queryNode.mmap.vectorField",
               defaultValue = "true",
-              doc = "The same for vector fields.")
+              doc = "Whether vector fields are memory-mapped instead of copied into memory.")
           boolean vectorField,
       @Key(
               value = "queryNode.mmap.vectorIndex",
               defaultValue = "true",
-              doc = "The same for vector indexes; DISKANN is always mapped.")
+              doc =
+                  "Whether vector indexes are memory-mapped instead of copied into memory."
+                      + " DISKANN is always mapped.")
           boolean vectorIndex) {}
 
-  /// When mapped files are read.
+  /// The warm-up policies, which determine when mapped files are first read.
   public record Warmups(
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.scalarField",
               defaultValue = "sync",
               doc =
-                  "When mapped scalar fields are read: sync (by the load), async (in the background after it) or disable (by their first use).")
+                  "Warm-up policy of mapped scalar fields: sync (during the load), async (in"
+                      + " the background) or disable (on first use).")
           String scalarField,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.scalarIndex",
               defaultValue = "sync",
-              doc = "The same for scalar indexes.")
+              doc = "Warm-up policy of mapped scalar indexes: sync, async or disable.")
           String scalarIndex,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.vectorField",
               defaultValue = "sync",
-              doc = "The same for vector fields; an index reads the field with it.")
+              doc =
+                  "Warm-up policy of mapped vector fields: sync, async or disable. Opening an"
+                      + " index also warms up its field.")
           String vectorField,
       @Key(
               value = "queryNode.segcore.tieredStorage.warmup.vectorIndex",
               defaultValue = "sync",
-              doc = "The same for vector indexes.")
+              doc = "Warm-up policy of mapped vector indexes: sync, async or disable.")
           String vectorIndex) {
     public Warmups {
       List.of(scalarField, scalarIndex, vectorField, vectorIndex).forEach(WarmupPolicy::of);
     }
   }
 
-  /// What is loaded.
+  /// The kinds of data that have separate settings.
   enum DataKind {
     SCALAR_FIELD,
     SCALAR_INDEX,
@@ -75,9 +78,10 @@ public record LoadDefaults(Mapped mapped, Warmups warmups) {
     VECTOR_INDEX
   }
 
-  /// How a file is loaded. What is held in memory has been read with that.
+  /// The effective load mode of a file. Unmapped files always have synchronous warm-up.
   record FileMode(boolean isMapped, WarmupPolicy warmup) {}
 
+  /// Reads the defaults from the server's settings.
   public static LoadDefaults bind(Settings settings) {
     return new LoadDefaults(
         ConfigBinder.bind(Mapped.class, settings), ConfigBinder.bind(Warmups.class, settings));

@@ -24,7 +24,7 @@ public final class LoadedDataMemory {
     metrics.gauge("loaded_mapped_bytes", mapped, AtomicLong::get);
   }
 
-  /// Reserves `bytes`, or fails with error 3.
+  /// Reserves `bytes`, or throws `MEMORY_LIMIT_EXCEEDED`.
   void reserve(long bytes) {
     if (!resident.tryGrow(bytes)) {
       long reserved = resident.pool().reservedBytes();

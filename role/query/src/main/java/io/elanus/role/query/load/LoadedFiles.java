@@ -11,10 +11,11 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/// The files of one loaded segment and of its indexes, each mapped or held in memory, and counted
-/// until the segment's memory is freed.
+/// Owns and accounts for the memory of one segment's data and index files, which are mapped or
+/// resident (copied into memory).
 ///
-/// Confined to the loop that loads the segment; closed by whoever reads it last, which comes after.
+/// Confined to the segment's loader loop, except that the thread that drops the last reference
+/// closes it.
 final class LoadedFiles implements SegmentMemory {
   private static final int ALIGNMENT = 64;
 
@@ -50,7 +51,8 @@ final class LoadedFiles implements SegmentMemory {
     return mode.isMapped() ? map(key, arena) : readResidentIndex(key);
   }
 
-  /// When it is mapped, that ends with its use: it may be dropped while the segment is loaded.
+  /// Opens a scalar index. It can be dropped while the segment is loaded, so the garbage collector
+  /// unmaps it.
   MemorySegment openScalarIndex(String key, FileMode mode) {
     return mode.isMapped() ? map(key, Arena.ofAuto()) : readResidentIndex(key);
   }
@@ -64,14 +66,14 @@ final class LoadedFiles implements SegmentMemory {
 
   @SuppressWarnings("MustBeClosedChecker") // Closed by discard.
   private MemorySegment readResidentIndex(String key) {
-    long sizeBytes = store.size(key).orElse(0); // Reading a missing object fails with its name.
+    long sizeBytes = store.size(key).orElse(0); // If it is missing, the read reports that.
     memory.reserve(sizeBytes);
     ResidentIndex index = new ResidentIndex(Arena.ofShared(), sizeBytes);
     indexes.put(key, index);
     return read(key, index.arena, sizeBytes);
   }
 
-  /// Gives back the memory of an index that can't be opened, if it is held.
+  /// Frees a resident index, for example after it failed to open. Does nothing for a mapped index.
   void discard(String key) {
     ResidentIndex index = indexes.remove(key);
     if (index != null) {

@@ -9,21 +9,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeSet;
 
-/// A sealed segment that a QueryNode serves.
+/// A sealed segment loaded on a QueryNode, with the indexes and delta logs applied to it so far.
 ///
-/// Thread-safe: the collections belong to the loop that loads the segment.
+/// The public accessors are thread-safe. Mutable state is confined to the segment's loader loop.
 public final class LoadedSegment {
   private final SegmentMeta meta;
   private final SealedSegment segment;
   final LoadedFiles files;
 
-  /// What the meters count of it: its memory when it was loaded.
+  /// The size added to the metrics at load time, which is subtracted again on release.
   long reportedBytes;
 
   final TreeSet<Long> deltas = new TreeSet<>();
   final TreeSet<String> indexPaths = new TreeSet<>();
 
-  /// Reads of its files that are to be made in the background.
+  /// Asynchronous warm-up tasks that have not been scheduled yet.
   private List<Runnable> warmups = new ArrayList<>();
 
   LoadedSegment(SegmentMeta meta, SealedSegment segment, LoadedFiles files) {

@@ -43,17 +43,16 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/// Holds sealed segments, as they were loaded from the object store, and reads them. It knows no
-/// more of the cluster than what it was told to load (rule R-22).
+/// Serves reads on sealed segments. A QueryNode has no cluster state beyond the segments it was
+/// instructed to load (rule R-22).
 ///
-/// A delegator in the same process takes hold of segments directly ([#acquire]) and needs no call
-/// for a read; others use the service.
+/// A delegator in the same process reads segments directly through [#acquire]. Other delegators use
+/// [QueryNodeService].
 ///
-/// Thread-safe: a segment is loaded and released on one of a few blocking loops, chosen by its id;
-/// the map of segments is concurrent.
+/// Thread-safe.
 public final class QueryNode implements QueryNodeService, AutoCloseable {
 
-  /// A row of a response without its key: its [RowRef], timestamp and score.
+  /// The size of a response row without its key: the [RowRef], timestamp and score.
   private static final long ROW_REF_BYTES = 40;
 
   private final SealedSegmentManager segments;
@@ -96,7 +95,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
                 .toList()));
   }
 
-  /// Lets go of the segments in which no row passes the filter, and answers the others.
+  /// Releases the segments that cannot match the filter and returns the rest.
   private static List<LoadedSegment> keepMatching(
       List<LoadedSegment> acquired, @Nullable SegmentFilter filter) {
     Map<Boolean, List<LoadedSegment>> parts =
@@ -148,7 +147,7 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return moment.schema().primaryKey().type() != DataType.INT64;
   }
 
-  /// Runs work over held segments on the pool, with helpers, and lets go of them at the end.
+  /// Runs a job on the read pool and releases the segments when it completes.
   private <T> CompletableFuture<T> read(
       CallContext context, List<LoadedSegment> acquired, Job<T> job) {
     Execution execution = execution(context, acquired);
@@ -174,10 +173,11 @@ public final class QueryNode implements QueryNodeService, AutoCloseable {
     return context.execution(pool, acquired.isEmpty() ? this : acquired.getFirst().collection());
   }
 
+  /// The per-segment work of a read and the merge that builds its response.
   private interface Job<T> {
     SegmentWork work();
 
-    /// Returns the memory to wait for before [#result].
+    /// Returns the bytes to reserve before calling [#result].
     long mergeBytes();
 
     T result();

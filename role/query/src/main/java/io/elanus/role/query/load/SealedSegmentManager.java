@@ -67,13 +67,16 @@ final class SealedSegmentManager implements AutoCloseable {
     return segments.values().stream();
   }
 
-  /// Takes hold of a loaded segment: release it after use. Null when it is not loaded here.
+  /// Acquires a reference that the caller must release. Returns null if the segment is not loaded.
   @Nullable LoadedSegment acquire(SegmentId id) {
     LoadedSegment found = segments.get(id);
     return found != null && found.segment().retain() ? found : null;
   }
 
-  /// Holds the segments that are in the partitions, or fails with 601 and holds none.
+  /// Acquires those of the given segments that belong to `partitions`; an empty list selects all.
+  ///
+  /// @throws DbException `SEGMENT_NOT_LOADED` if any segment is missing; no references are kept
+  ///   then
   List<LoadedSegment> acquireAll(List<SegmentId> ids, List<PartitionId> partitions) {
     List<LoadedSegment> acquired = new ArrayList<>(ids.size());
     for (SegmentId id : ids) {
@@ -142,8 +145,8 @@ final class SealedSegmentManager implements AutoCloseable {
     return toResponse(created);
   }
 
-  /// Reads in the background what the load left for that. When too much waits already, the first
-  /// use reads it.
+  /// Schedules the segment's asynchronous warm-up. If the queue is full, files are read on first
+  /// use instead.
   private void warmUp(LoadedSegment segment) {
     List<Runnable> reads = segment.takeWarmups();
     if (reads.isEmpty()) {
@@ -152,7 +155,9 @@ final class SealedSegmentManager implements AutoCloseable {
     try {
       warmups.execute(() -> reads.forEach(read -> runIfLoaded(segment, read)));
     } catch (RejectedExecutionException e) {
-      LOG.atInfo().addKeyValue("segment", segment.id()).log("too many warm-ups, left to first use");
+      LOG.atInfo()
+          .addKeyValue("segment", segment.id())
+          .log("warm-up queue is full, skipping warm-up");
     }
   }
 
@@ -163,11 +168,11 @@ final class SealedSegmentManager implements AutoCloseable {
     try {
       read.run();
     } catch (DbException e) {
-      // The reads that need this file fail with the same reason.
+      // Logging is enough: reads that need this file fail with the same error.
       LOG.atWarn()
           .addKeyValue("segment", segment.id())
           .addKeyValue("reason", e.getMessage())
-          .log("loaded file can't be read");
+          .log("failed to warm up segment file");
     } finally {
       segment.segment().release();
     }
@@ -188,7 +193,7 @@ final class SealedSegmentManager implements AutoCloseable {
     return Done.INSTANCE;
   }
 
-  /// Releases every segment and ends the loops. Idempotent.
+  /// Releases all segments and stops the loader threads. Idempotent.
   @Override
   public void close() {
     warmups.cancel();

@@ -32,11 +32,10 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Brings a segment, its indexes and deletes from the object store into the process. Blocks.
+/// Loads a segment with its indexes and delta logs from the object store. A file is warmed up by
+/// verifying its checksums. Delta logs are cached because many segments share them.
 ///
-/// A file is read when its checksums are verified: that is its warm-up.
-///
-/// Thread-safe: stateless but for a cache of delta logs, which many segments share.
+/// Thread-safe. Loading blocks.
 public final class SegmentLoader {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLoader.class);
 
@@ -49,7 +48,7 @@ public final class SegmentLoader {
     this.store = store;
     this.defaults = defaults;
     this.memory = memory;
-    // Soft values need no reservation: the collector takes them back before the heap runs out.
+    // Soft values need no reservation, because they are collected before the heap runs out.
     this.deltas =
         Caffeine.newBuilder()
             .softValues()
@@ -60,8 +59,10 @@ public final class SegmentLoader {
             .build();
   }
 
-  /// A segment with everything in the request. Error 604 naming what is missing or damaged, 3 when
-  /// there is no memory for what is to be held there.
+  /// Loads a segment. The caller owns its only reference.
+  ///
+  /// @throws DbException `SEGMENT_LOAD_FAILED` naming a missing or corrupt object,
+  ///   `MEMORY_LIMIT_EXCEEDED` if resident data exceeds the budget, or `IO_FAILED`
   LoadedSegment load(LoadSegment request) {
     try {
       Function<StoredFile, FileMode> modes = file -> modeOf(file, request.modes());
@@ -85,7 +86,7 @@ public final class SegmentLoader {
     DataKind kind =
         file.kind() == StoredFile.Kind.VECTOR ? DataKind.VECTOR_FIELD : DataKind.SCALAR_FIELD;
     FileMode mode = defaults.resolve(kind, requested.of(file.field()));
-    // Deletes look up keys on threads that may not wait for a whole file.
+    // Deletes look up primary keys on threads that must not block on a cold file.
     return file.kind() == StoredFile.Kind.KEY
         ? new FileMode(mode.isMapped(), WarmupPolicy.SYNC)
         : mode;
@@ -99,8 +100,8 @@ public final class SegmentLoader {
     }
   }
 
-  /// Adds the indexes and deletes that the segment does not have yet and lets go of filters'
-  /// indexes that were dropped. Error 604 as above; the segment keeps what it has.
+  /// Attaches new indexes and delta logs and detaches dropped scalar indexes. Throws like [#load],
+  /// in which case the segment remains usable.
   void refresh(LoadedSegment loaded, LoadSegment request) {
     try {
       update(loaded, request);
@@ -111,7 +112,7 @@ public final class SegmentLoader {
 
   private static DbException loadFailed(LoadSegment request, DbException cause) {
     if (cause.code() == ErrorCode.MEMORY_LIMIT_EXCEEDED || cause.code() == ErrorCode.IO_FAILED) {
-      return cause; // Nothing is wrong with what is stored.
+      return cause; // These errors do not indicate corrupt data.
     }
     return DbException.verbatim(
             ErrorCode.SEGMENT_LOAD_FAILED,
@@ -166,7 +167,7 @@ public final class SegmentLoader {
     }
   }
 
-  /// Opening an index reads it.
+  /// Opens an index now, in the background or on first use. Opening reads the whole file.
   private static <T> LazyIndex<T> openIndex(
       LoadedSegment loaded, WarmupPolicy warmup, Supplier<T> opener) {
     if (warmup == WarmupPolicy.SYNC) {
@@ -179,14 +180,15 @@ public final class SegmentLoader {
                 LOG.atWarn()
                     .addKeyValue("segment", loaded.id())
                     .addKeyValue("reason", error.getMessage())
-                    .log("index file can't be read, reads do without it"));
+                    .log("failed to open index, falling back to scans"));
     if (warmup == WarmupPolicy.ASYNC) {
       loaded.warmUpLater(index::get);
     }
     return index;
   }
 
-  /// The coordinator drops the index that an error names, so each must name this one.
+  /// Ensures that errors contain `path`, from which the coordinator identifies the index to
+  /// discard.
   private static <T> T withPathInErrors(String path, Supplier<T> open) {
     try {
       return open.get();

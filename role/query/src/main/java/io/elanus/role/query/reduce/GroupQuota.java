@@ -3,10 +3,10 @@ package io.elanus.role.query.reduce;
 import java.util.HashMap;
 import java.util.Map;
 
-/// Which hits of a grouped search are taken when they come best first: those of the first `groups`
-/// groups, `size` of each.
+/// Enforces the limits of a grouping search for one query. Given hits in rank order, it admits the
+/// first `maxGroups` groups and `groupSize` hits of each.
 ///
-/// Confined to the caller, for one query.
+/// Not thread-safe.
 public final class GroupQuota {
   private final int maxGroups;
   private final int groupSize;
@@ -17,12 +17,13 @@ public final class GroupQuota {
     this.groupSize = groupSize;
   }
 
-  /// Whether a hit of the group would be taken.
+  /// Returns whether another hit of `group` can be admitted.
   public boolean hasRoom(Object group) {
     Integer count = counts.get(group);
     return count == null ? counts.size() < maxGroups : count < groupSize;
   }
 
+  /// Counts an admitted hit of `group`.
   public void add(Object group) {
     counts.merge(group, 1, Integer::sum);
   }

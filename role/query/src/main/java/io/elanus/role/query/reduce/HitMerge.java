@@ -7,13 +7,14 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// k-way merge of hits: by score, then primary key ascending; of a key, or an element of its row,
-/// only the best hit, of hits with equal scores the newest (search contract, section 3).
+/// A k-way merge of search hits, ordered by score and then by ascending primary key. For each key,
+/// or each element in an element-level search, only the best hit is kept. Among duplicates with
+/// equal scores, the newest row wins.
 ///
-/// Sources have their hits in this order, and are compared head by head: a shard has few of them,
-/// and a heap costs more below about 30.
+/// Sources must be sorted in this order. Their heads are scanned linearly, which beats a heap below
+/// about 30 sources.
 ///
-/// Confined to the caller.
+/// The static methods are thread-safe.
 public final class HitMerge {
   /// The size of a merged hit, without the characters of a string key.
   public static final int HIT_BYTES = 32;
@@ -63,7 +64,7 @@ public final class HitMerge {
     this.strings = new String[stringKeys ? capacity : 0];
   }
 
-  /// The best `k` hits of each of `nq` queries. `stringKeys` says which kind the primary keys are.
+  /// Returns the best `k` hits for each of `nq` queries, without grouping.
   public static MergedHits merge(
       List<? extends HitSource> sources,
       int nq,
@@ -73,8 +74,10 @@ public final class HitMerge {
     return mergeGroups(sources, nq, k, 0, largerIsBetter, stringKeys);
   }
 
-  /// The best `groupSize` hits of each of the best `k` groups, in the order of their scores;
-  /// without groups when `groupSize` is 0.
+  /// Returns, for each of `nq` queries, the best hits of the best `k` groups in score order.
+  ///
+  /// @param groupSize the maximum hits per group, or 0 for an ungrouped top-k merge
+  /// @param stringKeys whether the primary keys are VARCHAR rather than INT64
   public static MergedHits mergeGroups(
       List<? extends HitSource> sources,
       int nq,
@@ -102,7 +105,7 @@ public final class HitMerge {
     return merge.result(perQuery);
   }
 
-  /// Returns how many hits a merge yields at most if each query takes up to `depth`.
+  /// Returns an upper bound of the merged hit count if each query keeps at most `depth` hits.
   public static long maxHits(List<? extends HitSource> sources, int nq, long depth) {
     long total = 0;
     for (int q = 0; q < nq; q++) {
@@ -146,7 +149,7 @@ public final class HitMerge {
     return size - first;
   }
 
-  /// The strings of the hits that were taken outlive those of the other candidates.
+  /// Reserves memory for the last `count` string keys, which outlive the query's temporary scope.
   private void reserveLastKeys(int count) {
     if (stringKeys) {
       WorkScope.reserve(
@@ -154,7 +157,7 @@ public final class HitMerge {
     }
   }
 
-  /// The source whose next hit is best, -1 when all are used up.
+  /// Returns the source with the best next hit, or -1 if all are exhausted.
   private int bestHead(int query) {
     int best = -1;
     float bestScore = 0;
@@ -216,7 +219,8 @@ public final class HitMerge {
     size++;
   }
 
-  /// The keys taken for one query. Few are compared one by one, many are hashed.
+  /// Detects duplicate keys within one query, by linear scan for small results and by hashing for
+  /// large ones.
   private final class KeySet {
     private static final int MAX_LINEAR_SCAN = 24;
 
@@ -229,7 +233,7 @@ public final class HitMerge {
       this.maxCount = maxCount;
     }
 
-    /// Adds the key that was written at `size`; false when it is there already.
+    /// Adds the key at output index `size`. Returns false if it is a duplicate.
     boolean addLast() {
       if (maxCount <= MAX_LINEAR_SCAN) {
         for (int i = first; i < size; i++) {

@@ -2,30 +2,32 @@ package io.elanus.role.query.reduce;
 
 import io.elanus.base.column.PrimaryKeys;
 
-/// Hits of one segment, or of one node, for each query: best first, equal scores in any order.
+/// The hits of one segment or node for each query, in the order that [HitMerge] requires. Queries
+/// and ranks are zero-based.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public interface HitSource {
-  /// Hits for query `query`.
+  /// Returns the number of hits for a query.
   int count(int query);
 
+  /// Returns the score of a hit under the search's metric.
   float scoreAt(int query, int rank);
 
-  /// The primary keys of the hits for a query, by rank.
+  /// Returns the primary keys of a query's hits in rank order.
   PrimaryKeys keysOf(int query);
 
-  /// The groups of the hits for a query, by rank, as [io.elanus.engine.expr.eval.GroupKey#valueAt]
-  /// has them; asked for by grouped searches only.
+  /// Returns the group keys of a query's hits in rank order, boxed by
+  /// [io.elanus.engine.expr.eval.GroupKey#valueAt]. Called only for grouping searches.
   Object[] groupsOf(int query);
 
-  /// Which element of its row a hit is; -1 when it is the row.
+  /// Returns the hit's index within its struct array, or -1 for a row-level hit.
   default int elementAt(int query, int rank) {
     return -1;
   }
 
-  /// The insert timestamp of a hit.
+  /// Returns the insert timestamp of the hit's row.
   long rowTsAt(int query, int rank);
 
-  /// What locates the hit within the source.
+  /// Returns the source-specific row number by which output fields are fetched.
   int rowAt(int query, int rank);
 }

@@ -10,10 +10,14 @@ import io.elanus.base.schema.DataType;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// The best hits of all queries one after another; hit `i` is row `rows[i]` of source `sources[i]`,
-/// or its element `elements[i]` unless that is -1.
+/// The merged hits of all queries, concatenated in query order. Hit `i` is row `rows[i]` of source
+/// `sources[i]`.
 ///
-/// Immutable; arrays may not be written.
+/// Immutable. The arrays must not be modified.
+///
+/// @param counts the number of hits per query
+/// @param elements the struct array index of each hit, or -1 for row-level hits
+/// @param rowTs the insert timestamp of each hit
 public record MergedHits(
     int[] counts,
     PrimaryKeys keys,
@@ -26,7 +30,7 @@ public record MergedHits(
     return rows.length;
   }
 
-  /// `columns` with [io.elanus.base.schema.CollectionSchema#ELEMENT] when the hits are elements.
+  /// Returns `columns`, with a [CollectionSchema#ELEMENT] column added for element-level hits.
   public ColumnBatch withElements(ColumnBatch columns) {
     if (elements.length == 0 || elements[0] < 0) {
       return columns;

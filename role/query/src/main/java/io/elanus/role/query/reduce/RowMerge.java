@@ -6,30 +6,33 @@ import io.elanus.base.work.WorkScope;
 import java.util.Arrays;
 import java.util.List;
 
-/// k-way merge of rows that are each sorted by primary key; of rows with the same key the newest.
+/// A k-way merge of rows sorted by primary key. For duplicate keys, the newest row wins.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class RowMerge {
   /// The size of a row in [Sorted] or [Merged], without the characters of a string key.
   public static final long ROW_BYTES = 24;
 
   private RowMerge() {}
 
-  /// Rows of one source, ascending by key, each key once; `rows[i]` locates row `i`.
+  /// The rows of one source, with distinct ascending keys. `rows[i]` locates row `i` in the source.
   public record Sorted(PrimaryKeys keys, long[] rowTs, int[] rows) {
     int size() {
       return rows.length;
     }
   }
 
-  /// Row `i` is `rows[i]` of source `sources[i]`.
+  /// The result of a merge. Row `i` is row `rows[i]` of source `sources[i]`.
   public record Merged(PrimaryKeys keys, int[] sources, int[] rows, long[] rowTs) {
     public int size() {
       return rows.length;
     }
   }
 
-  /// At most `limit` rows with the smallest keys (-1 = all).
+  /// Returns the rows with the smallest keys.
+  ///
+  /// @param limit the maximum row count, or -1 for no limit
+  /// @param stringKeys whether the primary keys are VARCHAR rather than INT64
   public static Merged merge(List<Sorted> inputs, long limit, boolean stringKeys) {
     int total = 0;
     for (Sorted input : inputs) {
@@ -115,7 +118,8 @@ public final class RowMerge {
       this.strings = stringKeys ? new String[capacity] : new String[0];
     }
 
-    /// False when the row has a new key and there is no room.
+    /// Appends a row or replaces an older duplicate. Returns false if the key is new and the output
+    /// is full.
     boolean add(Sorted from, int source, int index) {
       boolean isSame = size > 0 && isLast(from.keys, index);
       if (isSame) {

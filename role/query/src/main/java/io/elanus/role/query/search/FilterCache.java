@@ -8,21 +8,22 @@ import io.elanus.engine.expr.parse.FilterSizeEstimator;
 import io.elanus.engine.segment.SegmentFilter;
 import org.jspecify.annotations.Nullable;
 
-/// Compiled filters by collection, schema version and text. Long ones, which are mostly lists of
-/// keys and asked for once, take the room of many short ones.
+/// Caches compiled filters by collection, schema version and text. Entries are weighted by length,
+/// because long filters are mostly one-off key lists. Filters with regular expressions are not
+/// cached, because their length does not bound their size.
 ///
-/// Thread-safe: by the cache.
+/// Thread-safe.
 public final class FilterCache {
   private static final int CHARS_PER_WEIGHT = 64;
 
   private record Key(CollectionId collection, int schemaVersion, String text) {}
 
-  /// A filter, or that there is none to apply.
+  /// A cache value. The filter is null if it matches all rows.
   private record Compiled(@Nullable SegmentFilter filter) {}
 
   private final Cache<Key, Compiled> cache;
 
-  /// Room for `size` filters of less than 64 characters.
+  /// Creates a cache with capacity for `size` filters shorter than 64 characters.
   public FilterCache(int size) {
     this.cache =
         Caffeine.newBuilder()
@@ -32,7 +33,9 @@ public final class FilterCache {
             .build();
   }
 
-  /// The filter, null when every row passes. Error 1100 when the text is refused.
+  /// Returns the compiled filter, or null if it matches all rows.
+  ///
+  /// @throws io.elanus.base.error.DbException `PARAMETER_INVALID` if the filter is invalid
   public @Nullable SegmentFilter get(
       CollectionId collection, CollectionSchema schema, String text) {
     if (text.isEmpty()) {

@@ -7,9 +7,9 @@ import io.elanus.engine.segment.SearchSpec;
 import io.elanus.engine.segment.Segment;
 import io.elanus.role.query.reduce.HitSource;
 
-/// Hits in one segment of this process.
+/// Adapts the per-query top-k results of a local segment for merging.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class LocalHits implements HitSource {
   private final Segment segment;
   private final TopK[] topKs;

@@ -22,10 +22,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/// Output fields of rows that lie in several places, read once the winners are known.
+/// Gathers the output fields of merged rows from several sources. The fields are measured first, so
+/// that the caller can reserve their memory and each column is allocated once.
 ///
-/// They are measured first, so that the caller can wait for their memory and each column is
-/// allocated once. Used by one thread at a time.
+/// Not thread-safe.
 public final class OutputMaterializer {
   private static final FieldSchema TIMESTAMP =
       FieldSchema.of(CollectionSchema.TIMESTAMP.value(), "Timestamp", DataType.INT64);
@@ -37,9 +37,9 @@ public final class OutputMaterializer {
   private final long[] dataBytes;
   private final long sizeBytes;
 
-  /// Measures the fields; row `i` is row `rows[i]` of `places.get(sources[i])`.
+  /// Measures the fields. Output row `i` is row `rows[i]` of `rowSources.get(sources[i])`.
   ///
-  /// @throws DbException error 1100 if they exceed `limit`
+  /// @throws DbException `PARAMETER_INVALID` if they exceed `limit`
   public OutputMaterializer(
       List<FieldSchema> fields,
       int[] sources,
@@ -74,10 +74,12 @@ public final class OutputMaterializer {
     }
   }
 
-  /// Where rows can be read.
+  /// A local segment or a remote node's response that field values are copied from.
   public interface RowSource {
+    /// Opens a reader for the values of `field`.
     FieldReader reader(FieldSchema field);
 
+    /// Returns a source that reads the segment's fields and row timestamps.
     static RowSource of(Segment segment) {
       return field ->
           field.id().equals(CollectionSchema.TIMESTAMP)
@@ -86,7 +88,9 @@ public final class OutputMaterializer {
     }
   }
 
-  /// The schemas of fields; the row timestamp is one too. Error 1700 for an unknown field.
+  /// Resolves field ids, including the row timestamp system field.
+  ///
+  /// @throws DbException `FIELD_NOT_FOUND` if an id is unknown
   public static List<FieldSchema> fields(CollectionSchema schema, List<FieldId> ids) {
     List<FieldSchema> fields = new ArrayList<>(ids.size());
     for (FieldId id : ids) {
@@ -99,13 +103,13 @@ public final class OutputMaterializer {
     return fields;
   }
 
-  /// What an answered row takes at least: its fields, or its key if that is more.
+  /// Returns the minimum size of an output row, which is never less than the eight bytes of a key.
   public static long rowBytes(List<FieldSchema> fields) {
     long total = 0;
     for (FieldSchema field : fields) {
       if (field.type().isVariableWidth()) {
-        total += Integer.BYTES; // Where it ends.
-      } else if (!(field.type().isVector() && field.isNullable())) { // Such a null takes none.
+        total += Integer.BYTES; // The end offset.
+      } else if (!(field.type().isVector() && field.isNullable())) { // Null vectors use no space.
         total += field.type().widthBytes(field.dim());
       }
     }
@@ -153,7 +157,7 @@ public final class OutputMaterializer {
     return new ColumnBatch(rows.length, columns);
   }
 
-  /// Runs [#fetch] as a step of `execution` once the memory is free.
+  /// Runs [#fetch] as a step of `execution` once its memory is reserved.
   public CompletableFuture<ColumnBatch> fetchIn(Execution execution) {
     return execution.run(sizeBytes, this::fetch);
   }

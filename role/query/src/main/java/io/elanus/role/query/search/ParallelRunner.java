@@ -11,9 +11,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /// Runs the units of a [SegmentWork] on the calling thread and on idle threads of the pool. While
-/// other tasks are queued, a thread goes back into the queue after each time slice.
+/// other tasks are queued, each worker yields after a time slice by requeuing itself.
 ///
-/// Thread-safe: units are handed out by an atomic counter.
+/// Thread-safe.
 public final class ParallelRunner implements Runnable {
   static final Duration TIME_SLICE = Duration.ofMillis(20);
 
@@ -33,9 +33,10 @@ public final class ParallelRunner implements Runnable {
     this.onComplete = onComplete;
   }
 
-  /// Runs `work` once its memory is free. To be called on a thread of the execution's pool.
+  /// Runs `work` once its memory is reserved. Must be called on a thread of the execution's pool.
   ///
-  /// @param onComplete is called once, when no unit runs any more, with the first failure or null
+  /// @param onComplete called exactly once after all units have stopped, with the first failure or
+  ///   null
   public static void run(
       Execution execution, SegmentWork work, Consumer<@Nullable Throwable> onComplete) {
     if (work.unitCount() == 0) {
@@ -88,7 +89,7 @@ public final class ParallelRunner implements Runnable {
       execution.execute(this);
       return true;
     } catch (RejectedExecutionException e) {
-      return false; // Work in progress is not dropped because the queue is full.
+      return false; // The queue is full, so keep running on this thread.
     }
   }
 }

@@ -24,12 +24,12 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/// Which rows of a segment are the hits of a search, the nearest or the nearest of groups, and how
-/// their scores are changed.
+/// Selects the hits of a search within one segment, by plain top-k or by grouping, and applies
+/// score boosts.
 ///
 /// Immutable.
 public final class SearchStrategy {
-  /// What a hit takes in memory until it is answered.
+  /// The memory that a hit occupies until the response is sent.
   private static final int HIT_BYTES = 32;
 
   private final @Nullable GroupSearch groups;
@@ -43,14 +43,16 @@ public final class SearchStrategy {
     this.limit = limit;
   }
 
-  /// `filters` compiles the filters of boosts; null for one that every row passes.
+  /// Creates the strategy for a request.
+  ///
+  /// @param filters compiles the filter of a boost; returns null if it matches all rows
   public static SearchStrategy of(
       ReadRequest.Search search, Function<String, @Nullable SegmentFilter> filters) {
     return new SearchStrategy(
         groups(search.grouping()), boosting(search.boosting(), filters), search.outputLimit());
   }
 
-  /// What an index is asked for by this search.
+  /// Converts a request to the specification that segments and indexes search with.
   public static SearchSpec spec(ReadRequest.Search search) {
     ReadRequest.Search.Target target = search.target();
     SearchSpec spec =
@@ -110,16 +112,16 @@ public final class SearchStrategy {
     return groupsPerQuery;
   }
 
-  /// Most hits that a group may have; 0 without groups.
+  /// Returns the maximum number of hits per group, or 0 for an ungrouped search.
   public int groupSize() {
     return groups == null ? 0 : groups.size();
   }
 
-  /// Error 1100 when all hits that the queries may have in `targets` exceed the limit of outputs.
+  /// Throws `PARAMETER_INVALID` if the possible hits in `targets` exceed the output limit.
   void checkResultSize(SearchSpec spec, List<SegmentTarget> targets) {
     long depth = (long) spec.k() * Math.max(1, groupSize());
     if (spec.nq() * depth * HIT_BYTES <= limit.bytes()) {
-      return; // Without a look at the segments, which may have to read the field for it.
+      return; // Avoids inspecting the segments, which may have to load the field.
     }
     long available = 0;
     for (SegmentTarget target : targets) {
@@ -163,8 +165,8 @@ public final class SearchStrategy {
     return Objects.requireNonNull(groups).groupsOf(segment, rows);
   }
 
-  /// The groups of merged hits of `targets` as one column for other processes; nothing without
-  /// groups.
+  /// Returns the group key of each merged hit as a single column for a remote delegator. The batch
+  /// is empty for an ungrouped search.
   public ColumnBatch groupsOf(MergedHits hits, List<SegmentTarget> targets) {
     if (groups == null) {
       return ColumnBatch.EMPTY;

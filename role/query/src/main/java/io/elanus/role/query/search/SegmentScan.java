@@ -11,13 +11,14 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Rows of some segments of this process that pass a filter, or their number. A unit is a segment.
+/// Finds or counts the rows that match a filter in local segments. Each segment is one unit of
+/// work.
 ///
-/// Thread-safe: units may run at once; the results are read after all have ended.
+/// Units may run concurrently. Results may be read only after all units have completed.
 public final class SegmentScan implements SegmentWork {
   private static final long MIN_PARALLEL_ROWS = 20_000;
 
-  /// A unit that finds more rows leaves them to [#merge], which can wait for their memory.
+  /// A unit with more matches defers collecting them to [#merge], which can wait for memory.
   private static final int MAX_ROWS_IN_UNIT = 16_384;
 
   private final @Nullable SegmentFilter filter;
@@ -29,8 +30,12 @@ public final class SegmentScan implements SegmentWork {
   private final long[] counts;
   private final @Nullable Selection[] deferred;
 
-  /// At most `limit` rows a segment (-1 = all); `countOnly` finds no rows. Every unit is a step
-  /// within `span`.
+  /// Creates a scan.
+  ///
+  /// @param filter null to match all rows
+  /// @param limit the maximum number of rows, or -1 for no limit
+  /// @param countOnly whether to count the matches without collecting them
+  /// @param span the parent of the per-segment trace spans
   public SegmentScan(
       @Nullable SegmentFilter filter,
       List<SegmentTarget> targets,
@@ -107,7 +112,7 @@ public final class SegmentScan implements SegmentWork {
     return limit < 0 ? rows : Math.min(limit, rows);
   }
 
-  /// Returns the memory that [#merge] needs with this many rows of other nodes.
+  /// Returns the bytes that [#merge] needs, given the number of rows from remote nodes.
   public long mergeBytes(long remoteRows) {
     long rows = limited(count() + remoteRows);
     for (int unit = 0; unit < counts.length; unit++) {
@@ -116,7 +121,7 @@ public final class SegmentScan implements SegmentWork {
     return RowMerge.ROW_BYTES * rows;
   }
 
-  /// Merges the rows by key. The sources are numbered as the targets, followed by `remote`.
+  /// Merges the rows by primary key. Local segments are numbered first, followed by `remote`.
   public RowMerge.Merged merge(List<RowMerge.Sorted> remote, boolean stringKeys) {
     List<RowMerge.Sorted> sources = new ArrayList<>();
     for (int unit = 0; unit < results.length; unit++) {
@@ -127,6 +132,7 @@ public final class SegmentScan implements SegmentWork {
     return RowMerge.merge(sources, limit, stringKeys);
   }
 
+  /// Returns the number of local matches, ignoring the limit.
   public long count() {
     long total = 0;
     for (long count : counts) {
@@ -135,7 +141,7 @@ public final class SegmentScan implements SegmentWork {
     return total;
   }
 
-  /// Drops the rows of the segments.
+  /// Makes the per-segment results eligible for garbage collection.
   public void clear() {
     Arrays.fill(results, null);
   }

@@ -19,17 +19,17 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A vector search in some segments of this process. A unit is one segment with some of the
-/// queries; which rows of a segment are searched is found out by its first unit.
+/// Runs a vector search on local segments. A unit of work is one segment and a batch of query
+/// vectors. The first unit of a segment evaluates the filter, and the others reuse its selection.
 ///
-/// Thread-safe: units may run at once; the results are read after all have ended.
+/// Units may run concurrently. Results may be read only after all units have completed.
 public final class SegmentSearch implements SegmentWork {
   private static final int MAX_QUERIES_IN_UNIT = 64;
 
-  /// Scored rows below which a helper costs more than it brings.
+  /// Below this number of distance computations, extra threads cost more than they save.
   private static final long MIN_PARALLEL_ROWS = 20_000;
 
-  /// What a walk through an index is taken to score for a query.
+  /// The assumed number of distance computations per query in an indexed segment.
   private static final int INDEX_VISITED_ROWS = 3_000;
 
   private final SearchSpec spec;
@@ -74,8 +74,13 @@ public final class SegmentSearch implements SegmentWork {
     }
   }
 
-  /// `threads` is how many could share the work; every unit is a step within `span`. Error 1100
-  /// when there may be more hits than can be answered.
+  /// Creates a search.
+  ///
+  /// @param filter null to match all rows
+  /// @param threads the size of the pool, which determines the batch size
+  /// @param span the parent of the per-unit trace spans
+  /// @throws io.elanus.base.error.DbException `PARAMETER_INVALID` if the hits could exceed the
+  ///   output limit
   public SegmentSearch(
       SearchSpec spec,
       SearchStrategy strategy,
@@ -198,7 +203,7 @@ public final class SegmentSearch implements SegmentWork {
     }
   }
 
-  /// What each segment found, in the order of the targets.
+  /// Returns a new mutable list with the hits of each segment, in target order.
   public List<HitSource> hits() {
     List<HitSource> hits = new ArrayList<>(states.length);
     for (SegmentState state : states) {
@@ -207,7 +212,7 @@ public final class SegmentSearch implements SegmentWork {
     return hits;
   }
 
-  /// Visible rows that pass the filter.
+  /// Returns the number of visible rows that match the filter.
   public long searchedRows() {
     long total = 0;
     for (SegmentState state : states) {
@@ -216,7 +221,7 @@ public final class SegmentSearch implements SegmentWork {
     return total;
   }
 
-  /// Drops the hits of the segments.
+  /// Makes the per-segment hits eligible for garbage collection.
   public void clear() {
     for (SegmentState state : states) {
       Arrays.fill(state.topKs, null);

@@ -8,11 +8,12 @@ import io.elanus.engine.segment.SegmentFilter;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import org.jspecify.annotations.Nullable;
 
-/// A segment that a read looks at, held by whoever made the target, and when it looks.
+/// A segment to read and the MVCC snapshot to read it at. The creator holds the reference to the
+/// segment.
 ///
 /// Immutable.
 public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) {
-  /// Tells in a step how the rows that pass the filter are found.
+  /// Records on `span` whether the filter is served by indexes or by a scan.
   void explain(Span span, @Nullable SegmentFilter filter) {
     if (!span.equals(Span.NONE) && filter != null) {
       span.with(
@@ -21,7 +22,7 @@ public record SegmentTarget(SegmentId id, Segment segment, ReadPoint readPoint) 
     }
   }
 
-  /// Begins a step of `parent` that works on the segment.
+  /// Starts a child span with the attributes of this segment.
   Span startSpan(Span parent, String name) {
     return parent
         .child(name)

@@ -7,9 +7,10 @@ import io.elanus.engine.segment.Segment;
 import io.elanus.wire.service.ReadRequest;
 import java.util.List;
 
-/// Counts the rows of some segments of this process for BM25. A unit is a segment.
+/// Collects BM25 statistics over the visible rows of local segments. Each segment is one unit of
+/// work.
 ///
-/// Thread-safe: units may run at once; the result is read after all have ended.
+/// Units may run concurrently. The result may be read only after all units have completed.
 public final class TermStatsScan implements SegmentWork {
   private static final long MIN_PARALLEL_ROWS = 20_000;
 
@@ -49,7 +50,7 @@ public final class TermStatsScan implements SegmentWork {
     counts[unit] = count;
   }
 
-  /// What all segments have together.
+  /// Returns the statistics summed over all segments.
   public TermStatistics total() {
     TermStatistics total = new TermStatistics(terms);
     for (TermStatistics count : counts) {

@@ -1,5 +1,9 @@
-/// A read over segments of this process, spread over idle cores: start at [SegmentSearch] and
-/// [SegmentScan].
+/// Executes a read on the segments of this process, for both delegators and QueryNodes.
+///
+/// [SegmentSearch], [SegmentScan] and [TermStatsScan] divide a read into units, which
+/// [ParallelRunner] executes. [OutputMaterializer] reads the output fields after the merge.
+///
+/// The caller must hold a reference to every segment until the read completes.
 @NullMarked
 package io.elanus.role.query.search;
 

@@ -49,6 +49,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests guarantee waits, handoff, WAL replay and reads on one shard. Rows are written as
+/// `key:tag`.
 class DelegatorsTest {
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests spilling and trimming of buffered deletes.
 class DeleteBufferTest {
   @Test
   void keepsDeletesBeyondItsBudgetAndFreesThemWhenTrimmed() {

@@ -29,10 +29,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/// Reads beside writes, flushes, hand-overs, compactions and restarts: every read sees each row
-/// that was visible at its timestamp exactly once.
+/// Runs reads concurrently with writes, flushes, handoffs, compactions and restarts. Every read
+/// must return each row visible at its timestamp exactly once.
 class HandoffStressTest {
-  /// All that was written, by which a read at any timestamp is checked.
+  /// The version history of every key, which gives the expected rows at any timestamp.
   private static final class Model {
     private record Version(long tag, long from, long to) {}
 
@@ -64,7 +64,7 @@ class HandoffStressTest {
     }
   }
 
-  /// Plays writer, flusher and coordinator, one random step at a time.
+  /// Performs the steps of the writer, the flusher and the coordinator.
   private static final class Workload {
     final TestShard shard;
     final Rng rng;
@@ -103,7 +103,7 @@ class HandoffStressTest {
       }
     }
 
-    /// Seals a growing segment and stores it; it joins the view later.
+    /// Seals and persists a growing segment without adding it to the view.
     @Nullable SegmentMeta flush() {
       long id = open.remove(0);
       open.add(nextSegment++);
@@ -116,7 +116,7 @@ class HandoffStressTest {
       return meta;
     }
 
-    /// Writes some sealed segments as one, in the view's place of them.
+    /// Merges two sealed segments and removes them from the next view.
     @Nullable SegmentMeta compact() {
       if (shard.viewSegments.size() < 2) {
         return null;
@@ -144,7 +144,7 @@ class HandoffStressTest {
   private static void check(Workload workload, ReadReply reply) {
     long readTs = reply.cost().readTs().value();
     if (reply instanceof ReadReply.Counted counted) {
-      // Counts don't merge rows of one key, so they tell a row that is there twice.
+      // Counts do not deduplicate by key, so they expose duplicated rows.
       assertThat(counted.rows()).isEqualTo(workload.model.rowsAt(readTs).size());
     } else {
       assertThat(TestShard.rowsOf(reply)).isEqualTo(workload.model.rowsAt(readTs));
@@ -204,7 +204,7 @@ class HandoffStressTest {
     }
     threads.pump();
     for (CompletableFuture<ReadReply> read : reads) {
-      // Reads that a restart refused are the caller's to repeat.
+      // Reads may fail during a restart. A real caller would retry them.
       if (!read.isCompletedExceptionally()) {
         check(workload, threads.await(read));
       }
@@ -213,7 +213,7 @@ class HandoffStressTest {
     threads.close();
   }
 
-  /// Loads a segment and switches to a view with it, writing and reading meanwhile.
+  /// Loads a segment and switches to a view that contains it, interleaved with writes.
   private static void handOffDuringWrites(
       TestThreads threads, Workload workload, SegmentMeta meta) {
     CompletableFuture<?> loaded = workload.shard.load(TestShard.NODE, meta);

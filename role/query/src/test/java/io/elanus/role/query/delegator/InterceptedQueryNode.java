@@ -10,9 +10,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// A QueryNode behind a link that can hold calls back or fail them.
+/// Wraps a QueryNode so that delegators treat it as remote. Records calls and can pause or fail
+/// them.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class InterceptedQueryNode implements QueryNodeService {
   private final QueryNodeService node;
   private final Set<String> pausedMethods = new TreeSet<>();

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// An iterator fails rather than continue without a partition of its snapshot.
+/// Tests that an iterator fails instead of continuing after a partition of its snapshot is removed.
 class IteratorPartitionsTest {
   private static final PartitionId OTHER = new PartitionId(71);
 

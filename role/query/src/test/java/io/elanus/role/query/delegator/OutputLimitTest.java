@@ -22,6 +22,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests that shard reads enforce `maxOutputSize`.
 class OutputLimitTest {
   private static final NodeId OTHER = new NodeId(2);
 
@@ -29,7 +30,7 @@ class OutputLimitTest {
   private final TestShard shard = new TestShard(threads);
   private final InterceptedQueryNode other = new InterceptedQueryNode(shard.node);
 
-  /// Two rows on another node, and two that grow here.
+  /// Puts two rows in a remote sealed segment and two in a growing segment.
   @BeforeEach
   void fill() {
     shard.nodes.put(OTHER, other);
@@ -84,7 +85,7 @@ class OutputLimitTest {
 
   @Test
   void rejectsOversizedVariableWidthOutput() {
-    // Two rows are 2 × 8 bytes and 3 offsets, four are 4 × 8 and 5.
+    // Four rows take 4 * 8 data bytes and 5 * 4 offset bytes, 52 in total.
     ReadRequest.Query query = query(TestShard.TERMS);
 
     assertThatThrownBy(() -> read(query.withOutputLimit(51)))

@@ -29,7 +29,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/// Cancellation and memory accounting of a shard's reads.
+/// Tests cancellation and memory accounting of shard reads.
 class ReadControlTest {
   private static final int ROWS = 20_000;
   private final DbException reason = DbException.of(ErrorCode.CANCELED);

@@ -29,7 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Shards whose sealed segments are on other nodes.
+/// Tests reads and delete forwarding for sealed segments on other nodes.
 class RemoteSegmentsTest {
   private static final NodeId OTHER = new NodeId(2);
   private final TestThreads threads = new TestThreads();
@@ -43,7 +43,7 @@ class RemoteSegmentsTest {
     return TestShard.rowsOf(threads.await(shard.query(shard.tail.lastTick())));
   }
 
-  /// A shard whose only segment is sealed and held by `node` alone, under the id [#OTHER].
+  /// Watches a shard whose only segment is sealed and loaded on `node`, registered as [#OTHER].
   private SegmentMeta serveFrom(InterceptedQueryNode node, Row... rows) {
     shard.nodes.put(OTHER, node);
     watch();
@@ -240,7 +240,7 @@ class RemoteSegmentsTest {
     threads.advance(Duration.ofMillis(150));
 
     assertThat(status().serviceTime()).isGreaterThanOrEqualTo(tick);
-    // What was only there can't be read without the delete: the read fails.
+    // The only copy was on the dead node, so the read fails instead of missing the delete.
     CompletableFuture<ReadReply> read = shard.query(tick);
     threads.pump();
     assertThat(read).isCompletedExceptionally();

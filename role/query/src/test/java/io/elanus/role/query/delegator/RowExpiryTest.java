@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests the filter rewrite for entity-level TTL.
 class RowExpiryTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(

@@ -12,10 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 
-/// The WAL of one VChannel as a list of batches. Each batch is one position; a tick that is
-/// demanded is published at once, unless the test holds ticks back.
+/// An in-memory WAL of one VChannel with one position per batch. A requested time tick is published
+/// immediately unless the test withholds ticks.
 ///
-/// Thread-safe: guarded by `this`.
+/// Thread-safe.
 final class ScriptedTail implements WalTail {
   private final VChannel vchannel;
   private final List<TailBatch> log = new ArrayList<>();
@@ -79,12 +79,12 @@ final class ScriptedTail implements WalTail {
     }
   }
 
-  /// The tick of the next append.
+  /// Returns the time tick of the next append.
   synchronized HybridTs nextTick() {
     return lastTick.plus(1);
   }
 
-  /// Appends messages as one transaction; its tick.
+  /// Appends messages as one transaction and returns its time tick.
   synchronized HybridTs append(Message... bodies) {
     HybridTs tick = nextTick();
     lastTick = tick;

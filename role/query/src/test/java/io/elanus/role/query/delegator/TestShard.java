@@ -72,10 +72,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// A shard with its WAL, one QueryNode and an object store, and a writer that plays the other
-/// roles.
+/// A fixture with a delegator, its WAL, a QueryNode and an object store. Its methods stand in for
+/// the proxy, the flusher and the coordinator.
 ///
-/// Confined to the caller, but for reads.
+/// Not thread-safe. Only reads may be issued concurrently.
 final class TestShard implements NodeLinks<QueryNodeService> {
   static final CollectionId COLLECTION = new CollectionId(7);
   static final VChannel VCHANNEL = new VChannel("by-dev-rootcoord-dml_0_7v0");
@@ -84,12 +84,12 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   static final FieldId VECTOR = new FieldId(101);
   static final FieldId TAG = new FieldId(102);
 
-  /// Holds one term, the tag.
+  /// A sparse vector field whose only term is the row's tag.
   static final FieldId TERMS = new FieldId(110);
 
   static final NodeId NODE = new NodeId(1);
 
-  /// A row: `tag` tells versions of a key apart.
+  /// A test row. `tag` distinguishes versions of a key, and the vector is `(x, 0)`.
   record Row(long key, long tag, float x) {}
 
   final Threads threads;
@@ -101,7 +101,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
   final Delegators delegators;
   final Map<NodeId, QueryNodeService> nodes = new TreeMap<>();
 
-  /// Nodes that are known after the next [#refresh].
+  /// Nodes that become visible on the next [#refresh].
   final Map<NodeId, QueryNodeService> newNodes = new TreeMap<>();
 
   final Map<SegmentId, List<Row>> growing = new TreeMap<>();
@@ -140,7 +140,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
             new DelegatorDeps(tail, this, threads, pool, filters, config, metrics, memory));
   }
 
-  /// One with its own copies of segments.
+  /// Creates a QueryNode that loads its own copies of segments.
   QueryNode newQueryNode() {
     return nodeFactory.get();
   }
@@ -180,7 +180,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
             FieldSchema.of(TERMS.value(), "terms", DataType.SPARSE_FLOAT_VECTOR)));
   }
 
-  /// The collection has one more integer from now on, null in all rows.
+  /// Adds a nullable INT64 field and returns the time tick of the change.
   HybridTs addField(FieldId id, String name) {
     List<FieldSchema> fields = new ArrayList<>(schema().fields());
     fields.add(
@@ -189,7 +189,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     return alter(fields);
   }
 
-  /// The collection has these fields no more from now on.
+  /// Drops fields and returns the time tick of the change.
   HybridTs dropFields(FieldId... ids) {
     List<FieldSchema> fields = new ArrayList<>(schema().fields());
     fields.removeIf(field -> List.of(ids).contains(field.id()));
@@ -257,7 +257,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     return append(Arrays.stream(keys).boxed().toList(), 0);
   }
 
-  /// One transaction: deletes, then inserts.
+  /// Appends deletes followed by inserts as one transaction.
   HybridTs append(List<Long> deletedKeys, long segment, Row... rows) {
     List<Message> bodies = new ArrayList<>();
     if (!deletedKeys.isEmpty()) {
@@ -282,7 +282,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
     return tick;
   }
 
-  /// Stores the rows of a growing segment; what the coordinator knows of it then.
+  /// Persists a growing segment and returns its metadata.
   SegmentMeta flush(long segment) {
     SegmentId id = new SegmentId(segment);
     return write(
@@ -351,7 +351,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
         CallContext.background("watch"), new WatchShard(recovery, load(), indexes, view()));
   }
 
-  /// The next version of the view, as the lists say.
+  /// Sends the next view version, built from `viewSegments` and `replaced`.
   CompletableFuture<Done> updateView() {
     version++;
     return delegators.updateView(
@@ -370,7 +370,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
             scope(), new ReadRequest.Guarantee(guarantee, readTs), filter, List.of(KEY, TAG), -1));
   }
 
-  /// A query as a step of `span`.
+  /// Queries all rows, traced under `span`.
   CompletableFuture<ReadReply> query(Span span, HybridTs guarantee, Deadline deadline) {
     return query(span, "", guarantee, deadline);
   }
@@ -421,7 +421,7 @@ final class TestShard implements NodeLinks<QueryNodeService> {
             List.of(TAG)));
   }
 
-  /// `key:tag` of a query's rows, in order.
+  /// Formats the rows of a query response as `key:tag`.
   static List<String> rowsOf(ReadReply reply) {
     ReadReply.Rows rows = (ReadReply.Rows) reply;
     Column tags = Objects.requireNonNull(rows.fields().column(TAG));

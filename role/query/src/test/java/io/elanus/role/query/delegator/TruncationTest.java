@@ -19,13 +19,14 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
+/// Tests row visibility before and after TruncateCollection.
 class TruncationTest {
   private static final NodeId OTHER = new NodeId(2);
 
   private final TestThreads threads = new TestThreads();
   private final TestShard shard = new TestShard(threads);
 
-  /// A sealed segment here, one on another node, and a growing one.
+  /// Creates a local sealed segment, a remote sealed segment and a growing segment.
   @BeforeEach
   void fill() {
     shard.nodes.put(OTHER, new InterceptedQueryNode(shard.node));

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// A segment with two indexed vector fields, one of whose indexes can't be read.
+/// Tests loading a segment when one of its two vector indexes is corrupt.
 class CorruptIndexLoadTest {
   private final QueryNodeFixture fixture = new QueryNodeFixture(0);
 
@@ -38,7 +38,7 @@ class CorruptIndexLoadTest {
         .hasMessageNotContaining(UP_INDEX.path());
   }
 
-  /// What can happen to an object, by name.
+  /// Returns named ways to corrupt the index file.
   private Map<String, Runnable> corruptions() {
     byte[] good = fixture.store.get(DOWN_INDEX.path());
     Map<String, Runnable> corruptions = new TreeMap<>();

@@ -11,6 +11,7 @@ import io.elanus.wire.meta.WarmupPolicy;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests how node defaults and collection settings combine into a load mode.
 class LoadDefaultsTest {
   @Test
   void defaultsToMmapWithSyncWarmup() {

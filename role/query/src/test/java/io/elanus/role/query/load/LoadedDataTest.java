@@ -29,11 +29,11 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/// Loaded data is mapped or held in memory, and read when its collection wants it.
+/// Tests memory accounting and corruption detection under each mmap and warm-up setting.
 class LoadedDataTest {
   private static final long PLENTY = 1L << 30;
 
-  /// Both vector fields and their indexes alike.
+  /// Returns the same mode for all fields and both indexes.
   private static LoadModes uniformModes(boolean isMapped, WarmupPolicy warmup) {
     LoadMode mode = new LoadMode(isMapped, warmup);
     Map<Long, LoadMode> fields = new TreeMap<>();
@@ -143,7 +143,7 @@ class LoadedDataTest {
     assertThat(residentBytes(fixture)).isEqualTo(before);
   }
 
-  /// Flips a byte of the vectors of `UP`.
+  /// Flips one bit in the column file of `UP`.
   private static void corruptVectors(QueryNodeFixture fixture) {
     String key = PATH + "/f" + UP.value() + ".col";
     byte[] bytes = fixture.store.get(key);
@@ -209,7 +209,7 @@ class LoadedDataTest {
     return isIndexOpen(fixture) ? "first use" : "never";
   }
 
-  /// An open index counts as memory.
+  /// Detects an open index by the memory it adds to the segment.
   private static boolean isIndexOpen(QueryNodeFixture fixture) {
     LoadedSegment held = Objects.requireNonNull(fixture.node.acquire(SEGMENT));
     long files = held.segment().files().stream().mapToLong(StoredFile::sizeBytes).sum();
@@ -224,7 +224,7 @@ class LoadedDataTest {
     SegmentMeta segment = fixture.write();
 
     var load = load(fixture, segment, uniformModes(true, WarmupPolicy.ASYNC), UP_INDEX);
-    release(fixture); // Runs right after the load, before what that leaves for the background.
+    release(fixture); // Runs after the load but before its background warm-up.
 
     assertThat(load).isCompleted();
     assertThat(mappedBytes(fixture)).isZero();

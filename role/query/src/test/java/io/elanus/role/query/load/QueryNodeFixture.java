@@ -49,9 +49,9 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// A QueryNode with a stored segment of two indexed vector fields.
+/// A QueryNode and a stored segment with two indexed vector fields.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class QueryNodeFixture {
   static final CallContext CALL = CallContext.background("test");
   private static final CollectionId COLLECTION = new CollectionId(7);
@@ -102,7 +102,8 @@ final class QueryNodeFixture {
     return new CollectionSchema("c", "", false, 1, List.of(key, up, down));
   }
 
-  /// Rows 0 until ROWS: `up` is (key, 0), `down` is (ROWS - key, 0).
+  /// Writes the segment and its indexes. For each key below `ROWS`, `up` is `(key, 0)` and `down`
+  /// is `(ROWS - key, 0)`.
   SegmentMeta write() {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, ROWS);
     ColumnBuilder up = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, ROWS);
@@ -183,7 +184,7 @@ final class QueryNodeFixture {
     if (bytes < pool.limitBytes()) {
       Reservation others = pool.open("other data");
       others.grow(pool.limitBytes());
-      // Small reservations have headroom of their own.
+      // Also exhaust the headroom that the pool keeps for small reservations.
       for (long step = pool.limitBytes(); step > 0; ) {
         step = pool.open("small data").tryGrow(step) ? step : step / 2;
       }

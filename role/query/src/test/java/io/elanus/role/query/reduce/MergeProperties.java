@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/// Merges against sorting everything.
+/// Checks the k-way merges against a full sort on random inputs.
 class MergeProperties {
   private record Hit(long key, float score, long ts) {}
 
-  /// A source whose hits for each query are given, best first.
+  /// A source with fixed, sorted hits per query.
   private record Hits(List<List<Hit>> queries, boolean stringKeys) implements HitSource {
     @Override
     public int count(int query) {
@@ -63,7 +63,7 @@ class MergeProperties {
     return Long.numberOfTrailingZeros(key + 1);
   }
 
-  /// Ordered like the numbers.
+  /// Returns a string key that sorts like the number.
   private static String text(long key) {
     return String.format(Locale.ROOT, "%05d", key);
   }
@@ -88,8 +88,7 @@ class MergeProperties {
     for (int s = 0; s < count; s++) {
       List<List<Hit>> queries = new ArrayList<>();
       for (int q = 0; q < nq; q++) {
-        // Keys of a source are its own, so that every hit of a key is among the best k of
-        // somewhere.
+        // Keys are distinct within a source, as in a segment's top-k result.
         Set<Long> used = new HashSet<>();
         List<Hit> hits = new ArrayList<>();
         int n = rng.nextInt(k + 1);
@@ -150,7 +149,7 @@ class MergeProperties {
     for (int s = rng.nextInt(5); s > 0; s--) {
       List<Hit> hits = new ArrayList<>();
       for (int i = rng.nextInt(60); i > 0; i--) {
-        // Scores differ, so that there is one order only.
+        // Scores are distinct within a source, so its order is unambiguous.
         hits.add(new Hit(all.size() + hits.size(), 1000 * rng.nextInt(1000) + hits.size(), s));
       }
       hits.sort(Comparator.comparingDouble(Hit::score));

@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
+/// Tests reuse and eviction of compiled filters.
 class FilterCacheTest {
   private static final CollectionSchema SCHEMA =
       new CollectionSchema(
@@ -25,7 +26,7 @@ class FilterCacheTest {
     return Objects.requireNonNull(cache.get(new CollectionId(1), SCHEMA, text));
   }
 
-  /// A filter that takes at least a tenth of the cache, another one for each `first`.
+  /// Returns a filter, distinct for each `first`, that weighs at least a tenth of the cache.
   private static String list(int first) {
     return IntStream.range(first, first + 400)
         .mapToObj(Integer::toString)

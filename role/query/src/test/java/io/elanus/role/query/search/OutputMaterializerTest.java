@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
+/// Tests that the output limit is checked before any value is copied.
 class OutputMaterializerTest {
   private static final int ROWS = 1_000_000;
   private static final FieldSchema NUMBER = FieldSchema.of(1, "number", DataType.INT64);

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests completion, failure, cancellation and time slicing of parallel work.
 class ParallelRunnerTest {
   private static final class CountingWork implements SegmentWork {
     final AtomicIntegerArray runCounts;
