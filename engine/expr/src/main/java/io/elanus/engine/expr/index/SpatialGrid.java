@@ -92,14 +92,14 @@ public final class SpatialGrid {
   }
 
   /// Returns key ranges that cover every geometry whose bounding box intersects `box`.
-  public static List<KeyRange> intersectingRanges(ScalarIndex index, Envelope box) {
+  public static List<IndexKeyRange> intersectingRanges(ScalarIndex index, Envelope box) {
     SpatialGrid cells = new SpatialGrid(index.extent(), index.detail());
-    List<KeyRange> keys = new ArrayList<>();
+    List<IndexKeyRange> keys = new ArrayList<>();
     for (int level = 0; level <= cells.maxLevel; level++) {
       int from = cells.column(box.getMinX(), level);
       int to = cells.column(box.getMaxX(), level);
       for (int y = cells.row(box.getMinY(), level); y <= cells.row(box.getMaxY(), level); y++) {
-        keys.add(KeyRange.between(key(level, y, from), key(level, y, to)));
+        keys.add(IndexKeyRange.between(key(level, y, from), key(level, y, to)));
       }
     }
     return keys;

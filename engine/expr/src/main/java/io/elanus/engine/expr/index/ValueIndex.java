@@ -94,14 +94,14 @@ public final class ValueIndex {
   }
 
   /// Returns the ordinal of the first key in `range`.
-  public int startOf(KeyRange range) {
+  public int startOf(IndexKeyRange range) {
     return range.low() == null
         ? 0
         : lowerBound(range.low(), range.lowIncluded() || truncated ? 0 : 1);
   }
 
   /// Returns the ordinal of the first key after `range`.
-  public int endOf(KeyRange range) {
+  public int endOf(IndexKeyRange range) {
     return range.high() == null
         ? count
         : lowerBound(range.high(), range.highIncluded() || truncated ? 1 : 0);

@@ -1,6 +1,6 @@
 package io.elanus.engine.expr.json;
 
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.index.SortableKeys;
 import io.elanus.engine.expr.index.ValueIndexBuilder.KeySink;
 import io.elanus.engine.expr.tree.CompareOp;
@@ -179,9 +179,9 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
 
   /// A range of encoded values of one JSON type. Unless `isExact`, it may include values that do
   /// not match.
-  public record TypedRange(int type, KeyRange range, boolean isExact) {
+  public record TypedRange(int type, IndexKeyRange range, boolean isExact) {
     /// Returns the range of complete index keys for the encoded path `steps`.
-    public KeyRange withPrefix(byte[] steps) {
+    public IndexKeyRange withPrefix(byte[] steps) {
       byte[] prefix = Arrays.copyOf(steps, steps.length + 1);
       prefix[steps.length] = (byte) (TYPE_MARK | type);
       return range.withPrefix(prefix);
@@ -214,11 +214,11 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
 
   private static @Nullable TypedRange range(int type, CompareOp op, byte[] key, boolean isExact) {
     boolean included = op.holds(0) || !isExact;
-    KeyRange range =
+    IndexKeyRange range =
         switch (op) {
-          case LT, LE -> new KeyRange(null, true, key, included);
-          case GT, GE -> new KeyRange(key, included, null, true);
-          case EQ -> KeyRange.of(key);
+          case LT, LE -> new IndexKeyRange(null, true, key, included);
+          case GT, GE -> new IndexKeyRange(key, included, null, true);
+          case EQ -> IndexKeyRange.of(key);
           case NE -> null;
         };
     return range == null ? null : new TypedRange(type, range, isExact);
@@ -229,18 +229,20 @@ public final class JsonIndexKeys implements JsonPathReader.ValuePredicate {
     if (lower == null || upper == null || lower.type != upper.type) {
       return null;
     }
-    KeyRange low = lower.range;
-    KeyRange high = upper.range;
+    IndexKeyRange low = lower.range;
+    IndexKeyRange high = upper.range;
     return new TypedRange(
         lower.type,
-        new KeyRange(low.low(), low.lowIncluded(), high.high(), high.highIncluded()),
+        new IndexKeyRange(low.low(), low.lowIncluded(), high.high(), high.highIncluded()),
         lower.isExact && upper.isExact);
   }
 
   static TypedRange startingWith(byte[] prefix, boolean isExact) {
     return new TypedRange(
         TEXT,
-        prefix.length == 0 ? new KeyRange(null, true, null, true) : KeyRange.startingWith(prefix),
+        prefix.length == 0
+            ? new IndexKeyRange(null, true, null, true)
+            : IndexKeyRange.startingWith(prefix),
         isExact);
   }
 }

@@ -4,7 +4,7 @@ import io.elanus.base.column.ArrayRows;
 import io.elanus.base.error.Invariant;
 import io.elanus.base.schema.DataType;
 import io.elanus.base.schema.FieldSchema;
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
@@ -148,7 +148,7 @@ public final class ArrayNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
+    List<IndexKeyRange> keyRanges() {
       return ElementPredicates.keys(element, values);
     }
 

@@ -2,7 +2,7 @@ package io.elanus.engine.expr.node;
 
 import io.elanus.base.column.ArrayRows;
 import io.elanus.base.schema.DataType;
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.index.SortableKeys;
 import io.elanus.engine.expr.node.ArrayNodes.ElementPredicate;
 import io.elanus.engine.expr.tree.CompareOp;
@@ -57,16 +57,16 @@ final class ElementPredicates {
   }
 
   /// Returns the index key ranges that are equivalent to [#in].
-  static List<KeyRange> keys(DataType element, List<Value> values) {
+  static List<IndexKeyRange> keys(DataType element, List<Value> values) {
     List<Value> compatible = compatible(element, values);
     if (isText(element)) {
-      return compatible.stream().map(ScalarNodes::utf8).map(KeyRange::of).toList();
+      return compatible.stream().map(ScalarNodes::utf8).map(IndexKeyRange::of).toList();
     }
     LongFunction<byte[]> key =
         element.isFloating()
             ? bits -> SortableKeys.ofReal(Double.longBitsToDouble(bits))
             : SortableKeys::ofLong;
-    return numberSet(element, compatible).values().mapToObj(key).map(KeyRange::of).toList();
+    return numberSet(element, compatible).values().mapToObj(key).map(IndexKeyRange::of).toList();
   }
 
   private static List<Value> compatible(DataType element, List<Value> values) {

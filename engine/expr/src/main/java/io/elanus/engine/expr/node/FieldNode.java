@@ -1,6 +1,6 @@
 package io.elanus.engine.expr.node;
 
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
@@ -24,7 +24,7 @@ public abstract class FieldNode extends FilterNode {
 
   /// Returns the index keys that match, or that do not match if [#isInverted]. Returns null if the
   /// predicate cannot be expressed as key ranges.
-  @Nullable List<KeyRange> keyRanges() {
+  @Nullable List<IndexKeyRange> keyRanges() {
     return null;
   }
 
@@ -35,7 +35,7 @@ public abstract class FieldNode extends FilterNode {
   @Override
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
     ScalarIndex index = planner.index(slot, ScalarIndex.Kind.VALUES, List.of());
-    List<KeyRange> keys = index == null ? null : keyRanges();
+    List<IndexKeyRange> keys = index == null ? null : keyRanges();
     if (index == null || keys == null) {
       return null;
     }

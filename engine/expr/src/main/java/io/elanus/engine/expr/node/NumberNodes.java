@@ -1,7 +1,7 @@
 package io.elanus.engine.expr.node;
 
 import io.elanus.base.schema.DataType;
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.index.SortableKeys;
 import io.elanus.engine.expr.source.ChunkCursor;
 import io.elanus.engine.expr.tree.ArithOp;
@@ -60,10 +60,10 @@ final class NumberNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
+    List<IndexKeyRange> keyRanges() {
       return low > high
           ? List.of()
-          : List.of(KeyRange.between(SortableKeys.ofLong(low), SortableKeys.ofLong(high)));
+          : List.of(IndexKeyRange.between(SortableKeys.ofLong(low), SortableKeys.ofLong(high)));
     }
 
     @Override
@@ -151,9 +151,9 @@ final class NumberNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
+    List<IndexKeyRange> keyRanges() {
       return low <= high
-          ? List.of(KeyRange.between(SortableKeys.ofReal(low), SortableKeys.ofReal(high)))
+          ? List.of(IndexKeyRange.between(SortableKeys.ofReal(low), SortableKeys.ofReal(high)))
           : List.of();
     }
 
@@ -223,13 +223,13 @@ final class NumberNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
-      List<KeyRange> keys = new ArrayList<>();
+    List<IndexKeyRange> keyRanges() {
+      List<IndexKeyRange> keys = new ArrayList<>();
       if (allowFalse) {
-        keys.add(KeyRange.of(SortableKeys.ofLong(0)));
+        keys.add(IndexKeyRange.of(SortableKeys.ofLong(0)));
       }
       if (allowTrue) {
-        keys.add(KeyRange.of(SortableKeys.ofLong(1)));
+        keys.add(IndexKeyRange.of(SortableKeys.ofLong(1)));
       }
       return keys;
     }
@@ -268,8 +268,8 @@ final class NumberNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
-      return set.values().mapToObj(value -> KeyRange.of(SortableKeys.ofLong(value))).toList();
+    List<IndexKeyRange> keyRanges() {
+      return set.values().mapToObj(value -> IndexKeyRange.of(SortableKeys.ofLong(value))).toList();
     }
 
     @Override
@@ -303,9 +303,9 @@ final class NumberNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
+    List<IndexKeyRange> keyRanges() {
       return keys.values()
-          .mapToObj(key -> KeyRange.of(SortableKeys.ofReal(Double.longBitsToDouble(key))))
+          .mapToObj(key -> IndexKeyRange.of(SortableKeys.ofReal(Double.longBitsToDouble(key))))
           .toList();
     }
 

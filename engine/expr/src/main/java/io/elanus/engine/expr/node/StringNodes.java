@@ -1,6 +1,6 @@
 package io.elanus.engine.expr.node;
 
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.plan.AccessPath;
 import io.elanus.engine.expr.plan.IndexPlanner;
 import io.elanus.engine.expr.source.ChunkCursor;
@@ -74,8 +74,8 @@ public final class StringNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
-      return List.of(KeyRange.of(constant));
+    List<IndexKeyRange> keyRanges() {
+      return List.of(IndexKeyRange.of(constant));
     }
 
     @Override
@@ -125,8 +125,8 @@ public final class StringNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
-      return List.of(new KeyRange(low, lowIncluded, high, highIncluded));
+    List<IndexKeyRange> keyRanges() {
+      return List.of(new IndexKeyRange(low, lowIncluded, high, highIncluded));
     }
 
     @Override
@@ -154,8 +154,8 @@ public final class StringNodes {
     }
 
     @Override
-    List<KeyRange> keyRanges() {
-      return set.values().map(KeyRange::of).toList();
+    List<IndexKeyRange> keyRanges() {
+      return set.values().map(IndexKeyRange::of).toList();
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.elanus.engine.expr.plan;
 import io.elanus.base.column.Column;
 import io.elanus.base.schema.FieldSchema;
 import io.elanus.base.work.WorkScope;
-import io.elanus.engine.expr.index.KeyRange;
+import io.elanus.engine.expr.index.IndexKeyRange;
 import io.elanus.engine.expr.index.NGrams;
 import io.elanus.engine.expr.index.ScalarIndex;
 import io.elanus.engine.expr.index.ScalarIndex.Kind;
@@ -54,10 +54,10 @@ public final class IndexPlanner {
   }
 
   /// Plans the rows that have a key in any of `ranges`.
-  public AccessPath.KeyRanges planRanges(int slot, ScalarIndex index, List<KeyRange> ranges) {
+  public AccessPath.KeyRanges planRanges(int slot, ScalarIndex index, List<IndexKeyRange> ranges) {
     int[] ordinalRanges = new int[2 * ranges.size()];
     int n = 0;
-    for (KeyRange range : ranges) {
+    for (IndexKeyRange range : ranges) {
       int from = index.values().startOf(range);
       int to = index.values().endOf(range);
       if (from < to) {
@@ -83,7 +83,7 @@ public final class IndexPlanner {
   private @Nullable AccessPath scanDictionary(int slot, ScalarIndex index, TextPattern pattern) {
     byte[] prefix = pattern instanceof LikePattern like ? like.prefix() : new byte[0];
     ValueIndex values = index.values();
-    KeyRange range = KeyRange.startingWith(prefix);
+    IndexKeyRange range = IndexKeyRange.startingWith(prefix);
     int from = values.startOf(range);
     int to = values.endOf(range);
     if (values.hasTruncatedKeys() || to - from > rows() / ROWS_PER_KEY_MATCH) {
@@ -114,7 +114,7 @@ public final class IndexPlanner {
     if (index != null) {
       for (byte[] literal : pattern.literals()) {
         for (byte[] gram : NGrams.covering(literal, index.detail())) {
-          found.add(planRanges(slot, index, List.of(KeyRange.startingWith(gram))));
+          found.add(planRanges(slot, index, List.of(IndexKeyRange.startingWith(gram))));
         }
       }
     }
@@ -132,7 +132,7 @@ public final class IndexPlanner {
                   index.path(), index.detail(), typedRange.type(), path)
               : null;
       if (steps != null) {
-        KeyRange range = typedRange.withPrefix(steps);
+        IndexKeyRange range = typedRange.withPrefix(steps);
         int[] ordinals = {index.values().startOf(range), index.values().endOf(range)};
         boolean isExact = typedRange.isExact() && !index.values().hasTruncatedKeys();
         return pathOf(slot, index, ordinals, isExact);

@@ -48,8 +48,8 @@ class ScalarIndexFormatTest {
   }
 
   private static long rowsFrom(ScalarIndex index, String low, String high) {
-    KeyRange range =
-        new KeyRange(
+    IndexKeyRange range =
+        new IndexKeyRange(
             low.getBytes(StandardCharsets.UTF_8),
             true,
             high.getBytes(StandardCharsets.UTF_8),

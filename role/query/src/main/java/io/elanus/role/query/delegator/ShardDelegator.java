@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /// switches query views.
 ///
 /// Segments that join a view first receive the buffered deletes. A single step of the loop then
-/// publishes a [DelegatorView] that contains them instead of their growing copies. Every change to
+/// publishes a [ShardReadView] that contains them instead of their growing copies. Every change to
 /// the segment set or schema publishes a new view, so a read that has pinned one is unaffected by
 /// concurrent changes.
 ///
@@ -72,7 +72,7 @@ final class ShardDelegator implements WalTail.Listener {
   private WalTail.@Nullable Subscription subscription;
   private boolean closed;
   private volatile HybridTs serviceTime = HybridTs.ZERO;
-  private volatile @Nullable DelegatorView view;
+  private volatile @Nullable ShardReadView view;
 
   /// Snapshots before this tick may have included a partition that is no longer served. Written
   /// before the view without it is published.
@@ -178,11 +178,11 @@ final class ShardDelegator implements WalTail.Listener {
       }
     }
     growing.addTo(local);
-    DelegatorView previousView = view;
+    ShardReadView previousView = view;
     CompletableFuture<Void> drained =
         previousView == null ? CompletableFuture.completedFuture(null) : previousView.allDrained();
     view =
-        new DelegatorView(
+        new ShardReadView(
             queryView.version(), queryView.readableFrom(), schema, local, sealed.remote(), drained);
     if (previousView != null) {
       previousView.unpin();
@@ -427,7 +427,7 @@ final class ShardDelegator implements WalTail.Listener {
       partitionRemovedAt = HybridTs.max(partitionRemovedAt, serviceTime.plus(1));
     }
     deletes.trim(queryView.deltaTick());
-    DelegatorView previousView = view;
+    ShardReadView previousView = view;
     // Retire before publishing so that no row appears twice. Older views keep their references.
     retireGrowing(queryView);
     publishView();
@@ -485,9 +485,9 @@ final class ShardDelegator implements WalTail.Listener {
   /// Pins and returns the current view. The caller must unpin it.
   ///
   /// @throws DbException `CHANNEL_NOT_AVAILABLE` if the shard is not being served
-  DelegatorView pin() {
+  ShardReadView pin() {
     while (true) {
-      DelegatorView current = view;
+      ShardReadView current = view;
       if (current == null) {
         throw unavailable();
       }
@@ -511,7 +511,7 @@ final class ShardDelegator implements WalTail.Listener {
   ///
   /// @throws DbException `CHANNEL_NOT_AVAILABLE` if the shard is not being served
   ShardStatus status() {
-    DelegatorView current = pin();
+    ShardReadView current = pin();
     try {
       List<GrowingStatus> status = new ArrayList<>();
       for (ShardSegment segment : current.local()) {
@@ -563,7 +563,7 @@ final class ShardDelegator implements WalTail.Listener {
     }
     forwarder.close();
     waiters.close(reason);
-    DelegatorView last = view;
+    ShardReadView last = view;
     view = null;
     activeReads.cancelAll(unavailable().causedBy(reason));
     if (last != null) {

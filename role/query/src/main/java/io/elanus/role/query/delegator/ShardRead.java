@@ -64,7 +64,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
   private Span mergeSpan = Span.NONE;
   private final AtomicInteger pendingParts = new AtomicInteger();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private @Nullable DelegatorView view;
+  private @Nullable ShardReadView view;
   private Cancellation.Registration callerRegistration = () -> {};
   private HybridTs readTs = HybridTs.ZERO;
   private String filter = "";
@@ -127,7 +127,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     callerRegistration = caller.onCancel(cancellation()::cancel);
   }
 
-  final DelegatorView view() {
+  final ShardReadView view() {
     return Objects.requireNonNull(view);
   }
 
@@ -207,7 +207,7 @@ abstract class ShardRead implements GuaranteeWaitQueue.Waiter {
     HybridTs snapshotTs = request.guarantee().readTs();
     while (true) {
       readTs = snapshotTs == null ? shard.serviceTime() : snapshotTs;
-      DelegatorView current = shard.pin();
+      ShardReadView current = shard.pin();
       if (readTs.isAtLeast(current.readableFrom())) {
         view = current;
         return;

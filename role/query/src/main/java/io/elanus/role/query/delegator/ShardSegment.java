@@ -4,7 +4,7 @@ import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.engine.segment.Segment;
 
-/// A local growing or sealed segment in a [DelegatorView].
+/// A local growing or sealed segment in a [ShardReadView].
 ///
 /// Immutable.
 record ShardSegment(SegmentId id, PartitionId partition, Segment segment, boolean isGrowing) {}

@@ -1,7 +1,7 @@
 /// Shard delegators, which serve all reads of a VChannel.
 ///
 /// [Delegators] implements the service. Each [ShardDelegator] consumes its WAL, tracks ServiceTime
-/// (Milvus's tSafe), and publishes the [DelegatorView] that a [ShardRead] runs on.
+/// (Milvus's tSafe), and publishes the [ShardReadView] that a [ShardRead] runs on.
 ///
 /// ServiceTime passes a time tick only after all messages up to it are applied, including deletes
 /// on remote sealed segments. In every view, each row is in exactly one segment.

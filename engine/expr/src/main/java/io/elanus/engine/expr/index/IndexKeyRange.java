@@ -6,22 +6,22 @@ import org.jspecify.annotations.Nullable;
 /// A range of index keys in unsigned byte order. A null bound is unbounded.
 ///
 /// Immutable. The arrays must not be modified.
-public record KeyRange(
+public record IndexKeyRange(
     byte @Nullable [] low, boolean lowIncluded, byte @Nullable [] high, boolean highIncluded) {
 
   /// Returns the range that contains only `key`.
-  public static KeyRange of(byte[] key) {
-    return new KeyRange(key, true, key, true);
+  public static IndexKeyRange of(byte[] key) {
+    return new IndexKeyRange(key, true, key, true);
   }
 
   /// Returns the range with both bounds inclusive.
-  public static KeyRange between(byte[] low, byte[] high) {
-    return new KeyRange(low, true, high, true);
+  public static IndexKeyRange between(byte[] low, byte[] high) {
+    return new IndexKeyRange(low, true, high, true);
   }
 
   /// Returns the range of all keys that have `prefix`.
-  public static KeyRange startingWith(byte[] prefix) {
-    return new KeyRange(prefix, true, prefixEnd(prefix), false);
+  public static IndexKeyRange startingWith(byte[] prefix) {
+    return new IndexKeyRange(prefix, true, prefixEnd(prefix), false);
   }
 
   /// Returns the smallest key greater than all keys with `prefix`, or null if there is none.
@@ -37,8 +37,8 @@ public record KeyRange(
   }
 
   /// Returns this range with `prefix` prepended to every key.
-  public KeyRange withPrefix(byte[] prefix) {
-    return new KeyRange(
+  public IndexKeyRange withPrefix(byte[] prefix) {
+    return new IndexKeyRange(
         low == null ? prefix : concat(prefix, low),
         low == null || lowIncluded,
         high == null ? prefixEnd(prefix) : concat(prefix, high),

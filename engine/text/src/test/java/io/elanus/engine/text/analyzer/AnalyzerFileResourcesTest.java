@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /// Tests analyzers that load file resources.
-class AnalyzerFilesTest {
+class AnalyzerFileResourcesTest {
   private final Map<String, byte[]> objects = new HashMap<>();
   private final AtomicInteger reads = new AtomicInteger();
   private final FileResourceCache.Registration registration =

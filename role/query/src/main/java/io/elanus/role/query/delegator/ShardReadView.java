@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// pin the view, and its segments stay loaded until the last pin is released.
 ///
 /// Thread-safe. Only the pin count is mutable.
-final class DelegatorView {
+final class ShardReadView {
   private final long version;
   private final HybridTs readableFrom;
   private final ShardSchema schema;
@@ -23,7 +23,7 @@ final class DelegatorView {
   /// Retains the local segments. The view starts with one pin, owned by the delegator.
   ///
   /// @param previousDrained completes when all earlier views are unpinned
-  DelegatorView(
+  ShardReadView(
       long version,
       HybridTs readableFrom,
       ShardSchema schema,
