@@ -15,6 +15,5 @@
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire-proto</artifactId></dependency>
     <dependency><groupId>tools.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
-    <dependency><groupId>org.locationtech.jts</groupId><artifactId>jts-core</artifactId></dependency>
   </dependencies>
 </project>

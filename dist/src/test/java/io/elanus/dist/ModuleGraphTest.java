@@ -30,6 +30,7 @@ class ModuleGraphTest {
       Map.ofEntries(
           Map.entry("base", "io.elanus.base"),
           Map.entry("wire/core", "io.elanus.wire"),
+          Map.entry("common/ingest", "io.elanus.common.ingest"),
           Map.entry("engine/text", "io.elanus.engine.text"),
           Map.entry("engine/expr", "io.elanus.engine.expr"),
           Map.entry("engine/index", "io.elanus.engine.index"),
@@ -55,6 +56,7 @@ class ModuleGraphTest {
       Map.ofEntries(
           Map.entry("base", Set.of()),
           Map.entry("wire/core", Set.of("base")),
+          Map.entry("common/ingest", Set.of("base", "wire/core")),
           Map.entry("engine/text", Set.of("base")),
           Map.entry("engine/expr", Set.of("base", "engine/text")),
           Map.entry("engine/index", Set.of("base")),
@@ -116,7 +118,7 @@ class ModuleGraphTest {
                   "server")));
 
   private static Set<String> roleDependencies(String... engines) {
-    Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core"));
+    Set<String> allowed = new TreeSet<>(Set.of("base", "wire/core", "common/ingest"));
     allowed.addAll(List.of(engines));
     return allowed;
   }
@@ -217,7 +219,8 @@ class ModuleGraphTest {
             Map.entry("io.etcd", List.of("io.elanus.adapter.etcd")),
             Map.entry("org.apache.kafka", List.of("io.elanus.adapter.kafka")),
             Map.entry("software.amazon", List.of("io.elanus.adapter.s3")),
-            Map.entry("org.locationtech", List.of("io.elanus.engine.expr", "io.elanus.wire.rows")),
+            Map.entry(
+                "org.locationtech", List.of("io.elanus.engine.expr", "io.elanus.common.ingest")),
             Map.entry("org.apache.lucene", List.of("io.elanus.engine.text")),
             Map.entry("ai.onnxruntime", List.of("io.elanus.engine.model")),
             Map.entry("ai.djl", List.of("io.elanus.engine.model")),

@@ -1,5 +1,7 @@
 package io.elanus.common.ingest;
 
+import com.dynatrace.hash4j.hashing.Hasher32;
+import com.dynatrace.hash4j.hashing.Hashing;
 import io.elanus.base.column.PrimaryKeys;
 import java.nio.charset.StandardCharsets;
 import java.util.zip.CRC32;
@@ -15,26 +17,13 @@ import java.util.zip.CRC32;
 /// Thread-safe: stateless.
 public final class KeyHashing {
   private static final int STRING_PREFIX_BYTES = 100;
+  private static final Hasher32 MURMUR3 = Hashing.murmur3_32();
 
   private KeyHashing() {}
 
   /// Hash of an INT64 key, 0 .. 2^31-1.
   public static int hashLong(long key) {
-    int h = mix(0, (int) key);
-    h = mix(h, (int) (key >>> 32));
-    h ^= 8;
-    h ^= h >>> 16;
-    h *= 0x85ebca6b;
-    h ^= h >>> 13;
-    h *= 0xc2b2ae35;
-    h ^= h >>> 16;
-    return h & 0x7fffffff;
-  }
-
-  private static int mix(int h, int block) {
-    int k = block * 0xcc9e2d51;
-    k = Integer.rotateLeft(k, 15) * 0x1b873593;
-    return Integer.rotateLeft(h ^ k, 13) * 5 + 0xe6546b64;
+    return MURMUR3.hashLongToInt(key) & Integer.MAX_VALUE;
   }
 
   /// Hash of a VARCHAR key, 0 .. 2^32-1.
