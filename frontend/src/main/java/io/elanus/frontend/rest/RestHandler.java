@@ -45,7 +45,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 public final class RestHandler implements HttpHandler {
-
   private static final Logger log = LoggerFactory.getLogger(RestHandler.class);
   private static final String PREFIX = "/v2/vectordb";
   private static final String OPEN_API_PATH = "/openapi.json";
@@ -68,7 +67,7 @@ public final class RestHandler implements HttpHandler {
   private final Executor offloadExecutor;
   private final boolean int64AsNumber;
 
-  /// Creates a handler that has no access log and returns INT64 values as numbers by default.
+  /// Creates a handler that has no access log and returns INT64 values as allowInt64 by default.
   public RestHandler(ProxyApi proxy, Tracer tracer, Clock clock, Executor offloadExecutor) {
     this(proxy, tracer, clock, offloadExecutor, AccessLog.DISABLED, true);
   }
@@ -183,10 +182,12 @@ public final class RestHandler implements HttpHandler {
 
   private static HttpReply toHttpReply(ObjectNode body) {
     int code = body.get("code").intValue();
-    int status =
-        code == ErrorCode.DEADLINE_EXCEEDED.number()
-            ? 408
-            : code == ErrorCode.NEED_AUTHENTICATE.number() ? 401 : 200;
+    int status = 200; // As in Milvus, most errors are reported only in the body.
+    if (code == ErrorCode.DEADLINE_EXCEEDED.number()) {
+      status = 408;
+    } else if (code == ErrorCode.NEED_AUTHENTICATE.number()) {
+      status = 401;
+    }
     JsonChunks chunks = new JsonChunks(body);
     return new HttpReply(status, CONTENT_TYPE, FIXED_HEADERS, chunks.next(), chunks);
   }
@@ -231,10 +232,10 @@ public final class RestHandler implements HttpHandler {
       @Nullable String header = call.header("db-name");
       database = header == null || header.isEmpty() ? DatabaseMeta.DEFAULT_NAME : header;
     }
-    boolean numbers =
+    boolean allowInt64 =
         Objects.requireNonNullElse(
             Booleans.parse(call.header("accept-type-allow-int64")), int64AsNumber);
-    return new RestCall(body, database, numbers, user, call.context());
+    return new RestCall(body, database, allowInt64, user, call.context());
   }
 
   private static ObjectNode queryToJson(Map<String, String> query) {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// Converts ARRAY columns between protobuf, which has one message per row, and [Column].
 ///
 /// Thread-safe.
-public final class ArrayFieldConverter {
+final class ArrayFieldConverter {
   private ArrayFieldConverter() {}
 
   /// Reads a column and infers the element type from the payload. Integers of up to 32 bits are
@@ -61,7 +61,7 @@ public final class ArrayFieldConverter {
   }
 
   /// Returns the array operations of a partial upsert, keyed by field name.
-  public static Map<String, ArrayOp> readOps(List<FieldPartialUpdateOp> ops) {
+  static Map<String, ArrayOp> readOps(List<FieldPartialUpdateOp> ops) {
     return ArrayOp.byField(
         ops.stream().map(op -> Map.entry(op.getFieldName(), nameOf(op))).toList());
   }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// one slot per row, as [io.elanus.base.column.Column] requires.
 ///
 /// Thread-safe.
-public final class FieldDataReader {
+final class FieldDataReader {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
 
@@ -34,8 +34,7 @@ public final class FieldDataReader {
   ///
   /// @param floats the extracted vectors, as in [BulkRequest]; may be shorter than `fields`
   /// @throws DbException PARAMETER_INVALID if a payload is malformed or of an unsupported type
-  public static List<NamedColumn> read(
-      List<FieldData> fields, List<@Nullable MemorySegment> floats) {
+  static List<NamedColumn> read(List<FieldData> fields, List<@Nullable MemorySegment> floats) {
     List<NamedColumn> columns = new ArrayList<>(fields.size());
     for (int i = 0; i < fields.size(); i++) {
       FieldData field = fields.get(i);

@@ -15,13 +15,13 @@ import tools.jackson.databind.JsonNode;
 /// Converts the values of filter template placeholders from protobuf.
 ///
 /// Thread-safe.
-public final class TemplateReader {
+final class TemplateReader {
   private TemplateReader() {}
 
   /// Returns the arguments by placeholder name.
   ///
   /// @throws DbException PARAMETER_INVALID if a value is unset, or is a JSON object or null
-  public static Map<String, TemplateArgument> read(Map<String, TemplateValue> values) {
+  static Map<String, TemplateArgument> read(Map<String, TemplateValue> values) {
     if (values.isEmpty()) {
       return Map.of();
     }

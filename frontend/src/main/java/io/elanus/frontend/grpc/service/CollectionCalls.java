@@ -52,7 +52,6 @@ import org.jspecify.annotations.Nullable;
 /// Thread-safe.
 @SuppressWarnings("deprecation") // Old clients still read the deprecated fields.
 final class CollectionCalls {
-
   private final ProxyApi proxy;
 
   CollectionCalls(ProxyApi proxy) {

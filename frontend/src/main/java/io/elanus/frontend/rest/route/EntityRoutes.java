@@ -31,6 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 final class EntityRoutes {
+  /// The estimated heap size of one field of one row, excluding its value.
   private static final long CELL_BYTES = 20;
 
   private final ProxyApi proxy;
@@ -124,7 +125,7 @@ final class EntityRoutes {
   }
 
   private CompletableFuture<ObjectNode> delete(RestCall call) {
-    call.requireString("collectionName");
+    call.requireString("collectionName"); // Reported before any other error.
     return delete(call, call.requireString("filter"));
   }
 

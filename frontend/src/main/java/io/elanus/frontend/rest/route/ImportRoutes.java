@@ -26,7 +26,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 final class ImportRoutes {
-
   private final ProxyApi proxy;
 
   ImportRoutes(ProxyApi proxy) {

@@ -71,7 +71,7 @@ final class QueryRoutes {
   }
 
   private CompletableFuture<ObjectNode> query(RestCall call) {
-    call.requireString("collectionName");
+    call.requireString("collectionName"); // Reported before any other error.
     ReadTarget target = RestReadOptions.target(call, call.getString("filter", ""), List.of("*"));
     Map<String, String> params = new TreeMap<>();
     boolean counts =

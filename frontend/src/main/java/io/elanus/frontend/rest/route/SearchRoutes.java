@@ -82,7 +82,7 @@ final class SearchRoutes {
   }
 
   private CompletableFuture<ObjectNode> search(RestCall call) {
-    call.requireString("collectionName");
+    call.requireString("collectionName"); // Reported before any other error.
     BucketRequest buckets = RestSearchAggregations.read(call);
     @Nullable JsonNode ids = nonEmptyArray(call, "ids");
     @Nullable JsonNode data = nonEmptyArray(call, "data");
@@ -140,7 +140,7 @@ final class SearchRoutes {
   }
 
   private CompletableFuture<ObjectNode> hybridSearch(RestCall call) {
-    call.requireString("collectionName");
+    call.requireString("collectionName"); // Reported before any other error.
     call.requireNode("search");
     JsonMembers.getObjects(call.body(), "search")
         .forEach(RestSearchParams::rejectUnsupportedInSubSearch);

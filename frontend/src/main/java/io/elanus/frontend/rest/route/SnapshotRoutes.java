@@ -20,7 +20,6 @@ import tools.jackson.databind.node.ObjectNode;
 ///
 /// Thread-safe.
 final class SnapshotRoutes {
-
   private final ProxyApi proxy;
 
   SnapshotRoutes(ProxyApi proxy) {

@@ -5,29 +5,76 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.base.error.DbException;
 import io.elanus.base.schema.ConsistencyLevel;
 import io.elanus.base.schema.DataType;
+import io.elanus.common.ingest.NamedColumn;
+import io.elanus.role.proxy.api.ArrayOp;
 import io.elanus.role.proxy.api.Consistency;
 import io.elanus.role.proxy.api.FunctionScore;
 import io.elanus.role.proxy.api.HybridSearchRequest;
 import io.elanus.role.proxy.api.QueryRequest;
 import io.elanus.role.proxy.api.ReadTarget;
 import io.elanus.role.proxy.api.SearchRequest;
+import io.elanus.role.proxy.api.WriteRequest;
 import io.elanus.wire.proto.common.HighlightType;
 import io.elanus.wire.proto.common.PlaceholderGroup;
 import io.elanus.wire.proto.common.PlaceholderType;
 import io.elanus.wire.proto.common.PlaceholderValue;
+import io.elanus.wire.proto.milvus.DeleteRequest;
+import io.elanus.wire.proto.milvus.InsertRequest;
 import io.elanus.wire.proto.milvus.SubSearchRequest;
+import io.elanus.wire.proto.milvus.UpsertRequest;
+import io.elanus.wire.proto.schema.FieldData;
 import io.elanus.wire.proto.schema.FunctionSchema;
 import io.elanus.wire.proto.schema.IDs;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/// Converts protobuf search and query requests to those of the proxy API. Malformed input and
-/// unsupported options throw PARAMETER_INVALID.
+/// Converts protobuf write, search and query requests to those of the proxy API. Malformed input
+/// and unsupported options throw PARAMETER_INVALID.
 ///
 /// Thread-safe.
-public final class SearchRequestReader {
-  private SearchRequestReader() {}
+public final class RequestReader {
+  private RequestReader() {}
+
+  /// Converts an Insert request in the resolved `database`.
+  public static WriteRequest.Insert readInsert(BulkRequest<InsertRequest> bulk, String database) {
+    InsertRequest request = bulk.message();
+    int rows = request.getNumRows();
+    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    return new WriteRequest.Insert(
+        database,
+        request.getCollectionName(),
+        request.getPartitionName(),
+        readColumns(request.getFieldsDataList(), bulk, rows),
+        rows,
+        request.getSchemaTimestamp());
+  }
+
+  /// Converts an Upsert request in the resolved `database`.
+  public static WriteRequest.Upsert readUpsert(BulkRequest<UpsertRequest> bulk, String database) {
+    UpsertRequest request = bulk.message();
+    int rows = request.getNumRows();
+    rejectNamespace(request.hasNamespace(), request.getNamespace());
+    Map<String, ArrayOp> ops = ArrayFieldConverter.readOps(request.getFieldOpsList());
+    return new WriteRequest.Upsert(
+        database,
+        request.getCollectionName(),
+        request.getPartitionName(),
+        readColumns(request.getFieldsDataList(), bulk, rows),
+        rows,
+        new WriteRequest.Upsert.Options(
+            request.getSchemaTimestamp(), request.getPartialUpdate() || !ops.isEmpty(), ops));
+  }
+
+  /// Converts a Delete request in the resolved `database`.
+  public static WriteRequest.Delete readDelete(DeleteRequest request, String database) {
+    return new WriteRequest.Delete(
+        database,
+        request.getCollectionName(),
+        request.getPartitionName(),
+        request.getExpr(),
+        TemplateReader.read(request.getExprTemplateValuesMap()));
+  }
 
   /// Converts the alternative encoding of a hybrid search: a Search request with `sub_reqs`, whose
   /// search parameters are those of the reranker.
@@ -120,7 +167,7 @@ public final class SearchRequestReader {
 
   /// Rejects a non-empty namespace. Namespaces isolate tenants, so ignoring one would mix their
   /// rows.
-  public static void rejectNamespace(boolean present, String namespace) {
+  private static void rejectNamespace(boolean present, String namespace) {
     if (present && !namespace.isEmpty()) {
       throw DbException.invalid("namespaces are not supported yet");
     }
@@ -230,5 +277,14 @@ public final class SearchRequestReader {
         ? new SearchRequest.Queries(DataType.ofNumber(type), vectors, request.getNq())
         : new SearchRequest.Queries(
             DataType.ARRAY_OF_VECTOR, DataType.ofNumber(elementType), vectors, request.getNq());
+  }
+
+  /// Rejects a positive `num_rows` without columns, because the count could not be validated.
+  private static List<NamedColumn> readColumns(
+      List<FieldData> fields, BulkRequest<?> bulk, int rows) {
+    if (fields.isEmpty() && rows > 0) {
+      throw DbException.invalid("no field has data for the passed num_rows (" + rows + ")");
+    }
+    return FieldDataReader.read(fields, bulk.floats());
   }
 }
