@@ -10,7 +10,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>elanus-role-data</artifactId>
-  <name>Elanus role: data node</name>
+  <name>Elanus role: DataNode</name>
   <dependencies>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-base</artifactId></dependency>
     <dependency><groupId>io.elanus</groupId><artifactId>elanus-wire</artifactId></dependency>

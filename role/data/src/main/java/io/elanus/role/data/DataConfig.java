@@ -12,31 +12,33 @@ public record DataConfig(
             min = "0",
             max = "1024",
             defaultValue = "0",
-            doc = "Threads that one index build may use; 0 = one per core.")
+            doc = "Maximum number of threads per index build. 0 means one per core.")
         int buildThreads,
     @Key(
             value = "dataNode.compaction.threads",
             max = "1024",
             defaultValue = "1",
-            doc = "Compactions that run at the same time.")
+            doc = "Maximum number of concurrent compactions.")
         int compactionThreads,
     @Key(
             value = "dataNode.queueLength",
             defaultValue = "1024",
-            doc = "Tasks that wait for a thread; more are refused with code 4.")
+            doc =
+                "Maximum number of queued tasks of each kind. Further tasks are rejected with"
+                    + " code 4.")
         int queueLength,
     @Key(
             value = "dataNode.import.maxImportFileSizeInGB",
             defaultValue = "16",
             unit = "GB",
-            doc = "Size of a file to import at most.")
+            doc = "Maximum size of an import file.")
         int maxImportFileGb,
     @Key(
             value = "elanus.import.folder",
             defaultValue = "",
             doc =
-                "Folder on the DataNode's machine from which files are imported; without it they are"
-                    + " read from import/ in the object store.")
+                "Directory on the DataNode's machine from which files are imported. If empty,"
+                    + " files are read from import/ in the object store.")
         String importDirectory) {
   public static final DataConfig DEFAULT = ConfigBinder.defaults(DataConfig.class);
 

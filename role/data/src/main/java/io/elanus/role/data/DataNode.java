@@ -26,19 +26,26 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs index builds, compactions and imports, each kind on a pool of its own. A build has a thread
-/// of its own and shares helper threads with the others. Every task runs in a
-/// [io.elanus.base.memory.Workspace], and stops when its call is cancelled.
+/// Runs index builds, compactions and imports, each kind on a separate thread pool. Every build has
+/// one dedicated thread and shares helper threads with other builds. A task runs in a [Workspace]
+/// and stops when its call is cancelled.
 ///
-/// Errors of all calls: 4 when the queue is full, 10001 when the deadline passed before a thread
-/// was free, 604 or 1009 for an object that is missing or damaged, 701 for an index that is not
-/// supported, 1001 when the object store failed.
+/// | error | cause |
+/// | --- | --- |
+/// | TOO_MANY_REQUESTS | the queue is full |
+/// | DEADLINE_EXCEEDED | the deadline passed while the task was queued |
+/// | SEGMENT_LOAD_FAILED, DATA_INTEGRITY | an input is missing or corrupt |
+/// | INDEX_NOT_SUPPORTED | the index type is unknown |
+/// | RATE_LIMIT | other tasks hold the memory |
+/// | MEMORY_LIMIT_EXCEEDED | the task can never fit in the memory budget |
+/// | IO_FAILED | the object store failed |
 ///
-/// Thread-safe: tasks share nothing.
+/// Thread-safe.
 public final class DataNode implements DataNodeService, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DataNode.class);
 
-  /// The coordinator limits concurrent builds; here none may have to wait for a long one.
+  /// The coordinator limits concurrent builds. The pool is larger so that none queues behind a long
+  /// one.
   private static final int MIN_BUILD_SLOTS = 16;
 
   private final Clock clock;
@@ -175,8 +182,8 @@ public final class DataNode implements DataNodeService, AutoCloseable {
     reply.complete(value);
   }
 
-  /// Refuses new tasks and gives up those that run: the coordinator asks again, and what they wrote
-  /// is not yet part of anything. Idempotent.
+  /// Rejects new tasks and cancels running ones. This is safe because their output is unreferenced
+  /// and the coordinator retries them. Idempotent.
   @Override
   public void close() {
     stopping.cancel(

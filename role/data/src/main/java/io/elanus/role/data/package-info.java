@@ -1,10 +1,9 @@
-/// The DataNode: builds indexes, compacts segments and writes imported files in the object store.
-/// [DataNode] is the way in; it holds no state beyond the tasks that run, so a node that is lost
-/// costs no more than their work.
+/// The DataNode, which builds indexes, compacts segments and imports files in the object store.
+/// [DataNode] is the entry point. It has no durable state, so losing a node loses only its running
+/// tasks.
 ///
-/// Every task reads immutable objects and writes new ones under a path that the coordinator chose;
-/// what a failed task left there is removed, and what a killed one left the coordinator's garbage
-/// collection finds.
+/// Tasks never modify live data, and write under paths or ids that the coordinator chose. A failed
+/// task deletes its output; the coordinator's garbage collector removes that of a killed one.
 @NullMarked
 package io.elanus.role.data;
 

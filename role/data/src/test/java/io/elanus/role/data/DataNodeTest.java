@@ -40,6 +40,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests index builds, compactions and restores on an in-memory object store.
 class DataNodeTest {
   private static final ImportEmbedder NO_MODELS =
       (_, rows, _) -> CompletableFuture.completedFuture(rows);
@@ -218,7 +219,7 @@ class DataNodeTest {
             List.of(
                 new Row(1, "old", 100),
                 new Row(1, "new", 300),
-                new Row(2, "deleted later than asked", 100),
+                new Row(2, "deleted after readTs", 100),
                 new Row(3, "deleted in another partition", 100),
                 new Row(4, "deleted at its own tick", 200),
                 new Row(5, null, 100)));
@@ -234,12 +235,12 @@ class DataNodeTest {
     assertThat(segments.read(compacted))
         .containsExactly(
             new Row(1, "new", 300),
-            new Row(2, "deleted later than asked", 100),
+            new Row(2, "deleted after readTs", 100),
             new Row(3, "deleted in another partition", 100),
             new Row(4, "deleted at its own tick", 200));
   }
 
-  /// After two seconds.
+  /// Returns a collection with a TTL of two seconds.
   private static CollectionMeta expiring() {
     return SegmentFixture.collection()
         .withOptions(

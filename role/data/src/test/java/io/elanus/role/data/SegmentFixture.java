@@ -31,7 +31,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Segments and delta logs in an object store, and what is read back.
+/// Writes segments and delta logs to an object store and reads segments back.
 final class SegmentFixture {
   static final FieldId KEY = new FieldId(100);
   static final FieldId VECTOR = new FieldId(101);
@@ -49,7 +49,7 @@ final class SegmentFixture {
     this.rng = rng;
   }
 
-  /// A row: key, note (null allowed) and when it became visible. Its vector follows from the key.
+  /// A row with its insert timestamp. Its vector is derived from the key.
   record Row(long key, @Nullable String note, long ts) {}
 
   static CollectionMeta collection() {
@@ -113,7 +113,7 @@ final class SegmentFixture {
         writer.finish());
   }
 
-  /// Deletes of `keys[i]` at `ticks[i]` in partition `partitions[i]`.
+  /// Writes a delta log that deletes `keys[i]` at `ticks[i]` in `partitions[i]`.
   DeltaLogMeta deletes(long id, long[] keys, long[] ticks, long[] partitions) {
     String path = "deltas/1/" + CHANNEL + "/" + id;
     DeltaLog.WriteResult written =
@@ -128,7 +128,7 @@ final class SegmentFixture {
     return deletes(id, keys, ticks, allPartitions);
   }
 
-  /// The rows of a segment, in its order; checks that vectors belong to their keys.
+  /// Returns a segment's rows in stored order, and checks that each vector matches its key.
   List<Row> read(SegmentMeta meta) {
     SealedSegment segment = SealedSegment.open(store, meta.path());
     try {

@@ -43,7 +43,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/// The memory and the cancellation of index builds and compactions.
+/// Tests the memory accounting and cancellation of index builds and compactions.
 class TaskResourcesTest {
   private static final String OUTPUT = "out/1";
   private static final List<String> TASKS =

@@ -9,10 +9,12 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/// A compaction that a client asked for, as it is kept in the metadata store until all is done.
-/// With `sortedBy` it puts rows in the order of that field.
+/// The persisted record of a manual compaction.
 ///
 /// Immutable.
+///
+/// @param steps one step per [CompactionPlan]
+/// @param sortedBy the key of a clustering compaction, otherwise null
 record CompactionJob(
     long id, CollectionId collectionId, List<Step> steps, @Nullable FieldId sortedBy) {
   enum State {
@@ -21,7 +23,11 @@ record CompactionJob(
     FAILED
   }
 
-  /// There are no inputs until the step is planned, and no `target` until it is done.
+  /// The state of one plan.
+  ///
+  /// @param inputs the input segments; empty until the step is planned
+  /// @param target the output segments; empty until the step is done
+  /// @param reason the cause of the failure, or null
   record Step(
       List<SegmentId> inputs,
       List<SegmentId> target,

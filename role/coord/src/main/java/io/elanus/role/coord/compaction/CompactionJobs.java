@@ -23,11 +23,12 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/// Compactions that clients asked for and ask after. A job is stored before it is answered; its
-/// steps change in the transactions of their swaps, and those that a restart finds unfinished run
-/// again.
+/// Starts manual compactions and reports their status.
 ///
-/// Owned by: the coordinator's data loop.
+/// A job is persisted before its id is returned. Each step is marked as done in the transaction
+/// that swaps its segments, and unfinished steps run again after a restart.
+///
+/// Confined to the coordinator's data loop.
 public final class CompactionJobs {
   private static final String KEY_PREFIX = "segments/compaction/";
   private static final int MAX_FINISHED = 1000;
@@ -53,7 +54,7 @@ public final class CompactionJobs {
     this.ids = ids;
   }
 
-  /// Reads the jobs; [#resume] goes on with them.
+  /// Reads the persisted jobs. Call [#resume] afterwards to continue them.
   public CompletableFuture<Void> open() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     loop.whenComplete(
@@ -73,8 +74,7 @@ public final class CompactionJobs {
     return done;
   }
 
-  /// Runs unfinished steps again. A step whose inputs are not all live was overtaken: their rows
-  /// are compacted or dropped.
+  /// Resubmits the unfinished steps. A step fails if one of its inputs is no longer live.
   public void resume() {
     for (CompactionJob job : List.copyOf(jobs.values())) {
       CollectionSegments state = segments.of(job.collectionId());
@@ -109,6 +109,9 @@ public final class CompactionJobs {
     }
   }
 
+  /// Starts merging small segments and purging deleted and expired rows.
+  ///
+  /// @return the job's id once it is durable, or id -1 if there is nothing to compact
   public CompletableFuture<CompactionStarted> start(CollectionId collection) {
     CompletableFuture<CompactionStarted> reply = new CompletableFuture<>();
     if (scheduler.manualPlans(collection, null).isEmpty()) {
@@ -132,7 +135,7 @@ public final class CompactionJobs {
 
   private void persistNew(
       CompactionJob job, CompletableFuture<CompactionStarted> reply, Runnable callback) {
-    // Taken before the job is stored, so that a second request doesn't plan the same segments.
+    // Register the job first, so that a concurrent clustering request finds it.
     jobs.put(job.id(), job);
     loop.whenComplete(
         segments.change(
@@ -155,9 +158,11 @@ public final class CompactionJobs {
     }
   }
 
-  /// Puts the rows of each shard and partition in the order of a field. Compactions that are under
-  /// way end first, so that none of their segments is left out; a request while another one like it
-  /// runs answers that one.
+  /// Starts sorting the rows of each shard and partition by the clustering key. Planning waits for
+  /// running compactions, so that their outputs are included.
+  ///
+  /// @return the new job, the collection's running clustering job if there is one, or id -1 if the
+  ///   collection has no segments
   public CompletableFuture<CompactionStarted> startClustering(
       CollectionId collection, FieldId clusteringKey) {
     for (CompactionJob job : jobs.values()) {
@@ -210,11 +215,11 @@ public final class CompactionJobs {
 
   private void save(CompactionJob job) {
     jobs.put(job.id(), job);
-    // A lost write only makes a restart look at the step again.
+    // Best effort: if the write is lost, a restart reevaluates the step.
     store.put(keyOf(job), WireJson.write(job));
   }
 
-  /// An id that is not known (any more) has nothing left to execute: completed, as Milvus answers.
+  /// Returns the status of a job. As in Milvus, an unknown or evicted id is reported as completed.
   public CompactionStatus status(long id) {
     CompactionJob job = jobs.get(id);
     if (job == null) {
@@ -236,7 +241,7 @@ public final class CompactionJobs {
         job.failReason());
   }
 
-  /// A step's part in the swap.
+  /// Records the outcome of one step in its job.
   private final class StepHook implements CompactionScheduler.CompletionHook {
     private final long id;
     private final int step;
@@ -251,7 +256,7 @@ public final class CompactionJobs {
       CompactionJob job = jobs.get(id);
       if (job != null) {
         CompactionJob changed = job.with(step, outputs, CompactionJob.State.DONE);
-        // Another step may have ended while this is stored.
+        // Update the latest record, because another step may fail during the commit.
         change
             .put(keyOf(changed), WireJson.write(changed))
             .afterCommit(() ->

@@ -8,17 +8,20 @@ import io.elanus.wire.meta.SegmentMeta.Location;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// Segments of one place that are written anew, without the rows deleted up to `readTs`: as one, or
-/// as several whose rows are in the order of the field `sortedBy`.
+/// The segments of one shard and partition that a compaction rewrites.
 ///
 /// Immutable.
+///
+/// @param readTs the timestamp up to which deletes and expiry are applied
+/// @param sortedBy the key of a clustering compaction, which may have several outputs, or null to
+///   merge the inputs into one segment
 public record CompactionPlan(
-    Location place, List<SegmentId> inputs, HybridTs readTs, @Nullable FieldId sortedBy) {
+    Location location, List<SegmentId> inputs, HybridTs readTs, @Nullable FieldId sortedBy) {
   public CompactionPlan {
     inputs = List.copyOf(inputs);
   }
 
   public CollectionId collection() {
-    return place.collectionId();
+    return location.collectionId();
   }
 }

@@ -24,25 +24,25 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/// Decides what to compact.
+/// Selects the segments of one collection to compact.
 ///
-/// The reasons: many small segments of one partition, shard and schema version are merged, sizes of
-/// the same magnitude together, so that a row is rewritten only a few times on its way to a full
-/// segment; a segment is rewritten alone when much of it is deleted, or has expired, or when it is
-/// older than a function, whose output reads have to compute until it is stored.
+/// Small segments with the same partition, shard and schema version are merged by size tier, so a
+/// row is rewritten only a few times before it is in a full segment. A single segment is rewritten
+/// if many of its rows are deleted or expired, or if it predates a function, whose output reads
+/// must otherwise compute.
 ///
-/// How much is deleted is an estimate: a delta log's entries spread evenly over the rows it may
-/// concern. Only delta logs that lie wholly below the shard's checkpoint count, because deletes are
-/// applied up to there, and to the horizon: what a rewrite can't apply must not ask for one. Many
-/// delta logs over a segment ask for a rewrite too, but not when they delete next to nothing:
-/// loading them costs less than building the index of a large segment again.
+/// The deleted ratio is estimated by assuming that a delta log's entries are spread evenly over the
+/// rows that it may affect. Only delta logs entirely below both the checkpoint and the horizon
+/// count, because a rewrite could not apply the others. A large number of delta logs also triggers
+/// a rewrite. That threshold is higher if they delete almost nothing, since loading them is cheaper
+/// than rebuilding a large index.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class CompactionPlanner {
   private static final double FULL_RATIO = 0.8;
   private static final double NEGLIGIBLE_DELETE_RATIO = 0.02;
 
-  /// How the plan came to be wanted.
+  /// The trigger of a compaction. Manual compactions use lower thresholds.
   public enum Mode {
     AUTO,
     MANUAL
@@ -68,13 +68,15 @@ public final class CompactionPlanner {
   private final @Nullable CollectionMeta collection;
   private final ToLongFunction<DeltaLogMeta> affectedRows;
 
-  /// What `rowsConcerned` said, by delta log: it looks at every segment, and is asked for by each.
+  /// Caches `affectedRows` by delta log id. Without it, planning is quadratic in the segments.
   private final Map<Long, Long> affectedRowsByDelta = new TreeMap<>();
 
   private boolean hasDeferredWork;
 
-  /// Rows that were deleted or have expired after `horizon` stay, for reads at an earlier moment.
-  /// `collection` says when they expire; null for never.
+  /// Creates a planner.
+  ///
+  /// @param horizon rows deleted or expired after this timestamp are kept for older reads
+  /// @param collection supplies the TTL and the functions, or null to ignore both
   public CompactionPlanner(
       DataCoordConfig.Compaction config,
       CollectionSegments state,
@@ -84,7 +86,7 @@ public final class CompactionPlanner {
     this(config, state, mode, horizon, collection, delta -> affectedRows(state, delta));
   }
 
-  /// `affectedRows` answers how many rows a delta log may delete.
+  /// Creates a planner with a custom count of the rows that a delta log may affect, for tests.
   public CompactionPlanner(
       DataCoordConfig.Compaction config,
       CollectionSegments state,
@@ -100,12 +102,12 @@ public final class CompactionPlanner {
     this.affectedRows = affectedRows;
   }
 
-  /// Whether [#plan] left segments out whose deleted or old rows have to stay for now.
+  /// Returns whether [#plan] skipped segments that may become eligible as the horizon advances.
   boolean hasDeferredWork() {
     return hasDeferredWork;
   }
 
-  /// Plans that don't share segments and leave out those in `busy`.
+  /// Returns disjoint plans that exclude the segments in `busy`.
   public List<CompactionPlan> plan(Set<SegmentId> busy) {
     affectedRowsByDelta.clear();
     Map<Group, List<SegmentMeta>> groups = new TreeMap<>();
@@ -127,8 +129,8 @@ public final class CompactionPlanner {
     return plans;
   }
 
-  /// Plans that put all rows of each shard and partition in the order of a field; a place with more
-  /// segments than a compaction may take is cut.
+  /// Returns one clustering plan per shard and partition, or several where there are more segments
+  /// than one compaction accepts.
   List<CompactionPlan> planClustering(Set<SegmentId> busy, FieldId clusteringKey) {
     Map<SegmentMeta.Location, List<SegmentMeta>> groups = new LinkedHashMap<>();
     for (SegmentRecord record : state.live()) {
@@ -179,7 +181,7 @@ public final class CompactionPlanner {
         sortedBy);
   }
 
-  /// Up to which tick a compaction applies deletes.
+  /// Returns the tick up to which a compaction applies deletes.
   private HybridTs deleteHorizon(VChannel vchannel) {
     return HybridTs.min(state.checkpointTick(vchannel), horizon);
   }
@@ -189,7 +191,7 @@ public final class CompactionPlanner {
         && segment.stats().sizeBytes() * 2 < config.targetBytes();
   }
 
-  /// Magnitude of a segment's rows, in steps of four; a manual compaction doesn't tell them apart.
+  /// Returns the size tier; tiers differ by a factor of four in rows. Manual mode has one tier.
   private int tier(SegmentMeta segment) {
     if (mode == Mode.MANUAL) {
       return 0;
@@ -249,8 +251,8 @@ public final class CompactionPlanner {
     return false;
   }
 
-  /// Whether nothing is left of it, as far as its statistics tell. For a client's compaction one
-  /// expired row is enough, and rows that have a time of their own are always looked at.
+  /// Returns whether expiry justifies a rewrite. With a collection TTL, automatic mode requires all
+  /// rows to have expired, and manual mode one. With a TTL field, manual mode always rewrites.
   private boolean hasExpired(SegmentMeta segment, HybridTs deleteHorizon) {
     long ttlMs = collection == null ? 0 : collection.ttlMs();
     boolean manual = mode == Mode.MANUAL;
@@ -263,7 +265,7 @@ public final class CompactionPlanner {
     return ttlMs > 0 && written.physicalMs() + ttlMs <= deleteHorizon.physicalMs();
   }
 
-  /// Whether many rows have reached the time in the field `name`.
+  /// Returns whether the ratio of rows expired by the TTL field `name` has reached the threshold.
   private boolean hasExpiredByField(SegmentMeta segment, String name, HybridTs deleteHorizon) {
     FieldSchema field = Objects.requireNonNull(collection).schema().field(name);
     SegmentStats.Quintiles expiryTimes =

@@ -46,12 +46,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Runs compactions: a DataNode writes the new segments, then one transaction makes them live and
-/// marks the inputs as replaced. Before that transaction the new segments are files that nothing
-/// names; afterwards the inputs are kept until no view reads them. So a crash leaves either the
-/// inputs or the outputs live.
+/// Triggers automatic compactions and runs all compaction plans on DataNodes.
 ///
-/// Owned by: the coordinator's data loop.
+/// A DataNode writes the outputs. One transaction, the swap, then makes them live and marks the
+/// inputs as replaced, so a crash leaves either the inputs or the outputs live. Before the swap the
+/// outputs are unreferenced files; after it the inputs are kept until no view reads them.
+///
+/// Confined to the coordinator's data loop.
 public final class CompactionScheduler {
   private static final Logger LOG = LoggerFactory.getLogger(CompactionScheduler.class);
   private static final Duration TIMEOUT = Duration.ofHours(1);
@@ -59,19 +60,19 @@ public final class CompactionScheduler {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(5), Duration.ofMinutes(10));
 
-  /// How often a compaction waits for memory that is in use before it fails.
+  /// The number of retries for lack of free memory after which a compaction fails.
   private static final int MAX_MEMORY_WAITS = 6;
 
-  /// Hears of what compactions did.
+  /// Receives the results of compactions, on the data loop.
   public interface Observer {
-    /// The outputs are live, the plan's inputs are replaced; durable.
+    /// Called once the swap is durable: the outputs are live and the inputs are replaced.
     void onSwapped(CompactionPlan plan);
 
-    /// The files under `path` are not needed.
+    /// Called for an output directory that will not be used and can be deleted.
     void discard(String path);
   }
 
-  /// A plan on its way.
+  /// A queued or running plan.
   private static final class Task {
     final CompactionPlan plan;
     final CompletionHook hook;
@@ -85,7 +86,7 @@ public final class CompactionScheduler {
     }
   }
 
-  /// How a plan of a manual compaction takes part in the swap.
+  /// Lets a manual compaction job record the outcome of one of its plans.
   interface CompletionHook {
     CompletionHook NONE =
         new CompletionHook() {
@@ -96,9 +97,10 @@ public final class CompactionScheduler {
           public void onFailed(DbException error) {}
         };
 
-    /// Adds to the transaction of the swap.
+    /// Adds writes to the swap transaction.
     void prepare(SegmentChange change, List<SegmentId> outputs);
 
+    /// Called when the plan has failed and will not be retried.
     void onFailed(DbException error);
   }
 
@@ -118,13 +120,15 @@ public final class CompactionScheduler {
 
   private final TreeSet<CollectionId> toCheck = new TreeSet<>();
 
-  /// What waits until no compaction of a collection is under way.
+  /// Actions to run once their collection has no queued or running compaction.
   private final TreeMap<CollectionId, List<Runnable>> idleWaiters = new TreeMap<>();
 
   private Timers.@Nullable Cancellable checkTimer;
   private boolean closed;
 
-  /// `excluded` answers the segments that have to stay as they are for now.
+  /// Creates an idle scheduler.
+  ///
+  /// @param excluded supplies the segments that must not be compacted at present
   public CompactionScheduler(
       SchedulerDeps deps,
       DataCoordConfig.Compaction config,
@@ -143,6 +147,7 @@ public final class CompactionScheduler {
     this.slots = new DataNodeSlots(loop, nodes);
   }
 
+  /// Cancels all compactions and starts no more.
   public void close() {
     closed = true;
     slots.close();
@@ -157,7 +162,7 @@ public final class CompactionScheduler {
     pins.pin(collection, readTs);
   }
 
-  /// Something was stored: looks for work a little later.
+  /// Schedules a check for automatic compactions. Requests within the check delay are coalesced.
   public void requestCheck(CollectionId collection) {
     if (!config.auto() || closed) {
       return;
@@ -179,7 +184,7 @@ public final class CompactionScheduler {
     for (CollectionId id : due) {
       CollectionMeta collection = catalog.collection(id);
       if (idleWaiters.containsKey(id)) {
-        continue; // What it waits for ends with another look.
+        continue; // runIfIdle requests another check.
       }
       if (collection == null
           || Booleans.isFalse(
@@ -207,7 +212,7 @@ public final class CompactionScheduler {
     }
   }
 
-  /// An attempt that killed its process could not log its own failure.
+  /// Logs suspended compactions, because an attempt that crashed the process could not do so.
   private void logAbandoned(CollectionId id) {
     for (SegmentRecord record : segments.of(id).live()) {
       String failure = record.attemptsOf(TaskAttempts.COMPACTION).assumingStopped().failure();
@@ -229,7 +234,7 @@ public final class CompactionScheduler {
         .anyMatch(delay -> delay > 0 && delay != AttemptTracker.NEVER);
   }
 
-  /// Returns the segments that no plan may take, or whose failed compaction is not due again.
+  /// Returns the segments that are reserved or are backing off after a failed compaction.
   private Set<SegmentId> ineligibleSegments(CollectionId id) {
     Set<SegmentId> ineligible = reservedSegments();
     for (SegmentRecord record : segments.of(id).live()) {
@@ -246,7 +251,7 @@ public final class CompactionScheduler {
     return reserved;
   }
 
-  /// What a client's compaction would do now; with `sortedBy`, to put rows in that order.
+  /// Plans a manual compaction, or a clustering compaction if `sortedBy` is not null.
   List<CompactionPlan> manualPlans(CollectionId id, @Nullable FieldId sortedBy) {
     CompactionPlanner planner =
         new CompactionPlanner(
@@ -260,7 +265,7 @@ public final class CompactionScheduler {
         : planner.planClustering(reservedSegments(), sortedBy);
   }
 
-  /// Runs `task` once no compaction of the collection is under way; none begins by itself before.
+  /// Runs `task` once the collection has no compactions. No automatic ones start until then.
   void whenIdle(CollectionId id, Runnable task) {
     idleWaiters.computeIfAbsent(id, _ -> new ArrayList<>()).add(task);
     runIfIdle(id);
@@ -282,13 +287,13 @@ public final class CompactionScheduler {
     slots.release(Objects.requireNonNull(task.node));
   }
 
-  /// Runs a plan that a user has just requested, whatever became of earlier attempts.
+  /// Runs a plan that a user has just requested, regardless of earlier failures.
   void submitRequested(CompactionPlan plan, CompletionHook hook) {
     attempts.reset(plan.collection(), plan.inputs(), TaskAttempts.COMPACTION, () -> {});
     submit(plan, hook);
   }
 
-  /// Runs a plan that a restart interrupted, or fails it if its attempts are used up.
+  /// Runs a plan that a restart interrupted, or fails it if its attempts are exhausted.
   void resume(CompactionPlan plan, CompletionHook hook) {
     for (SegmentId input : plan.inputs()) {
       SegmentRecord record = segments.of(plan.collection()).record(input);
@@ -349,7 +354,7 @@ public final class CompactionScheduler {
     return config.segmentsFor(rows, sizeBytes);
   }
 
-  /// Sends the task when each of its outputs has an id.
+  /// Allocates `count` output ids one by one, then sends the task.
   private void allocateOutputIds(Task task, NodeId node, int count, List<SegmentId> outputs) {
     if (outputs.size() == count) {
       attempts.begin(
@@ -387,7 +392,7 @@ public final class CompactionScheduler {
     }
     List<Compact.Output> outputs = new ArrayList<>();
     for (SegmentId id : ids) {
-      outputs.add(new Compact.Output(id, plan.place().directory(id), plan.readTs()));
+      outputs.add(new Compact.Output(id, plan.location().directory(id), plan.readTs()));
     }
     Compact request =
         new Compact(collection, inputs, List.copyOf(deltas.values()), outputs, plan.sortedBy());
@@ -413,11 +418,11 @@ public final class CompactionScheduler {
     List<SegmentId> ids = written.stream().map(SegmentMeta::id).toList();
     Invariant.check(
         outputs.stream().map(Compact.Output::id).toList().containsAll(ids)
-            && written.stream().allMatch(segment -> segment.location().equals(plan.place())),
+            && written.stream().allMatch(segment -> segment.location().equals(plan.location())),
         "compaction wrote %s instead of %s at %s",
         written,
         outputs,
-        plan.place());
+        plan.location());
     List<SegmentId> targets = ids.isEmpty() ? List.of(SegmentRecord.NO_ROWS) : ids;
     loop.whenComplete(
         segments.change(
@@ -426,12 +431,12 @@ public final class CompactionScheduler {
               for (SegmentId id : plan.inputs()) {
                 SegmentRecord record = state.record(id);
                 if (record == null || !record.isLive()) {
-                  return false; // Dropped with its partition or collection meanwhile.
+                  return false; // The input was dropped or replaced concurrently.
                 }
                 change.put(record.replaced(targets));
               }
               written.forEach(segment -> change.put(SegmentRecord.live(segment)));
-              ChannelCheckpoint checkpoint = state.checkpoint(plan.place().vchannel());
+              ChannelCheckpoint checkpoint = state.checkpoint(plan.location().vchannel());
               if (written.isEmpty() && checkpoint != null) {
                 change.put(checkpoint.raisedTo(HybridTs.ZERO, plan.readTs()));
               }

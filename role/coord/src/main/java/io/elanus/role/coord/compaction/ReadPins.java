@@ -13,14 +13,14 @@ import java.util.function.LongSupplier;
 /// pin expires when no page has renewed it for the idle timeout.
 ///
 /// A pin protects all later timestamps too. Beyond [#MAX_PER_COLLECTION] the two closest pins are
-/// therefore merged, and no number of iterators evicts another's snapshot.
+/// therefore merged, so iterators never evict each other's snapshots.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class ReadPins {
   static final int MAX_PER_COLLECTION = 32;
 
-  /// Stands for the pages from `firstNanos` to `renewedNanos`, the oldest of which read at
-  /// `readTs`.
+  /// Represents the pages fetched between `firstNanos` and `renewedNanos`, whose oldest timestamp
+  /// is `readTs`.
   private record Pin(HybridTs readTs, long firstNanos, long renewedNanos) {}
 
   private final long idleNanos;

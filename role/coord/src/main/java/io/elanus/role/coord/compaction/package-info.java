@@ -1,3 +1,10 @@
+/// Plans and schedules compactions.
+///
+/// [CompactionScheduler] runs the plans of [CompactionPlanner] on DataNodes. [CompactionJobs]
+/// tracks manual compactions and persists them under `segments/compaction/<id>`.
+///
+/// Outputs replace their inputs in one transaction, and only if all inputs are still live. New
+/// plans apply deletes no further than the shard's checkpoint and the oldest iterator ([ReadPins]).
 @NullMarked
 package io.elanus.role.coord.compaction;
 

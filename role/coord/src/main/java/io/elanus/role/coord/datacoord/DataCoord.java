@@ -44,13 +44,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/// Segments, flush, indexes and compaction of the active coordinator.
+/// The coordinator's service for flushed data: segments, flushes, index builds, compaction and
+/// garbage collection.
 ///
-/// Reports of workers are durable before they are answered and may come any number of times. What
-/// is derived from them (index builds, compactions, removals) starts at once and again after a
-/// restart.
+/// Reports from workers are idempotent, and durable before they are acknowledged. Background work
+/// is derived from the persisted state, so it resumes after a restart.
 ///
-/// Thread-safe: every request runs on the data loop.
+/// The [DataCoordService] methods, lifecycle methods, catalog events and [#capture] are
+/// thread-safe. The methods for `QueryCoord` and `ImportCoord` must be called on the [#loop].
 public final class DataCoord implements DataCoordService, SubCoordinator {
   private static final int MAILBOX_CAPACITY = 100_000;
 
@@ -72,7 +73,8 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
   private volatile ImportHolds holds = ImportHolds.NONE;
   private boolean started;
 
-  /// Makes its own loop on the threads of `context`.
+  /// Creates the service and the data loop. Requests fail with SERVICE_NOT_READY until [#start]
+  /// completes.
   public DataCoord(CoordinatorContext context, DataCoordConfig config) {
     this.loop = DataLoop.of(context.deps().runtime().threads(), "coord/data", MAILBOX_CAPACITY);
     this.config = config;
@@ -107,23 +109,23 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
         new FlushReportHandler(deps, indexing, compaction, gc, attachedListener, retirement);
   }
 
-  /// Who follows what is stored, and who knows what is still read. Before [#start].
+  /// Connects the component that loads segments. Must be called before [#start].
   public void attach(SegmentListener newListener, SegmentUsage newUsage) {
     listener = newListener;
     usage = newUsage;
   }
 
-  /// Who knows what imports need. Before [#start].
+  /// Connects the component that runs imports. Must be called before [#start].
   public void attach(ImportHolds newHolds) {
     holds = newHolds;
   }
 
-  /// The loop that owns this part and those that look into it.
+  /// Returns the data loop, which `QueryCoord` and `ImportCoord` share.
   public DataLoop loop() {
     return loop;
   }
 
-  /// What is stored; on the loop only.
+  /// Returns the segment catalog, which may be used only on the data loop.
   public SegmentCatalog segmentCatalog() {
     return segments;
   }
@@ -151,8 +153,11 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     jobs.resume();
   }
 
-  /// Once the catalog has every snapshot whose creation had begun before the start. `isChanging`
-  /// says of which collections a broadcast is under way that the catalog doesn't know yet.
+  /// Enables garbage collection. Call it only after the catalog contains every snapshot whose
+  /// creation began before this coordinator started.
+  ///
+  /// @param isChanging tests whether a collection has a broadcast that the catalog does not reflect
+  ///   yet
   public void startGarbageCollection(Predicate<CollectionId> isChanging) {
     loop.post(() -> gc.start(isChanging));
   }
@@ -167,9 +172,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     loop.close();
   }
 
-  // Events of the catalog.
+  // Catalog events.
 
-  /// Its rows may expire now, or be compacted.
+  /// Checks for compactions, because the TTL, functions or compaction setting may have changed.
   @Override
   public void collectionAltered(CollectionMeta collection) {
     loop.post(() -> {
@@ -226,7 +231,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     loop.post(() -> gc.collect(collection));
   }
 
-  // Events of the loop's own workers.
+  // Events from the schedulers and from QueryCoord.
 
   private void onBuildFinished(CollectionId collection, SegmentRecord record) {
     listener.onSegmentsChanged(collection, record.meta().location().vchannel());
@@ -236,7 +241,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     @Override
     public void onSwapped(CompactionPlan plan) {
       indexing.scheduleMissing(plan.collection());
-      listener.onSegmentsChanged(plan.collection(), plan.place().vchannel());
+      listener.onSegmentsChanged(plan.collection(), plan.location().vchannel());
       retirement.dropReplaced(plan.collection());
       gc.collect(plan.collection());
     }
@@ -247,20 +252,22 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     }
   }
 
-  /// Told when a segment that was in use no longer is; on the loop.
+  /// Drops the replaced segments of a collection that are no longer in use.
   public void onUsageChanged(CollectionId collection) {
     retirement.dropReplaced(collection);
   }
 
-  // What imports ask, on the loop.
+  // Methods for ImportCoord.
 
-  /// Size from which on a segment should take no more rows.
+  /// Returns the size in bytes at which an imported segment is closed.
   public long maxSegmentBytes() {
     return config.compaction().targetBytes();
   }
 
-  /// Makes segments live, all at once, together with the import's own record. Adds none to a
-  /// collection that is being removed.
+  /// Atomically makes imported segments live. Writes nothing if the collection has been dropped.
+  ///
+  /// @param addJobRecord adds the import job's record to the same transaction
+  /// @return a future that completes once the transaction is durable
   public CompletableFuture<Done> addImported(
       CollectionId id, List<SegmentMeta> imported, Consumer<SegmentChange> addJobRecord) {
     CompletableFuture<Boolean> committed =
@@ -288,25 +295,25 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     return committed.thenApply(_ -> Done.INSTANCE);
   }
 
-  /// The segments of an import are ready in all shards, which may now take them into their views.
+  /// Admits the segments of an import to views and compaction, once they are ready in all shards.
   public void onImportReady(CollectionId id) {
     listener.notifyAllShards(catalog.collection(id));
     compaction.requestCheck(id);
   }
 
-  /// An import has ended: what only it needed may go.
+  /// Collects the delta logs that only the finished import needed.
   public void onImportFinished(CollectionId id) {
     gc.collect(id);
   }
 
-  /// Removes the files under `path`, which nothing names.
+  /// Schedules the deletion of the unreferenced files under `path`.
   public void discard(String path) {
     gc.discard(path);
   }
 
-  // What the load part asks, on the loop.
+  // Methods for QueryCoord.
 
-  /// Segments that have to wait for others of their import before reads find them.
+  /// Returns the segments that must stay out of views until the rest of their import is ready.
   public Set<SegmentId> waitingForImport() {
     return holds.unreadySegments();
   }
@@ -335,12 +342,12 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
 
   // Requests.
 
-  /// Runs a request on the loop; error 1 until the stored state is read.
+  /// Runs a request on the loop. Fails with SERVICE_NOT_READY until the segment catalog is loaded.
   private <T> CompletableFuture<T> serve(Supplier<CompletableFuture<T>> request) {
     return loop.submit(() -> {
       if (!started) {
         throw DbException.described(
-            ErrorCode.SERVICE_NOT_READY, "the coordinator is reading its segments");
+            ErrorCode.SERVICE_NOT_READY, "the coordinator is recovering segment metadata");
       }
       return request.get();
     });
@@ -365,8 +372,9 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     });
   }
 
-  /// Where all rows lie that were acknowledged before the call, for a snapshot that comes into the
-  /// catalog soon.
+  /// Flushes the collection and returns the segments and delta logs that contain all writes
+  /// acknowledged before this call. They are protected from garbage collection for an hour. See
+  /// [SnapshotCapturer#capture] for the errors.
   public CompletableFuture<SnapshotMeta.Contents> capture(
       CallContext context, CollectionMeta collection) {
     return serve(() -> capturer.capture(context, collection));
@@ -430,7 +438,7 @@ public final class DataCoord implements DataCoordService, SubCoordinator {
     return serveValue(() -> jobs.status(request.compactionId()));
   }
 
-  // Reports.
+  // Channel recovery and reports from StreamingNodes.
 
   @Override
   public CompletableFuture<ChannelRecovery> channelRecovery(

@@ -56,15 +56,15 @@ final class FlushReportHandler {
     CollectionId id = segment.location().collectionId();
     if (gc.isDropping(id)) {
       return CompletableFuture.completedFuture(
-          Done.INSTANCE); // Its files go with the rest of the collection.
+          Done.INSTANCE); // Its files are removed with the collection.
     }
     rejectIfCollected(segment.path());
     CompletableFuture<Boolean> committed =
         segments.change(
             id,
             (state, change) -> {
-              // A checkpoint passes rows that were reported only: what lies before it and is not
-              // known was compacted or dropped, and comes from a replay.
+              // A checkpoint only passes reported segments. An unknown segment below it was
+              // compacted or dropped, and is being reported again after a WAL replay.
               if (state.record(segment.id()) != null
                   || state
                       .checkpointTick(segment.location().vchannel())

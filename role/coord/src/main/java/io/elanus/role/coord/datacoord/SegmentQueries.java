@@ -99,7 +99,7 @@ final class SegmentQueries {
     return new FlushState(isFlushed(requireCollection(id), request));
   }
 
-  /// The collection that one of the segments is stored for; null while none is stored.
+  /// Returns the collection of any of the segments, or null if none has been flushed.
   private @Nullable CollectionId collectionOfAny(List<SegmentId> segmentIds) {
     for (CollectionSegments state : segments.all()) {
       for (SegmentId segment : segmentIds) {
@@ -120,8 +120,8 @@ final class SegmentQueries {
       }
     }
     if (!request.flushTs().equals(HybridTs.ZERO)) {
-      // A segment sealed at or before flushTs was stored when the checkpoint passed it; that it is
-      // not known now means that it was compacted or dropped since.
+      // Every segment sealed up to flushTs was reported before the checkpoint passed it. If it has
+      // no record now, it has since been compacted or dropped.
       return true;
     }
     return request.segmentIds().stream().allMatch(id -> state.record(id) != null);
@@ -134,8 +134,9 @@ final class SegmentQueries {
         .toList();
   }
 
-  /// Where a consumer of the channel starts and what is stored; on the loop. Replaced and dropped
-  /// segments are listed too as long as a replay can meet their rows: they are not growing data.
+  /// Returns the position from which to replay a channel, and the data already flushed. Replaced
+  /// and dropped segments are included while a replay can encounter their rows, so that it does not
+  /// treat them as growing.
   ChannelRecovery recovery(VChannel vchannel) {
     CollectionId id = VChannelLookup.collectionOf(vchannel);
     CollectionMeta collection = requireCollection(id);
@@ -151,7 +152,7 @@ final class SegmentQueries {
         state.deltasOf(vchannel));
   }
 
-  /// The segment with its finished indexes, those without a file included.
+  /// Returns the segment with its finished indexes, including those that need no file.
   SegmentMeta withFinishedIndexes(SegmentRecord record) {
     CollectionId id = record.meta().location().collectionId();
     CollectionMeta collection = catalog.collection(id);
@@ -161,7 +162,7 @@ final class SegmentQueries {
             record.meta(), catalog.indexes(id), collection, minIndexedRows);
   }
 
-  /// Whether no index of the segment is still to come: each is built, needs no file, or fails.
+  /// Returns whether every index of the segment is built, needs no file, or has failed.
   boolean isIndexed(SegmentRecord record) {
     CollectionId id = record.meta().location().collectionId();
     CollectionMeta collection = catalog.collection(id);

@@ -72,7 +72,7 @@ final class SegmentRetirement {
     return isObsolete(state, segment) ? record.dropped() : record;
   }
 
-  /// Marks segments of partitions that are gone, and truncated ones, as dropped.
+  /// Drops the segments that were truncated or whose partition was dropped.
   void dropObsolete(CollectionId id) {
     if (catalog.collection(id) == null) {
       return;
@@ -97,7 +97,7 @@ final class SegmentRetirement {
             cancelObsoleteTasks();
             listener.notifyAllShards(catalog.collection(id));
             gc.collect(id);
-            dropObsolete(id); // The rest, beyond the size of one transaction.
+            dropObsolete(id); // Continue with any that did not fit in this transaction.
           }
         });
   }
@@ -115,7 +115,7 @@ final class SegmentRetirement {
     compaction.cancelObsolete();
   }
 
-  /// Marks replaced segments that no view reads any more as dropped.
+  /// Drops the compaction inputs that are no longer in use.
   void dropReplaced(CollectionId id) {
     boolean any = segments.of(id).records().stream().anyMatch(record -> isRetirable(id, record));
     if (!any) {
@@ -147,7 +147,7 @@ final class SegmentRetirement {
         && !usage.isUsed(id, record.meta().location().vchannel(), record.id());
   }
 
-  /// Takes indexes that are not defined any more off the segments.
+  /// Removes dropped indexes from the segment records and discards their files.
   void detachDroppedIndexes(CollectionId id) {
     if (catalog.collection(id) == null) {
       return;
@@ -184,7 +184,7 @@ final class SegmentRetirement {
         });
   }
 
-  /// An index file can't be read: it counts as not built from now on, and is built again.
+  /// Removes an unreadable index file from its segment's record and schedules a rebuild.
   void detachCorruptIndex(CollectionId collection, SegmentId segment, String path) {
     loop.whenComplete(
         segments.change(

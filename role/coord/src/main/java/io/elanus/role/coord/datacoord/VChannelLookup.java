@@ -10,13 +10,15 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import java.util.List;
 
-/// What a VChannel's name says.
+/// Resolves the collection and the start position of a VChannel.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class VChannelLookup {
   private VChannelLookup() {}
 
-  /// The collection of `<pchannel>_<collection>v<shard>`; error 500 for other names.
+  /// Parses the collection id from a name of the form `<pchannel>_<collection>v<shard>`.
+  ///
+  /// @throws DbException CHANNEL_NOT_FOUND for any other name
   static CollectionId collectionOf(VChannel vchannel) {
     String name = vchannel.name();
     int from = name.lastIndexOf('_') + 1;
@@ -35,7 +37,7 @@ final class VChannelLookup {
     return DbException.withFields(ErrorCode.CHANNEL_NOT_FOUND, "channel", vchannel);
   }
 
-  /// Where the channel begins; before every record when that is not known.
+  /// Returns the channel's start position, or the beginning of the WAL if none was recorded.
   static ChannelCheckpoint startOf(
       CollectionMeta collection, List<ChannelCheckpoint> starts, VChannel vchannel) {
     for (ChannelCheckpoint start : starts) {

@@ -33,22 +33,22 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Removes what nothing needs any more: files of dropped segments, collections and indexes after a
-/// tolerance, delta logs whose deletes are applied or can't hit anything, and objects that no
-/// catalog entry has named for a long time.
+/// Deletes the files of dropped segments, collections and indexes, obsolete delta logs, and
+/// orphans, which are objects that no catalog entry references.
 ///
-/// What a snapshot names stays until the snapshot is dropped, with the records of its segments.
+/// Files that a snapshot references are kept, with their segment records, until it is dropped.
 ///
-/// A delta log goes when (a) no segment that is not dropped has rows that it may delete and that
-/// its own files still hold, nor will an import bring such rows, and (b) the shard's checkpoint has
-/// passed it: rows older than that delete which are still in the log would need it once they are
-/// stored.
+/// A delta log is obsolete when both of these hold:
 ///
-/// A dropped segment's record outlives its files until the checkpoint has passed its rows: whoever
-/// replays the log from the checkpoint has to know that those rows are not growing data. It also
-/// outlives the records of the segments that it replaced, which lead to their rows through it.
+/// - It cannot delete a row from the files of a live or replaced segment or of a running import.
+/// - The shard's checkpoint has passed it. Until then, older rows may still be flushed from the
+///   WAL.
 ///
-/// Owned by: the coordinator's data loop.
+/// A dropped segment's record outlives its files until the checkpoint has passed its rows, so that
+/// a WAL replay does not treat them as growing. It also outlives the records of its compaction
+/// inputs, whose `replacedBy` chains lead through it.
+///
+/// Confined to the coordinator's data loop.
 public final class GarbageCollector {
   private static final Logger LOG = LoggerFactory.getLogger(GarbageCollector.class);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(30);
@@ -63,13 +63,15 @@ public final class GarbageCollector {
   private final SnapshotCapturer capturer;
   private final Supplier<ImportHolds> holds;
 
-  /// Segments being removed, and those whose files are gone.
+  /// Dropped segments whose files are scheduled for deletion.
   private final TreeSet<SegmentId> pendingDeletion = new TreeSet<>();
 
+  /// Dropped segments of which only the record remains.
   private final TreeSet<SegmentId> filesDeleted = new TreeSet<>();
+
   private final TreeSet<CollectionId> dropping = new TreeSet<>();
 
-  /// Folders and objects without a catalog entry, and when that was first seen.
+  /// The time, in nanoseconds, at which each unreferenced path was first seen.
   private final TreeMap<String, Long> orphans = new TreeMap<>();
 
   private final TreeSet<String> removedOrphans = new TreeSet<>();
@@ -94,12 +96,14 @@ public final class GarbageCollector {
     this.holds = holds;
   }
 
-  /// Nothing is removed before, but collections. The catalog knows all snapshots by then, but not
-  /// every collection: `isChanging` tells which are being made.
+  /// Starts collecting segments, delta logs and orphans. The catalog must contain all snapshots.
+  ///
+  /// @param isChanging identifies collections that may be missing from the catalog only because
+  ///   they are still being created
   public void start(Predicate<CollectionId> isChanging) {
     started = true;
     for (CollectionSegments state : List.copyOf(segments.all())) {
-      boolean changing = isChanging.test(state.id()); // Before the catalog is asked.
+      boolean changing = isChanging.test(state.id()); // Must precede the catalog lookup.
       if (catalog.collection(state.id()) != null) {
         collect(state.id());
       } else if (!changing) {
@@ -109,6 +113,7 @@ public final class GarbageCollector {
     scheduleScan();
   }
 
+  /// Stops scanning and starts no further deletions.
   public void close() {
     closed = true;
     if (scanTimer != null) {
@@ -116,20 +121,20 @@ public final class GarbageCollector {
     }
   }
 
-  /// True when the files under `path` were removed as nobody's: a late report about them can't be
-  /// believed.
+  /// Returns whether `path` was deleted as an orphan, in which case a late report of it must be
+  /// rejected.
   public boolean wasRemovedAsOrphan(String path) {
     return removedOrphans.contains(ObjectPaths.asDirectory(path));
   }
 
-  /// True from the drop of the collection on.
+  /// Returns whether the collection has been dropped. This stays true after its data is removed.
   public boolean isDropping(CollectionId collection) {
     return dropping.contains(collection);
   }
 
-  /// Removes the objects under `path` after the tolerance.
+  /// Deletes the object at `path` and all objects under it after the drop tolerance.
   public void discard(String path) {
-    if (!path.isEmpty()) { // Small segments have indexes without files.
+    if (!path.isEmpty()) { // An index that needs no file has an empty path.
       loop.schedule(config.dropTolerance(), () -> deletePath(path));
     }
   }
@@ -159,7 +164,7 @@ public final class GarbageCollector {
               LOG.atWarn()
                   .addKeyValue("prefixes", prefixes)
                   .addKeyValue("reason", error.getMessage())
-                  .log("objects can't be removed, will try again");
+                  .log("failed to delete objects; retrying");
               if (!closed) {
                 loop.schedule(RETRY_DELAY, () -> delete(prefixes, keys, onDeleted));
               }
@@ -168,7 +173,7 @@ public final class GarbageCollector {
         });
   }
 
-  /// Looks for dropped segments and needless delta logs of a collection.
+  /// Schedules the removal of a collection's dropped segments and obsolete delta logs. Idempotent.
   public void collect(CollectionId id) {
     if (!started || closed || dropping.contains(id)) {
       return;
@@ -200,7 +205,7 @@ public final class GarbageCollector {
     }
     SegmentMeta meta = record.meta();
     if (capturer.isReferenced(collection, segment)) {
-      pendingDeletion.remove(segment); // Looked at again when a snapshot is dropped.
+      pendingDeletion.remove(segment); // Dropping a snapshot triggers another pass.
       return;
     }
     if (usage.isUsed(collection, meta.location().vchannel(), segment)) {
@@ -217,7 +222,7 @@ public final class GarbageCollector {
         });
   }
 
-  /// Removes the record once the checkpoint has passed its rows.
+  /// Removes a segment's record if the checkpoint has passed its rows and no record refers to it.
   private void removeRecord(CollectionId collection, SegmentId segment) {
     loop.whenComplete(
         segments.change(
@@ -243,12 +248,12 @@ public final class GarbageCollector {
           if (outcome instanceof CallOutcome.Success<Boolean>(var isRemoved)
               && isRemoved
               && filesDeleted.remove(segment)) {
-            collect(collection); // Its successor may have waited for this.
+            collect(collection); // The record of its successor may be removable now.
           }
         });
   }
 
-  /// But for snapshots.
+  /// Returns whether the delta log is no longer needed, disregarding snapshots.
   private boolean isObsolete(CollectionSegments state, DeltaLogMeta delta) {
     if (holds.get().needsDelta(delta)
         || !state.checkpointTick(delta.vchannel()).isAtLeast(delta.maxTs())) {
@@ -282,7 +287,7 @@ public final class GarbageCollector {
         });
   }
 
-  /// Removes everything of a collection after the tolerance.
+  /// Removes all files and records of a collection after the drop tolerance.
   public void collectionDropped(CollectionId id) {
     if (!closed && dropping.add(id)) {
       loop.schedule(config.dropTolerance(), () -> removeCollection(id));
@@ -294,7 +299,7 @@ public final class GarbageCollector {
       return;
     }
     if (catalog.collection(id) != null) {
-      dropping.remove(id); // It was not dropped but not made yet when its first state was found.
+      dropping.remove(id); // The collection was still being created when its segments were found.
       return;
     }
     for (SegmentRecord record : segments.of(id).records()) {
@@ -346,7 +351,7 @@ public final class GarbageCollector {
           return found;
         },
         outcome -> {
-          // Compared with the catalog after the listing: what was stored meanwhile is named by now.
+          // Read the catalog after the listing, so that it covers concurrent writes.
           if (outcome instanceof CallOutcome.Success<TreeSet<String>>(var found)) {
             removeOrphans(found);
           }
@@ -354,7 +359,7 @@ public final class GarbageCollector {
         });
   }
 
-  /// The first `depth` names of a key, with a slash at the end.
+  /// Returns the first `depth` path components of a key, with a trailing slash.
   private static String directoryOf(String key, int depth) {
     int slash = -1;
     for (int i = 0; i < depth; i++) {
@@ -383,7 +388,7 @@ public final class GarbageCollector {
       }
     }
     for (String directory : due) {
-      LOG.atInfo().addKeyValue("path", directory).log("removing objects that nothing names");
+      LOG.atInfo().addKeyValue("path", directory).log("removing orphaned objects");
       orphans.remove(directory);
       if (removedOrphans.size() >= MAX_REMOVED_ORPHANS) {
         removedOrphans.pollFirst();

@@ -8,31 +8,31 @@ import java.util.TreeMap;
 
 /// Counts the failed attempts on the files of one import job and decides when the job fails.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class FileAttempts {
   private static final ExponentialBackoff BACKOFF =
       new ExponentialBackoff(Duration.ofSeconds(1), Duration.ofMinutes(1));
 
-  /// Per file, for errors that are not the file's own.
+  /// The limit per file for errors that its content did not cause.
   private static final int MAX_ATTEMPTS = 10;
 
-  /// An attempt that timed out counts for more: the next will hardly be faster.
+  /// A timeout counts as this many attempts, because a retry is unlikely to be faster.
   static final int TIMEOUT_WEIGHT = 5;
 
   private final Map<Integer, Integer> countedFailures = new TreeMap<>();
   private final Map<Integer, Integer> allFailures = new TreeMap<>();
 
-  /// Records an error and returns whether the file should be given up.
+  /// Records an error as `weight` attempts and returns whether the file has failed permanently.
   boolean recordFailure(int file, DbException error, int weight) {
     allFailures.merge(file, weight, Integer::sum);
     return switch (error.code()) {
       case IMPORT_FAILED, MEMORY_LIMIT_EXCEEDED -> true;
-      case RATE_LIMIT -> false; // Other work holds the memory for now.
+      case RATE_LIMIT -> false; // Other tasks temporarily hold the memory.
       default -> countedFailures.merge(file, weight, Integer::sum) >= MAX_ATTEMPTS;
     };
   }
 
-  /// Returns the pause before the next attempt on a file.
+  /// Returns the delay before the next attempt on a file.
   Duration retryDelay(int file) {
     return BACKOFF.delayAfterFailures(allFailures.getOrDefault(file, 0));
   }

@@ -12,12 +12,12 @@ public record ImportConfig(
     @Key(
             value = "dataCoord.import.maxImportFileNumPerReq",
             defaultValue = "1024",
-            doc = "Files of one import at most.")
+            doc = "Maximum number of files in one import request.")
         int maxFiles,
     @Key(
             value = "dataCoord.import.maxImportJobNum",
             defaultValue = "1024",
-            doc = "Import jobs that are not finished at most.")
+            doc = "Maximum number of unfinished import jobs.")
         int maxJobs,
     @Key(
             value = "dataCoord.import.taskRetention",
@@ -25,15 +25,16 @@ public record ImportConfig(
             defaultValue = "10800",
             unit = "s",
             doc =
-                "How long finished import jobs are remembered; never less than idempotency keys are"
-                    + " (streaming.walBroadcaster.tombstone.maxLifetime) and an hour.")
+                "Retention time of finished import jobs. Jobs are always kept at least one"
+                    + " hour longer than idempotency keys"
+                    + " (streaming.walBroadcaster.tombstone.maxLifetime).")
         Duration retention) {
   public static final ImportConfig DEFAULT = ConfigBinder.defaults(ImportConfig.class);
 
   private static final Duration MARGIN = Duration.ofHours(1);
 
-  /// How long a finished job is kept, so that it outlives each tombstone that answers a retry with
-  /// its id (rule B-25). Both ages start anew with a restart, the tombstones' first.
+  /// Returns a retention with which a finished job outlives every tombstone that returns its id to
+  /// a retry (rule B-25). A restart resets both ages, the tombstone's first.
   Duration effectiveRetention(CoordConfig.Broadcasts broadcasts) {
     Duration tombstones =
         broadcasts.tombstoneMaxLifetime().plus(broadcasts.tombstoneCheckInterval()).plus(MARGIN);

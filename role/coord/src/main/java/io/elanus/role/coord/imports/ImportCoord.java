@@ -47,11 +47,13 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Import jobs of the active coordinator. A job is made by the ack callback of its Import message
-/// and goes on until it has ended, over any number of restarts. [#open] it before the [DataCoord]
-/// that it is built with starts: garbage collection has to know what jobs need.
+/// Manages import and snapshot restore jobs. The ack callback of an Import message creates a job,
+/// which then runs to its end across any number of restarts.
 ///
-/// Thread-safe: jobs are owned by the data loop.
+/// Call [#open] before starting the [DataCoord], so that garbage collection sees the data that jobs
+/// need.
+///
+/// Thread-safe. The jobs are confined to the coordinator's data loop.
 public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private static final Logger LOG = LoggerFactory.getLogger(ImportCoord.class);
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
@@ -62,10 +64,10 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private final DataNodeSlots slots;
   private final TreeMap<Long, ImportRun> runs = new TreeMap<>();
 
-  /// Jobs that are stored: a callback that runs again must not put them back to their beginning.
+  /// The ids of persisted jobs, which a repeated ack callback must not reset.
   private final Set<Long> persistedJobs = new ConcurrentSkipListSet<>();
 
-  /// Snapshots that unfinished jobs restore, by job.
+  /// The snapshot id of each unfinished restore from the catalog, by job id.
   private final Map<Long, Long> restoring = new ConcurrentSkipListMap<>();
 
   private final AtomicInteger unfinished = new AtomicInteger();
@@ -92,7 +94,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return config;
   }
 
-  /// Reads the stored jobs; none goes on before [#start].
+  /// Reads the persisted jobs. They do not resume until [#start].
   public CompletableFuture<Void> open() {
     ImportJobStore store = deps.store();
     return store
@@ -171,16 +173,17 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
         });
   }
 
-  // The broadcast.
+  // Broadcast callbacks.
 
+  /// Registers the ack callbacks of the Import and EndImport messages.
   public void register(AckCallbacks registry) {
     registry
         .on(Message.Import.class, this::onImportAcked)
         .on(Message.EndImport.class, (message, _) -> onEndImportAcked(message));
   }
 
-  /// On the broadcaster's loop: stores the job, then gives it its timestamp before anybody hears of
-  /// it.
+  /// Persists the job, and assigns its timestamp before the client receives the job id. Runs on the
+  /// broadcaster's loop.
   Effect onImportAcked(Message.Import message, AckedBroadcast acked) {
     ImportJob job = ImportJob.pending(requestOf(message), null);
     Txn.Builder txn = Txn.builder();
@@ -194,7 +197,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
   }
 
-  /// Begins with the new collection, in one transaction.
+  /// Creates the restore job in the transaction that creates its target collection.
   @Override
   public Supplier<CompletableFuture<Void>> begin(
       CollectionMeta collection, Restore restore, Txn.Builder txn) {
@@ -227,8 +230,8 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return restoring.containsValue(snapshotId);
   }
 
-  /// The client's word is stored with the broadcast's end, which may be the last that this
-  /// coordinator does: the next one keeps it.
+  /// Persists a commit or abort in the broadcast's final transaction, so that the next coordinator
+  /// applies it if this one crashes.
   Effect onEndImportAcked(Message.EndImport message) {
     Txn.Builder txn = Txn.builder();
     if (persistedJobs.contains(message.jobId())) {
@@ -265,7 +268,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return deps.loop()
         .submit(() -> {
           ImportRun existing = runs.get(job.id());
-          // From here on no delta log goes that the timestamp may turn out to be below.
+          // Add the run first: it retains all delta logs until its timestamp is known.
           ImportRun run = existing == null ? addRun(job) : existing;
           return run.assignTimestamp().thenApply(_ -> run);
         })
@@ -278,7 +281,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                 }));
   }
 
-  // The end of a job.
+  // Job completion and expiry.
 
   private void onJobFinished(ImportRun run) {
     unfinished.decrementAndGet();
@@ -293,7 +296,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     scheduleExpiry(run);
   }
 
-  /// A file that models embed may keep its DataNode busy for hours.
+  /// Stops the job's writes on all DataNodes. Embedding a file could otherwise take hours more.
   private void stopWriting(HybridTs ts) {
     for (NodeId node : deps.nodes().nodes()) {
       deps.loop()
@@ -301,7 +304,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
               "stop import",
               STOP_TIMEOUT,
               context -> deps.nodes().node(node).stopImport(context, new StopImport(ts)),
-              _ -> {}); // Then it ends by itself, and nobody takes its result.
+              _ -> {}); // Best effort: the result of a task that keeps running is ignored.
     }
   }
 
@@ -312,11 +315,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
   private void expire(long id) {
     runs.remove(id);
     persistedJobs.remove(id);
-    // A record that stays is found by the next start.
+    // Best effort: a record that remains expires again after the next start.
     deps.store().delete(id);
   }
 
-  /// What garbage collection must leave alone.
+  /// Protects the data of unfinished jobs.
   private final class Holds implements ImportHolds {
     @Override
     public boolean needsDelta(DeltaLogMeta delta) {
@@ -352,7 +355,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
   }
 
-  // Events of the catalog.
+  // Catalog events.
 
   @Override
   public void collectionDropped(CollectionMeta collection) {
@@ -377,9 +380,11 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
 
   // Requests.
 
-  /// Takes the place of one more job until it is [#leave left], which the job itself does not end;
-  /// error 2101 when there are as many as there may be. Before any look-up of idempotency keys: a
-  /// retry may be refused too (rule B-24).
+  /// Counts a request against the job limit until [#releaseAdmission]. The job that it creates is
+  /// counted separately. This precedes the idempotency key lookup, so a retry can be rejected too
+  /// (rule B-24).
+  ///
+  /// @throws DbException IMPORT_SYSTEM_FAILED if the limit has been reached
   public void acquireAdmission() {
     if (unfinished.incrementAndGet() > config.maxJobs()) {
       unfinished.decrementAndGet();
@@ -389,12 +394,13 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     }
   }
 
+  /// Undoes [#acquireAdmission] once the request has completed, successfully or not.
   public void releaseAdmission() {
     unfinished.decrementAndGet();
   }
 
-  /// A client's retry was answered with an earlier job's id; a failed one keeps being answered, so
-  /// its state is logged (rule B-24).
+  /// Logs the state of the job whose id was returned to a retry. Retries receive that id even if
+  /// the job has failed (rule B-24).
   public void logDuplicateRequest(long jobId) {
     deps.loop()
         .post(() -> {
@@ -403,12 +409,14 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
               .addKeyValue("job", jobId)
               .addKeyValue("phase", run == null ? "forgotten" : run.job().phase())
               .addKeyValue("reason", run == null ? "" : run.job().reason())
-              .log("import answered as its original");
+              .log("duplicate import request returned the original job");
         });
   }
 
-  /// The collection of a job that is still to be committed, or aborted; none when it is already.
-  /// Error 2100 when it can't be.
+  /// Validates a request to commit or abort a job.
+  ///
+  /// @return the job's collection, or empty if the request would have no effect. Fails with
+  ///   IMPORT_FAILED if the job does not allow it, or IMPORT_SYSTEM_FAILED if the job is unknown.
   public CompletableFuture<Optional<CollectionId>> validateEnd(long jobId, boolean commit) {
     return deps.loop()
         .submit(() -> {
@@ -426,6 +434,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
     return run;
   }
 
+  /// Returns the matching import jobs. Fails with IMPORT_SYSTEM_FAILED for an unknown job id.
   public CompletableFuture<ImportList> list(FindImports request) {
     return deps.loop()
         .submit(() ->
@@ -436,6 +445,7 @@ public final class ImportCoord implements SubCoordinator, RestoreJobs {
                         .toList())));
   }
 
+  /// Returns the matching restore jobs. Fails with IMPORT_SYSTEM_FAILED for an unknown job id.
   public CompletableFuture<RestoreList> restores(FindImports request) {
     return deps.loop()
         .submit(() ->

@@ -8,7 +8,7 @@ import io.elanus.wire.service.DataNodeService;
 import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.TsoService;
 
-/// What all import jobs work with.
+/// The dependencies that all import jobs share.
 ///
 /// Immutable.
 record ImportDeps(

@@ -12,11 +12,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/// An import job as it is stored. Its rows become visible with timestamp `ts`, which is zero until
-/// the job has one; `registered` of its segments are part of the collection. With a `source` it has
-/// the rows of a snapshot, each of whose segments counts as a file.
+/// The persisted record of an import or restore job.
 ///
 /// Immutable.
+///
+/// @param ts the timestamp of all imported rows; zero until it is assigned
+/// @param registered the number of its segments that have been added to the collection
+/// @param reason the cause of the failure, or an empty string
+/// @param finishedMs the end time in epoch milliseconds; 0 while the job runs
+/// @param source the snapshot to restore, whose segments count as files; null for a file import
 record ImportJob(
     Request order,
     ImportPhase phase,
@@ -26,11 +30,16 @@ record ImportJob(
     long finishedMs,
     @Nullable SnapshotSource source) {
 
-  /// A snapshot of another collection, or one that was `exported`.
+  /// The snapshot that a job restores.
+  ///
+  /// @param exported the metadata of an exported snapshot, or null to look it up in the catalog
   record SnapshotSource(
       CollectionId collection, long snapshotId, String name, @Nullable SnapshotMeta exported) {}
 
-  /// What was asked for, `files` as units. `deadlineMs` is 0 for none.
+  /// The client's request.
+  ///
+  /// @param files the paths of each file unit
+  /// @param deadlineMs the deadline in epoch milliseconds, or 0 for none
   record Request(
       long jobId,
       ImportStatus.Target target,
@@ -41,11 +50,11 @@ record ImportJob(
       long deadlineMs) {
     Request {
       files = files.stream().map(List::copyOf).toList();
-      options = options == null ? Map.of() : Map.copyOf(options); // Jobs of 0.1 may have none.
+      options = options == null ? Map.of() : Map.copyOf(options); // May be absent in version 0.1.
     }
   }
 
-  /// Whether its client says when the rows become visible.
+  /// Returns whether the client must commit the job explicitly.
   boolean isManual() {
     return "false".equalsIgnoreCase(order.options().get(ImportRequestValidator.AUTO_COMMIT));
   }

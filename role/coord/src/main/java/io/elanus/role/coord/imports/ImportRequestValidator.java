@@ -10,10 +10,9 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// What a request to import may ask for (import contract, sections 2 and 3). Errors have code 2100
-/// and name what is not there yet.
+/// Validates the file list and the options of an import request, without reading the files.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class ImportRequestValidator {
   private static final Pattern DURATION_PART =
       Pattern.compile("(\\d+(?:\\.\\d+)?)(ns|us|µs|ms|s|m|h)");
@@ -26,7 +25,11 @@ public final class ImportRequestValidator {
     return DbException.of(ErrorCode.IMPORT_FAILED, reason);
   }
 
-  /// Refuses a number or kind of files, and options, that are not supported.
+  /// Validates a request.
+  ///
+  /// @param files the paths of each file unit
+  /// @throws DbException PARAMETER_INVALID for an empty request or an invalid `auto_commit`;
+  ///   IMPORT_FAILED for too many files or an unsupported file type or option
   public static void validate(List<List<String>> files, Map<String, String> options, int maxFiles) {
     if (files.isEmpty() || files.stream().anyMatch(List::isEmpty)) {
       throw DbException.invalid("import request is empty");
@@ -52,7 +55,7 @@ public final class ImportRequestValidator {
     timeout(options);
   }
 
-  /// The option `timeout`, like `300s` or `1h30m`; zero for none.
+  /// Parses the `timeout` option, a Go duration such as `300s` or `1h30m`. Returns zero if absent.
   static Duration timeout(Map<String, String> options) {
     String text = options.getOrDefault("timeout", "");
     Matcher part = DURATION_PART.matcher(text);

@@ -3,9 +3,12 @@ package io.elanus.role.coord.imports;
 import io.elanus.wire.meta.SegmentMeta;
 import java.util.List;
 
-/// What is done of one file, as it is stored: checked, then written into `segments`.
+/// The persisted result for one file, created by its validation.
 ///
 /// Immutable.
+///
+/// @param index the position of the file in the request
+/// @param written whether its rows have been written to `segments`
 record ImportedFile(
     int index, long sizeBytes, long rows, boolean written, List<SegmentMeta> segments) {
   ImportedFile {

@@ -1,7 +1,9 @@
 package io.elanus.role.coord.imports;
 
-/// That a file's check, or its import, is under way, as it is stored: it was begun under `times`
-/// coordinators, this one included, and finished under none.
+/// The persisted marker of a file whose current task has started but not finished.
 ///
 /// Immutable.
+///
+/// @param index the position of the file in the request
+/// @param times the number of coordinators that have started the task, including the current one
 record InFlightFile(int index, int times) {}

@@ -1,6 +1,10 @@
-/// Import jobs of the active coordinator (docs/internals/import.md). Reading order: [ImportCoord],
-/// [ImportJob] (what is stored), [ImportRun] (one job on its way), [ImportRequestValidator] (what
-/// is refused).
+/// Import and snapshot restore jobs (docs/internals/import.md).
+///
+/// [ImportCoord] is the entry point. Each job has an [ImportRun], which advances its phases and
+/// runs its files through an [ImportFileScheduler]. [ImportJobStore] persists every step.
+///
+/// All rows of a job share one timestamp. No segment becomes live before every file is written, and
+/// each is registered exactly once, across any number of restarts.
 @NullMarked
 package io.elanus.role.coord.imports;
 

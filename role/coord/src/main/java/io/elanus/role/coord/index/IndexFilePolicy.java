@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/// Which index of which segment is a file of its own.
+/// Decides which indexes of a segment need a file.
 ///
-/// All are, from the least number of rows on, but FLAT and BIN_FLAT, which are the exact search
-/// that needs no file. What needs none counts as finished with an empty path.
+/// Small segments and the brute-force index types (FLAT, BIN_FLAT) need none. Such an index counts
+/// as finished and has an empty path.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class IndexFilePolicy {
   private IndexFilePolicy() {}
 
@@ -36,7 +36,9 @@ public final class IndexFilePolicy {
     return null;
   }
 
-  /// True when the index has to be built for this segment and is not.
+  /// Returns whether the segment needs a file for this index and does not have it yet.
+  ///
+  /// @param minRows the number of rows below which a segment needs no index file
   public static boolean isMissing(
       SegmentMeta segment, IndexMeta index, CollectionMeta collection, int minRows) {
     return segment.stats().rows() >= minRows
@@ -44,8 +46,7 @@ public final class IndexFilePolicy {
         && builtIndex(segment, index) == null;
   }
 
-  /// The segment with its finished indexes: those built, and with an empty path those that need no
-  /// file. Indexes that are not defined any more are left out.
+  /// Returns the segment with those of `indexes` that are built or need no file.
   public static SegmentMeta withFinishedIndexes(
       SegmentMeta segment, List<IndexMeta> indexes, CollectionMeta collection, int minRows) {
     List<SegmentIndexMeta> finished = new ArrayList<>();

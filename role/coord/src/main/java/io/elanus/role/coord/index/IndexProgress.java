@@ -7,16 +7,22 @@ import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.IndexMeta;
 import io.elanus.wire.service.DataCoordService.IndexStatus;
 
-/// Progress of indexes over the segments that are live now (indexes.md, section 4).
+/// Computes the build progress of a collection's indexes over its live segments. An index has
+/// failed if the build for any segment has, and is finished if no segment lacks a required file.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
+///
+/// @param minRows the number of rows below which a segment needs no index file
 public record IndexProgress(
     CollectionMeta collection, CollectionSegments state, IndexScheduler builds, int minRows) {
+  // Values of Milvus's IndexState.
   private static final int IN_PROGRESS = 2;
   private static final int FINISHED = 3;
   private static final int FAILED = 4;
 
-  /// Counts the segments that have rows from before `asOf`; all when it is zero.
+  /// Returns the state and row counts of an index.
+  ///
+  /// @param asOf counts only segments with a row at or before this timestamp; zero counts all
   public IndexStatus of(IndexMeta index, HybridTs asOf) {
     long total = 0;
     long indexed = 0;

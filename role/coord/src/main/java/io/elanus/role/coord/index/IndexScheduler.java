@@ -42,26 +42,27 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Has every index that needs a file built for every live segment. What is to be done follows from
-/// the catalog and the stored segments alone, so a restart resumes; [AttemptTracker] decides when a
-/// failed build runs again. Builds that are no longer needed are cancelled.
+/// Builds the missing index files of live segments on DataNodes.
 ///
-/// Collections take turns. When long builds hold all slots of a node, a collection without a
-/// running build gets an extra slot.
+/// Pending builds are derived from the catalogs alone, so they resume after a restart.
+/// [AttemptTracker] decides when a failed build is retried, and obsolete builds are cancelled.
 ///
-/// Owned by: the coordinator's data loop.
+/// Collections are served round-robin. If long builds occupy all slots of a node, a collection
+/// without a running build gets an extra slot.
+///
+/// Confined to the coordinator's data loop.
 public final class IndexScheduler {
   private static final Logger LOG = LoggerFactory.getLogger(IndexScheduler.class);
   private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
   private static final Duration NO_NODE_RETRY_DELAY = Duration.ofSeconds(1);
 
-  /// A build that has run this long no longer holds up other collections.
+  /// The age after which a build no longer blocks other collections.
   private static final Duration LONG_BUILD = Duration.ofSeconds(5);
 
   private static final int EXTRA_SLOTS = 6;
 
-  /// Builds with this many failures start [#SUSPECT_GAP] apart, so that one which kills the process
-  /// does not use up the attempts of the others.
+  /// Builds with this many failures start [#SUSPECT_GAP] apart, so that one that crashes the
+  /// process does not exhaust the attempts of the others.
   private static final int SUSPECT_FAILURES = 2;
 
   private static final Duration SUSPECT_GAP = Duration.ofMinutes(1);
@@ -95,7 +96,9 @@ public final class IndexScheduler {
   private Timers.@Nullable Cancellable retry;
   private boolean closed;
 
-  /// `onBuildFinished` is told of every segment that got an index, when that is durable.
+  /// Creates an idle scheduler.
+  ///
+  /// @param onBuildFinished receives the segment after a successful or failed build is recorded
   public IndexScheduler(
       SchedulerDeps deps,
       DataCoordConfig.Indexing config,
@@ -111,6 +114,7 @@ public final class IndexScheduler {
         new AttemptTracker(deps, new ExponentialBackoff(config.retryDelay(), MAX_RETRY_DELAY));
   }
 
+  /// Cancels all builds and starts no more.
   public void close() {
     closed = true;
     pending.clear();
@@ -120,7 +124,7 @@ public final class IndexScheduler {
     }
   }
 
-  /// Looks for missing indexes of a collection.
+  /// Queues a build for every missing index file of a collection. Idempotent.
   public void scheduleMissing(CollectionId id) {
     CollectionMeta collection = catalog.collection(id);
     if (collection == null || closed) {
@@ -140,7 +144,7 @@ public final class IndexScheduler {
     dispatch();
   }
 
-  /// Cancels the builds whose collection, segment or index is gone.
+  /// Cancels the builds whose collection, segment or index no longer exists.
   public void cancelObsolete() {
     attempts.prune();
     running.forEach((task, build) -> {
@@ -156,7 +160,7 @@ public final class IndexScheduler {
         .cancel(DbException.described(ErrorCode.CANCELED, "the index build is no longer needed"));
   }
 
-  /// Gives the failed builds of an index a fresh set of attempts.
+  /// Resets the attempts of an index's failed builds and queues them again.
   public void retry(IndexMeta index) {
     CollectionId id = index.collectionId();
     for (SegmentRecord record : segments.of(id).live()) {
@@ -167,7 +171,7 @@ public final class IndexScheduler {
     }
   }
 
-  /// How the index of one segment stands; asked only when its file is missing.
+  /// Returns why the build of a missing index file is reported as failed, or null if it is not.
   public @Nullable String failureOf(CollectionId collection, SegmentId segment, IndexId index) {
     SegmentRecord record = segments.of(collection).record(segment);
     return record == null
@@ -196,8 +200,8 @@ public final class IndexScheduler {
         .ifPresent(delay -> scheduleDispatch(Duration.ofNanos(delay)));
   }
 
-  /// Returns the due build whose turn it is: collections with fewer running builds first, otherwise
-  /// round-robin. Drops the pending builds that will never be due.
+  /// Returns the next due build, preferring collections with fewer running builds and breaking ties
+  /// round-robin. Removes pending builds that will never be due.
   private @Nullable Task nextDueTask() {
     Map<CollectionId, Task> due = new TreeMap<>();
     for (Iterator<Task> tasks = pending.iterator(); tasks.hasNext(); ) {
@@ -288,7 +292,7 @@ public final class IndexScheduler {
         error -> onFailed(task, error));
   }
 
-  /// The build to do, or null when it has become needless.
+  /// Returns the build request, without an output path, or null if the build is obsolete.
   private @Nullable BuildIndex requiredBuild(Task task) {
     CollectionMeta collection = catalog.collection(task.collection());
     SegmentRecord record = segments.of(task.collection()).record(task.segment());
@@ -339,7 +343,7 @@ public final class IndexScheduler {
             task.collection(),
             (state, change) -> {
               SegmentRecord record = state.record(task.segment());
-              // Whatever made the file needless, the garbage collector finds it.
+              // The garbage collector removes an obsolete file as an orphan.
               if (record == null || record.isDropped() || requiredBuild(task) == null) {
                 return Optional.<SegmentRecord>empty();
               }

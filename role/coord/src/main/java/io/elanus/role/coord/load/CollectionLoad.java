@@ -33,16 +33,18 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// One loaded (or loading, or being released) collection.
+/// The state of a collection that is loading, loaded or being released, aggregated over its shards.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class CollectionLoad {
   private static final Logger LOG = LoggerFactory.getLogger(CollectionLoad.class);
 
-  /// How long an answer waits, and for loads of which age.
+  /// The longest time that [#awaitStatus] delays a response.
   private static final Duration MAX_STATUS_WAIT = Duration.ofMillis(50);
 
+  /// The age of a load after which status requests no longer wait.
   private static final Duration STATUS_WAIT_WINDOW = Duration.ofSeconds(2);
+
   private static final int MAX_WAITERS = 256;
 
   private final LoadContext context;
@@ -56,11 +58,13 @@ final class CollectionLoad {
   private boolean releasing;
   private boolean everLoaded;
 
-  /// Somebody who asked for the state of partitions that were being loaded.
+  /// A status request that waits for partitions to finish loading.
   private record Waiter(List<PartitionId> filter, CompletableFuture<LoadStatus> response) {}
 
-  /// `onReleased` runs once a release has ended. `mayBeServing` when nodes may still serve it from
-  /// before a restart.
+  /// Creates the load, which is idle until the first [#step].
+  ///
+  /// @param mayBeServing whether nodes may still serve a previous coordinator's views
+  /// @param onReleased runs once all shards are released
   CollectionLoad(
       LoadContext context,
       CollectionMeta collection,
@@ -97,19 +101,19 @@ final class CollectionLoad {
     return shards.get(vchannel);
   }
 
-  /// Which nodes its replicas may be on now.
+  /// Returns the nodes that are currently available to the replicas.
   List<ReplicaNodes.GroupAssignment> assignments() {
     return context.replicaNodes.of(meta);
   }
 
-  /// Whether these are others than when this was asked last.
+  /// Returns whether the assignments have changed since the previous call.
   boolean refreshAssignments() {
     List<ReplicaNodes.GroupAssignment> before = lastAssignments;
     lastAssignments = assignments();
     return !lastAssignments.equals(before);
   }
 
-  /// The nodes that sealed segments are read from.
+  /// Returns the QueryNodes in the current views.
   SortedSet<NodeId> servingNodes() {
     TreeSet<NodeId> serving = new TreeSet<>();
     shards.values().forEach(shard -> shard.view().segments().values().forEach(serving::addAll));
@@ -148,7 +152,7 @@ final class CollectionLoad {
     }
   }
 
-  /// A shard got on.
+  /// Completes the status requests that a shard's step has satisfied.
   void onShardProgress() {
     if (!everLoaded && isLoaded(partitions())) {
       everLoaded = true;
@@ -160,9 +164,8 @@ final class CollectionLoad {
     completeWaiters(false);
   }
 
-  /// The state of `filter`. While a load that began a moment ago goes on, the answer waits a little
-  /// for its end: a client that asks right after its load would else pause between two questions
-  /// for much longer than an empty collection takes.
+  /// Like [#status], but waits briefly for a new load to finish. A small collection loads in much
+  /// less time than a client would sleep before polling again.
   CompletableFuture<LoadStatus> awaitStatus(List<PartitionId> filter) {
     LoadStatus status = status(filter);
     long ageNanos = context.loop.nanoTime() - startedNanos;
@@ -193,7 +196,7 @@ final class CollectionLoad {
     }
   }
 
-  /// The partitions asked for that exist.
+  /// Returns a new set of the requested partitions that still exist.
   SortedSet<PartitionId> partitions() {
     SortedSet<PartitionId> requested = new TreeSet<>();
     CollectionMeta collection = context.catalog.collection(id);
@@ -216,7 +219,7 @@ final class CollectionLoad {
     return true;
   }
 
-  /// State of `filter`, or of the whole load when that is empty.
+  /// Returns the load state of the partitions in `filter`, or of all if it is empty.
   LoadStatus status(List<PartitionId> filter) {
     SortedSet<PartitionId> requested = partitions();
     SortedSet<PartitionId> selected = new TreeSet<>(requested);
@@ -244,8 +247,11 @@ final class CollectionLoad {
         firstReason(shard -> shard.loader().memoryRejection()));
   }
 
-  /// Routing of reads; error 103 while a shard is not served. Partitions that are still being
-  /// loaded into a loaded collection are left out.
+  /// Returns the shard leaders and the served partitions, omitting partitions that are still
+  /// loading.
+  ///
+  /// @throws DbException COLLECTION_NOT_FULLY_LOADED if a shard has no leader or no partition is
+  ///   served
   ShardList routes() {
     List<Shard> routes = new ArrayList<>();
     SortedSet<PartitionId> served = partitions();

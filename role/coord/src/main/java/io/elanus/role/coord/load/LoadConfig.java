@@ -5,7 +5,7 @@ import io.elanus.base.config.Key;
 import io.elanus.base.time.ExponentialBackoff;
 import java.time.Duration;
 
-/// Settings of loading.
+/// Settings of collection loading in the coordinator.
 ///
 /// Immutable.
 public record LoadConfig(
@@ -13,38 +13,40 @@ public record LoadConfig(
             value = "queryCoord.segmentTaskTimeout",
             unit = "ms",
             defaultValue = "2m",
-            doc = "Time that one segment's load may take before it is asked for again.")
+            doc = "Timeout for loading one segment, after which the load is retried.")
         Duration segmentTimeout,
     @Key(
             value = "queryCoord.channelTaskTimeout",
             unit = "ms",
             defaultValue = "60s",
-            doc = "Time that a shard's watch or view change may take before it is asked for again.")
+            doc =
+                "Timeout for watching a shard or updating its view, after which the call is"
+                    + " retried.")
         Duration channelTimeout,
     @Key(
             value = "queryCoord.loadsPerNode",
             defaultValue = "8",
-            doc = "Segments that one QueryNode loads at a time.")
+            doc = "Maximum number of concurrent segment loads per QueryNode.")
         int loadsPerNode,
     @Key(
             value = "queryCoord.retryInterval",
             unit = "ms",
             defaultValue = "100ms",
             doc =
-                "Pause before a failed call is repeated; doubles up to"
+                "Initial delay before a failed call is retried. Doubles up to"
                     + " queryCoord.retryMaxInterval.")
         Duration retryDelay,
     @Key(
             value = "queryCoord.retryMaxInterval",
             unit = "ms",
             defaultValue = "10s",
-            doc = "Longest pause between attempts of a call that keeps failing.")
+            doc = "Maximum delay between retries of a failed call.")
         Duration maxRetryDelay,
     @Key(
             value = "queryCoord.checkInterval",
             unit = "ms",
             defaultValue = "1s",
-            doc = "How often nodes that came or went are looked for.")
+            doc = "Interval between checks for nodes that have joined or left.")
         Duration checkInterval) {
   public static final LoadConfig DEFAULT = ConfigBinder.defaults(LoadConfig.class);
 

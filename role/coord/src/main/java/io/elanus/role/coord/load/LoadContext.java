@@ -11,9 +11,9 @@ import io.elanus.wire.service.NodeLinks;
 import io.elanus.wire.service.QueryNodeService;
 import java.util.function.Predicate;
 
-/// What the shards of all loads share.
+/// The dependencies, load slots and view version counter that all shards share.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class LoadContext {
   final DataLoop loop;
   final CatalogView catalog;
@@ -23,7 +23,7 @@ final class LoadContext {
   final ChannelOwners owners;
   final ReplicaNodes replicaNodes;
 
-  /// Whether a change of the collection is broadcast and not in the catalog yet.
+  /// Tests whether a collection has a broadcast that the catalog does not reflect yet.
   final Predicate<CollectionId> isBeingAltered;
 
   final LoadConfig config;
@@ -52,8 +52,8 @@ final class LoadContext {
     this.slots = new LoadSlots(config.loadsPerNode());
   }
 
-  /// Later versions are larger than `version`. A timestamp of the TSO is larger than every version
-  /// given before the coordinator restarted, because each view takes longer than one of its ticks.
+  /// Makes all later versions larger than `version`. A new TSO timestamp exceeds every version of a
+  /// previous coordinator, because timestamps advance faster than views are created.
   void advanceVersionTo(long version) {
     lastVersion = Math.max(lastVersion, version);
   }

@@ -5,9 +5,9 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.TreeMap;
 
-/// Bounds the loads that run at the same time on each QueryNode.
+/// Limits the number of concurrent segment loads on each QueryNode.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class LoadSlots {
   private final int perNode;
   private final TreeMap<NodeId, Integer> inUse = new TreeMap<>();
@@ -17,7 +17,7 @@ final class LoadSlots {
     this.perNode = perNode;
   }
 
-  /// Takes a slot; without one, `shard` is stepped when one is given back.
+  /// Acquires a slot, or returns false and steps `shard` when the next slot is released.
   boolean tryAcquire(NodeId node, ShardLoad shard) {
     int busy = inUse.getOrDefault(node, 0);
     if (busy >= perNode) {

@@ -44,12 +44,12 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// Loads of the active coordinator. What is to be loaded stands in the catalog; this part brings
-/// the nodes there and keeps them there. Start it after the [DataCoord] that it is built with.
+/// The coordinator's service for loaded collections. It continuously reconciles delegators and
+/// QueryNodes with the loads recorded in the catalog. Start it after its [DataCoord].
 ///
-/// Thread-safe: every request runs on the data loop.
+/// Thread-safe unless a method states otherwise. Its state is confined to the data loop.
 public final class QueryCoord implements QueryCoordService, SubCoordinator {
-  /// How many checks of the nodes there are for one of what they hold.
+  /// The number of node checks per inventory of the segments that QueryNodes hold.
   private static final int CHECKS_PER_INVENTORY = 10;
 
   private final DataLoop loop;
@@ -65,9 +65,10 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
   private boolean started;
   private boolean closed;
 
-  /// Follows what `segments` stores, on the same loop. `owners` says who serves a PChannel,
-  /// `replicaNodes` where segments may be, `isBeingAltered` whether a change of a collection is
-  /// broadcast and not in the catalog yet.
+  /// Creates the service and attaches it to the [DataCoord], whose loop it shares.
+  ///
+  /// @param isBeingAltered tests whether a collection has a broadcast that the catalog does not
+  ///   reflect yet
   public QueryCoord(
       CoordinatorContext context,
       DataCoord segments,
@@ -137,15 +138,15 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     scheduleCheck();
   }
 
-  /// Looks for copies that nobody here asked for: those that a coordinator before this one placed
-  /// elsewhere, and those of a load that was given up and ended after all.
+  /// Looks for strays: copies left by a previous coordinator, or by a load that completed after it
+  /// had timed out.
   private void findStrays(NodeId node) {
     loop.call(
         "segments of node " + node,
         config.checkInterval().multipliedBy(CHECKS_PER_INVENTORY),
         context -> loadContext.queryNodes.node(node).segments(context, new ListHeldSegments()),
         (CallOutcome<HeldSegments> outcome) -> {
-          // After the end of this coordinator's time they may be its successor's.
+          // Without leadership, unknown copies may belong to the next coordinator.
           if (outcome instanceof CallOutcome.Success<HeldSegments>(var held)
               && !closed
               && leadership.isHeld()) {
@@ -162,7 +163,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     CollectionMeta collection = catalog.collection(id);
     CollectionLoad load = loads.get(id);
     if (load == null && collection != null && catalog.load(id) == null) {
-      // A release that a coordinator before this one began and did not end.
+      // Finish a release that a previous coordinator began.
       load = begin(collection, new LoadMeta(id, false, List.of(), List.of(), 1, HybridTs.ZERO));
       load.release();
     }
@@ -175,7 +176,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
           config.segmentTimeout(),
           context ->
               loadContext.queryNodes.node(node).release(context, new ReleaseSegments(segments)),
-          (CallOutcome<Done> _) -> {}); // What is left is found again.
+          (CallOutcome<Done> _) -> {}); // The next inventory retries a failure.
     }
   }
 
@@ -191,8 +192,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     });
   }
 
-  /// PChannels have new owners, or their owners opened them anew: shards are watched where they are
-  /// now.
+  /// Watches shards again where necessary, after PChannels were reassigned or reopened.
   public void ownersChanged() {
     loop.post(() -> {
       for (CollectionLoad load : List.copyOf(loads.values())) {
@@ -204,7 +204,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     });
   }
 
-  // Events of the catalog.
+  // Catalog events.
 
   @Override
   public void loadChanged(LoadMeta load) {
@@ -241,8 +241,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     loop.post(() -> reconcile(index.collectionId()));
   }
 
-  /// Brings the load of a collection to what the catalog says now: whatever event came first, or
-  /// twice.
+  /// Aligns a collection's load with the catalog, so the order and number of events do not matter.
   private void reconcile(CollectionId id) {
     if (!started || closed) {
       return;
@@ -261,11 +260,11 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     } else if (!load.isReleasing()) {
       load.update(target);
     }
-    // A load that is asked for during a release begins when that has ended.
+    // A load requested during a release starts in onReleased.
   }
 
   private CollectionLoad begin(CollectionMeta collection, LoadMeta target) {
-    // A coordinator before this one may have left shards of an older collection served.
+    // Only a collection older than this coordinator can have views of a previous one.
     boolean mayBeServing = !collection.createdTs().isAfter(startedTs);
     CollectionId id = collection.id();
     CollectionLoad load =
@@ -280,7 +279,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     reconcile(id);
   }
 
-  // Events of the stored data.
+  // Calls from DataCoord and ImportCoord.
 
   private void onSegmentsChanged(CollectionId id, VChannel vchannel) {
     CollectionLoad load = loads.get(id);
@@ -292,14 +291,14 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   private boolean isUsed(CollectionId id, VChannel vchannel, SegmentId segment) {
     if (!started) {
-      return true; // Nodes may serve views of before the restart.
+      return true; // Nodes may still serve a previous coordinator's views.
     }
     CollectionLoad load = loads.get(id);
     ShardLoad shard = load == null ? null : load.shard(vchannel);
     return shard != null && shard.isUsed(segment);
   }
 
-  /// The shard that has to serve what is stored at `location`; null when that is not loaded.
+  /// Returns the shard that must serve `location`, or null if its partition is not loaded.
   private @Nullable ShardLoad shardOf(SegmentMeta.Location location) {
     CollectionLoad load = loads.get(location.collectionId());
     return load == null || load.isReleasing() || !load.partitions().contains(location.partitionId())
@@ -307,20 +306,21 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
         : load.shard(location.vchannel());
   }
 
-  /// Whether reads find the rows of a stored segment, or don't look for them, because its partition
-  /// is not loaded; on the loop.
+  /// Returns whether the segment is in its shard's view, or its partition is not loaded. Must be
+  /// called on the data loop.
   public boolean isServed(SegmentMeta.Location location, SegmentId segment) {
     ShardLoad shard = shardOf(location);
     return shard == null || shard.view().segments().containsKey(segment);
   }
 
-  /// Whether the segment could be in the view of its shard at once, or is there; on the loop.
+  /// Returns whether the segment has a copy that may be part of a view, or its partition is not
+  /// loaded. Must be called on the data loop.
   public boolean isReady(SegmentRecord record) {
     ShardLoad shard = shardOf(record.meta().location());
     return shard == null || shard.isReady(record);
   }
 
-  /// The nodes that sealed segments of each load are read from now.
+  /// Returns the QueryNodes in the current views of each loaded collection.
   public CompletableFuture<SortedMap<CollectionId, SortedSet<NodeId>>> servingNodes() {
     return loop.submit(() -> {
       SortedMap<CollectionId, SortedSet<NodeId>> nodes = new TreeMap<>();
@@ -331,12 +331,12 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
 
   // Requests.
 
-  /// Runs a request on the loop; error 1 until the loads are known.
+  /// Runs a request on the loop. Fails with SERVICE_NOT_READY until [#start] completes.
   private <T> CompletableFuture<T> serve(Supplier<CompletableFuture<T>> request) {
     return loop.submit(() -> {
       if (!started) {
         throw DbException.described(
-            ErrorCode.SERVICE_NOT_READY, "the coordinator is reading its loads");
+            ErrorCode.SERVICE_NOT_READY, "the coordinator is recovering loaded collections");
       }
       return request.get();
     });
@@ -373,7 +373,7 @@ public final class QueryCoord implements QueryCoordService, SubCoordinator {
     return serve(() -> {
       CollectionLoad load = requireLoad(request.collectionId());
       ShardList routes = load.routes();
-      // Whoever asks for routes may have been refused by a delegator that lost the shard.
+      // The proxy may be refreshing its routes because a delegator lost its shard.
       load.shards().forEach(ShardLoad::probe);
       return CompletableFuture.completedFuture(routes);
     });

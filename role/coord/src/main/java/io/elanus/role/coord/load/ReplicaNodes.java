@@ -4,14 +4,16 @@ import io.elanus.base.id.NodeId;
 import io.elanus.wire.meta.LoadMeta;
 import java.util.List;
 
-/// Which QueryNodes the replicas of a load may be on now: those of their resource groups.
+/// Resolves the resource groups of a load's replicas to QueryNodes.
 ///
 /// Thread-safe.
 @FunctionalInterface
 public interface ReplicaNodes {
-  /// One for each resource group that has replicas of `load`, by name.
+  /// Returns one assignment per resource group that has replicas of `load`, ordered by name.
   List<GroupAssignment> of(LoadMeta load);
 
-  /// `replicas` replicas that share the `nodes` of a group, which may be fewer, or none.
+  /// The replicas that share the nodes of one resource group.
+  ///
+  /// @param nodes the group's current nodes, which may be fewer than `replicas`, or none
   record GroupAssignment(String resourceGroup, int replicas, List<NodeId> nodes) {}
 }

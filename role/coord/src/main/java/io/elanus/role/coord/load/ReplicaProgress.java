@@ -8,10 +8,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 
-/// Counts the copies of one shard's segments: a load has ended when there are as many as there are
-/// replicas, or nodes for them. A copy that is lost later, or moves, unloads nothing.
+/// Tracks which partitions of a shard are fully replicated: each segment has one copy per replica,
+/// or per node if there are fewer nodes. A partition stays complete if a copy is lost or moves
+/// later.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class ReplicaProgress {
   private final SegmentLoadScheduler loader;
   private final SortedSet<PartitionId> complete = new TreeSet<>();
@@ -20,10 +21,10 @@ final class ReplicaProgress {
     this.loader = loader;
   }
 
-  /// How many copies there should be, and how many of these are loaded.
+  /// The number of copies that a segment should have, and how many of them are loaded.
   record Copies(int loaded, int target) {}
 
-  /// At least one is asked for, though there may be no node for it.
+  /// Counts a segment's copies. The target is at least one, even if no node is available.
   Copies of(SegmentRecord record) {
     SortedSet<NodeId> nodes = loader.targetNodes(record.id());
     int target = Math.max(1, nodes.size());
@@ -31,12 +32,12 @@ final class ReplicaProgress {
     return new Copies(nodes.size(), target);
   }
 
-  /// Whether the partition had all its copies once.
+  /// Returns whether the partition has been fully replicated at some point.
   boolean isComplete(PartitionId partition) {
     return complete.contains(partition);
   }
 
-  /// Looks which of the partitions `requested` are complete now; only those that are served can be.
+  /// Marks the requested partitions that are served and fully replicated as complete.
   void update(
       SortedSet<PartitionId> requested,
       Predicate<PartitionId> served,
@@ -56,7 +57,7 @@ final class ReplicaProgress {
     complete.addAll(completed);
   }
 
-  /// The replicas are others now.
+  /// Restarts the tracking after the replica configuration has changed.
   void reset() {
     complete.clear();
   }

@@ -11,22 +11,25 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Copies of one shard's sealed segments on QueryNodes, as far as their answers say.
+/// Tracks the copies of one shard's sealed segments on QueryNodes, based on their responses.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class SegmentDistribution {
-  /// A loaded copy: with what, and what the node says of it.
+  /// A loaded copy, with the row count and memory use that its node reported.
   record LoadedCopy(LoadedFiles files, long rows, long memoryBytes) {}
 
-  /// What a load brought: index files and delta logs.
+  /// The index files and the ids of the delta logs that were loaded with a copy.
   record LoadedFiles(Set<String> indexPaths, Set<Long> deltas) {}
 
-  /// Why a copy is not loaded (with all its indexes). `skippedIndexes` are index files that turned
-  /// out to be unreadable.
+  /// The last failure to load a copy.
+  ///
+  /// @param count the consecutive failures, excluding those caused by an index file
+  /// @param notBeforeNanos the earliest time of the next attempt
+  /// @param skippedIndexes the paths of the index files found to be unreadable
   record LoadFailure(
       int count, DbException error, long notBeforeNanos, Set<String> skippedIndexes) {}
 
-  /// Where a copy is, or should be.
+  /// Identifies an existing or planned copy.
   record CopyId(SegmentId segment, NodeId node) implements Comparable<CopyId> {
     private static final Comparator<CopyId> ORDER =
         Comparator.comparing(CopyId::segment).thenComparing(CopyId::node);
@@ -43,7 +46,7 @@ final class SegmentDistribution {
     RELEASE
   }
 
-  /// What a node has, null while that is nothing, and the call to it that is under way.
+  /// The loaded state of a copy, or null if it is not loaded, and the call in flight for it.
   private record Copy(@Nullable LoadedCopy loaded, Call call) {}
 
   private static final Copy ABSENT = new Copy(null, Call.NONE);
@@ -68,12 +71,12 @@ final class SegmentDistribution {
     }
   }
 
-  /// Segments that are loaded somewhere, or were asked to be.
+  /// Returns the segments that are loaded on some node or have a call in flight.
   List<SegmentId> segments() {
     return List.copyOf(copies.keySet());
   }
 
-  /// What is loaded and not being released, by node.
+  /// Returns the loaded copies that are not being released, by node.
   SortedMap<NodeId, LoadedCopy> copiesOf(SegmentId segment) {
     SortedMap<NodeId, LoadedCopy> found = new TreeMap<>();
     copies
@@ -94,12 +97,12 @@ final class SegmentDistribution {
     return copies.containsKey(segment);
   }
 
-  /// Whether the node was asked for a copy.
+  /// Returns whether the node holds the segment or has a call for it in flight.
   boolean isKnown(SegmentId segment, NodeId node) {
     return !copy(segment, node).equals(ABSENT);
   }
 
-  /// Whether the node has not answered yet what it was told of the segment.
+  /// Returns whether a load or release of this copy is in flight.
   boolean isBusy(SegmentId segment, NodeId node) {
     return copy(segment, node).call() != Call.NONE;
   }
@@ -113,7 +116,7 @@ final class SegmentDistribution {
     put(segment, node, new Copy(copy(segment, node).loaded(), Call.LOAD));
   }
 
-  /// Null when the node could not load it; what it had before stays.
+  /// Records the end of a load. `loaded` is null after a failure, which keeps any earlier copy.
   void onLoadFinished(SegmentId segment, NodeId node, @Nullable LoadedCopy loaded) {
     put(segment, node, new Copy(loaded == null ? copyOn(node, segment) : loaded, Call.NONE));
   }
@@ -126,7 +129,7 @@ final class SegmentDistribution {
     put(segment, node, ABSENT);
   }
 
-  /// Forgets what was on nodes that are gone.
+  /// Marks the copies on all other nodes as lost.
   void retainNodes(Set<NodeId> liveNodes) {
     TreeMap<SegmentId, List<NodeId>> lost = new TreeMap<>();
     copies.forEach((segment, byNode) -> {

@@ -32,13 +32,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// Loads and releases the sealed segments of one shard.
+/// Loads and releases the sealed segments of one shard on QueryNodes.
 ///
-/// An index file that can't be read doesn't hold up its segment: the node names it, the segment is
-/// loaded with its other indexes and that one is built again. Anything else that can't be read is
-/// reported, and tried again after a pause.
+/// If a node's error names an unreadable index file, the segment is loaded without it and the index
+/// is rebuilt. Any other failure is reported and retried with backoff.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentLoadScheduler.class);
 
@@ -54,8 +53,8 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
     this.shard = shard;
   }
 
-  /// Loads what is not loaded where it should be, or loaded with other indexes or fewer delta logs
-  /// than it should have. Deletes reach copies that the delegator reads through that.
+  /// Starts loading each copy that is missing, has outdated indexes or lacks delta logs. Copies in
+  /// the view are not reloaded for new delta logs, because the delegator forwards deletes to them.
   void ensureLoaded(
       Collection<SegmentRecord> targetSegments,
       List<ReplicaNodes.GroupAssignment> currentAssignments) {
@@ -96,8 +95,8 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
         && isReady(record, node);
   }
 
-  /// Where a segment should be: on nodes of the replicas' groups. While these have none, it stays
-  /// where it is, or comes to any node: what is loaded is read, whatever becomes of its groups.
+  /// Returns a new set of the nodes that should hold a segment. If the resource groups have no
+  /// nodes, the segment stays where it is or falls back to any node, so that it remains readable.
   SortedSet<NodeId> targetNodes(SegmentId segment) {
     SortedSet<NodeId> nodes = SegmentPlacement.of(segment, assignments);
     if (nodes.isEmpty()) {
@@ -141,7 +140,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
         && (shard.receivesDeletes(record.id(), node) || hasAllDeltas(record, node));
   }
 
-  /// Whether every delta log that concerns the segment is loaded with this copy.
+  /// Returns whether the copy was loaded with every delta log that may affect it.
   private boolean hasAllDeltas(SegmentRecord record, NodeId node) {
     LoadedCopy loaded = distribution.copyOn(node, record.id());
     if (loaded == null) {
@@ -211,7 +210,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
     List<IndexMeta> indexes = loadContext.catalog.indexes(collection);
     LoadModes modes = LoadModes.of(meta, indexes);
     LoadFailure failure = distribution.failures.get(copy);
-    // Until it is loaded, rows of a served partition stay in memory that nobody limits.
+    // Fall back to mmap, because the growing copy uses unbounded memory until the load succeeds.
     return failure != null
             && failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED
             && shard.serves(record.meta().location().partitionId())
@@ -233,7 +232,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
         new LoadedCopy(files, response.rows(), response.memoryBytes()));
     LoadFailure failure = distribution.failures.remove(copy);
     if (failure != null && !failure.skippedIndexes().isEmpty()) {
-      // Until the catalog has taken the files off the segment, they must not be tried again.
+      // Keep skipping the corrupt files until they are removed from the segment's record.
       distribution.failures.put(
           copy,
           new LoadFailure(
@@ -246,7 +245,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
         .addKeyValue("segment", segment)
         .addKeyValue("path", path)
         .addKeyValue("reason", reason)
-        .log("index file can't be read, it is built again");
+        .log("index file is unreadable; rebuilding it");
     loadContext.dataCoord.onIndexCorrupt(collection, segment, path);
   }
 
@@ -270,14 +269,14 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
         copy,
         new LoadFailure(count, error, loadContext.loop.nanoTime() + delay.toNanos(), skipped));
     if (Integer.bitCount(count) == 1) {
-      // Each doubling once: a segment that never loads must not fill the log.
+      // Only at powers of two, to avoid flooding the log.
       LOG.atWarn()
           .addKeyValue("collection", collection)
           .addKeyValue("segment", copy.segment())
           .addKeyValue("node", copy.node())
           .addKeyValue("failures", count)
           .addKeyValue("reason", reason)
-          .log("segment can't be loaded, will try again");
+          .log("failed to load segment; retrying");
     }
   }
 
@@ -296,7 +295,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
     return null;
   }
 
-  /// Why the load does not get on; null when nothing is wrong.
+  /// Returns the error message of a failing segment load, or null if there is none.
   @Nullable String failureReason() {
     for (LoadFailure failure : distribution.failures.values()) {
       if (failure.count() > 0) {
@@ -306,13 +305,13 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
     return null;
   }
 
-  /// Whether the load doesn't get on for what is stored, and not for a node's or a store's trouble.
+  /// Returns whether a load fails because of corrupt or missing data rather than an outage.
   boolean hasCorruptData() {
     return distribution.failures.values().stream()
         .anyMatch(failure -> failure.count() > 0 && isCorruption(failure.error()));
   }
 
-  /// Why a node has no memory for a segment; null when none said so.
+  /// Returns the message of a load that was rejected for lack of memory, or null if there is none.
   @Nullable String memoryRejection() {
     for (LoadFailure failure : distribution.failures.values()) {
       if (failure.error().code() == ErrorCode.MEMORY_LIMIT_EXCEEDED) {
@@ -322,7 +321,8 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
     return null;
   }
 
-  /// Releases loaded copies, given by node; `callback` runs when a node has answered, or is gone.
+  /// Releases copies, retrying failures. `callback` runs once per node, when the node has released
+  /// them or has left the cluster.
   void release(Map<NodeId, List<SegmentId>> copies, Runnable callback) {
     copies.forEach((node, segments) ->
         segments.forEach(segment -> distribution.onReleaseStarted(segment, node)));
@@ -347,7 +347,7 @@ final class SegmentLoadScheduler implements ShardViewPlanner.Availability {
                   .addKeyValue("node", node)
                   .addKeyValue("segments", segments)
                   .addKeyValue("reason", error.getMessage())
-                  .log("release failed, will try again");
+                  .log("failed to release segments; retrying");
               loadContext.loop.schedule(
                   loadContext.backoff.delayAfterFailures(attempt),
                   () -> release(node, segments, attempt + 1, callback));

@@ -9,11 +9,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// Where a segment is loaded: for each replica on another node of its group, those with the largest
-/// hashes of both ids. The same nodes give the same answer, so a node that comes or goes moves only
-/// its own share.
+/// Assigns segments to QueryNodes by rendezvous (highest random weight) hashing. Each replica gets
+/// a distinct node of its resource group. The result is deterministic, and a node that joins or
+/// leaves moves only its own share of the segments.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class SegmentPlacement {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
 

@@ -22,24 +22,25 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/// Persists the attempts of index builds and compactions, and decides when a task runs again.
+/// Persists the attempts of index builds and compactions, and decides when a task is retried. A
+/// task is identified by its input segments and an index id or [TaskAttempts#COMPACTION].
 ///
 /// | outcome | effect |
 /// | --- | --- |
-/// | a store or node is unavailable, memory is in use | retried for ever with backoff |
-/// | the process died, a timeout, an internal error, corrupt input, a full disk | counted ([TaskAttempts]) |
-/// | invalid, or larger than the memory budget | failed at once; retried once per start, because settings may have changed |
+/// | store or node unavailable, memory in use | retried indefinitely with backoff |
+/// | crash, timeout, internal error, corrupt input, full disk | counted ([TaskAttempts]) |
+/// | invalid, or above the memory budget | fails; retried once per start, as settings may differ |
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class AttemptTracker {
   /// The delay of a task that is not retried.
   public static final long NEVER = Long.MAX_VALUE;
 
-  /// Consecutive errors after which a task is reported as failed although it is still retried, so
-  /// that nobody waits for it indefinitely.
+  /// The number of consecutive errors after which a task is reported as failed, although it is
+  /// still retried, so that clients do not wait for it indefinitely.
   private static final int ERRORS_UNTIL_REPORTED = 3;
 
-  /// The same while memory is in use, which is normal under load.
+  /// The same limit for a lack of free memory, which is normal under load.
   private static final int BUSY_ERRORS_UNTIL_REPORTED = 15;
 
   private record Key(CollectionId collection, SegmentId segment, long task) {}
@@ -62,7 +63,7 @@ public final class AttemptTracker {
     this.startedNanos = loop.nanoTime();
   }
 
-  /// Stores that an attempt begins, and runs it once that is durable.
+  /// Persists the start of an attempt, then runs `attempt`, or `onPersistError` if the write fails.
   public void begin(
       CollectionId collection,
       List<SegmentId> inputs,
@@ -89,7 +90,7 @@ public final class AttemptTracker {
         .causedBy(error);
   }
 
-  /// Records that the attempt on `node` ended with `error`, then runs `callback`.
+  /// Records that the attempt on `node` failed. Runs `callback` even if that cannot be persisted.
   public void recordFailure(
       CollectionId collection,
       List<SegmentId> inputs,
@@ -105,7 +106,7 @@ public final class AttemptTracker {
       Key key = new Key(collection, input, task);
       RecentErrors previous = recent.get(key);
       Set<NodeId> lost = previous == null ? new TreeSet<>() : previous.lostNodes();
-      // A process dies only once: further lost calls to the same node are the network's fault.
+      // A process crashes only once, so further lost calls to the node are network failures.
       mayHaveDied |= isLost && lost.add(node);
       recent.put(
           key,
@@ -139,12 +140,13 @@ public final class AttemptTracker {
     };
   }
 
-  /// Forgets the errors of a task. The transaction that stores its result removes its attempts.
+  /// Clears the recent errors of a task. The transaction that stores its result must remove its
+  /// persisted attempts.
   public void recordSuccess(CollectionId collection, SegmentId segment, long task) {
     recent.remove(new Key(collection, segment, task));
   }
 
-  /// Forgets the failures of a task because a user asked for it again, then runs `callback`.
+  /// Clears the failures of a task that a user has requested again, then runs `callback`.
   public void reset(CollectionId collection, List<SegmentId> inputs, long task, Runnable callback) {
     inputs.forEach(input -> recent.remove(new Key(collection, input, task)));
     update(collection, inputs, task, _ -> TaskAttempts.none(task), _ -> callback.run());
@@ -183,7 +185,7 @@ public final class AttemptTracker {
         || catalog.indexes(collection).stream().anyMatch(index -> index.id().value() == task);
   }
 
-  /// Forgets the errors of tasks whose collection, segment or index is gone.
+  /// Evicts the errors of tasks whose collection, segment or index no longer exists.
   public void prune() {
     recent
         .keySet()

@@ -20,9 +20,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/// What is stored of one collection. Only [SegmentCatalog] changes it.
+/// The persisted segments, delta logs and channel checkpoints of one collection. Only
+/// [SegmentCatalog] modifies it.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class CollectionSegments {
   private final CollectionId id;
   private final TreeMap<SegmentId, SegmentRecord> records = new TreeMap<>();
@@ -37,7 +38,7 @@ public final class CollectionSegments {
     return id;
   }
 
-  /// Every record, ordered by segment id.
+  /// Returns a read-only view of all records, in order of segment id.
   public Collection<SegmentRecord> records() {
     return Collections.unmodifiableCollection(records.values());
   }
@@ -58,13 +59,13 @@ public final class CollectionSegments {
     return checkpoints.get(vchannel);
   }
 
-  /// Up to which tick everything of the channel is stored.
+  /// Returns the tick up to which the channel is flushed, or zero if it has no checkpoint.
   public HybridTs checkpointTick(VChannel vchannel) {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
     return checkpoint == null ? HybridTs.ZERO : checkpoint.tick();
   }
 
-  /// Up to which tick the channel's rows were truncated.
+  /// Returns the tick up to which the channel's rows were truncated, or zero.
   public HybridTs truncatedTo(VChannel vchannel) {
     ChannelCheckpoint checkpoint = checkpoints.get(vchannel);
     return checkpoint == null ? HybridTs.ZERO : checkpoint.truncatedTo();
@@ -78,11 +79,14 @@ public final class CollectionSegments {
         : HybridTs.max(checkpoint.truncatedTo(), checkpoint.emptiedTo());
   }
 
+  /// Returns the segments that are neither replaced nor dropped, in order of id.
   public List<SegmentRecord> live() {
     return records.values().stream().filter(SegmentRecord::isLive).toList();
   }
 
-  /// Bytes of the live segments by partition; `database` is the collection's.
+  /// Returns the size in bytes of the live segments of each partition.
+  ///
+  /// @param database the name of the collection's database, which is copied to the result
   public List<StoredSize> sizes(String database) {
     TreeMap<PartitionId, Long> bytes = new TreeMap<>();
     for (SegmentRecord record : live()) {
@@ -94,6 +98,7 @@ public final class CollectionSegments {
         .toList();
   }
 
+  /// Returns the records of one shard in any state, in order of id.
   public List<SegmentRecord> recordsOf(VChannel vchannel) {
     return records.values().stream()
         .filter(r -> r.meta().location().vchannel().equals(vchannel))
@@ -104,24 +109,29 @@ public final class CollectionSegments {
     return deltas.values().stream().filter(d -> d.vchannel().equals(vchannel)).toList();
   }
 
-  /// The delta logs that may delete rows of the segment and are not applied in its files.
+  /// Returns the delta logs that must be loaded with the segment; see [#mayDeleteFrom].
   public List<DeltaLogMeta> deltasFor(SegmentMeta segment) {
     return deltas.values().stream().filter(d -> mayDeleteFrom(d, segment)).toList();
   }
 
+  /// Returns whether the delta log may delete rows that the segment's files still contain, judging
+  /// by shard and timestamps.
   public static boolean mayDeleteFrom(DeltaLogMeta delta, SegmentMeta segment) {
     return delta.vchannel().equals(segment.location().vchannel())
         && delta.maxTs().isAfter(segment.stats().minTs())
         && delta.maxTs().isAfter(segment.deletesAppliedTs());
   }
 
-  /// The live segments that have the rows of `segment` now, following compactions; none when no row
-  /// is left or where they are is not known any more.
+  /// Returns the live segments that now hold the rows of `segment`, following compactions
+  /// transitively. A live segment is its own successor.
+  ///
+  /// @return a new set, which is empty if no row remains or the record has been removed
   public SortedSet<SegmentId> successors(SegmentId segment) {
     return liveSuccessors(segment, Set.of());
   }
 
-  /// Whether others have all rows of `segment` that are still there, and these are among `holders`.
+  /// Returns whether all remaining rows of `segment` were compacted, directly or transitively, into
+  /// segments among `holders`. This is false for a live segment.
   public boolean isCovered(SegmentId segment, Set<SegmentId> holders) {
     return liveSuccessors(segment, holders).isEmpty();
   }

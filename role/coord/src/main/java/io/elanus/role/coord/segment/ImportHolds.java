@@ -4,7 +4,7 @@ import io.elanus.base.id.SegmentId;
 import io.elanus.wire.meta.DeltaLogMeta;
 import java.util.Set;
 
-/// What imports on their way need of stored data.
+/// The data that running imports protect from garbage collection, compaction and serving.
 ///
 /// Called on the coordinator's data loop.
 public interface ImportHolds {
@@ -26,13 +26,13 @@ public interface ImportHolds {
         }
       };
 
-  /// Whether the delta log may delete rows that are still to come.
+  /// Returns whether the delta log may delete rows of a running import.
   boolean needsDelta(DeltaLogMeta delta);
 
-  /// Folders of segments that are written and not yet live.
+  /// Returns the segment directories of running imports, which must not be treated as orphans.
   Set<String> writtenPaths();
 
-  /// Live segments that must neither join a view nor be compacted yet, because others of their
-  /// import are not ready.
+  /// Returns the segments that must neither enter a view nor be compacted until all segments of
+  /// their import are indexed and loaded.
   Set<SegmentId> unreadySegments();
 }

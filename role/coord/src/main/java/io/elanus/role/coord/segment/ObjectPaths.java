@@ -4,10 +4,13 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.IndexId;
 import io.elanus.base.id.SegmentId;
 
-/// Where objects lie: `segments/<collection>/<partition>/<segment>/…`,
-/// `indexes/<collection>/<segment>/<index>-<build>`, `deltas/<collection>/<vchannel>/<id>`.
+/// The layout of collection data in the object store.
 ///
-/// Thread-safe: stateless.
+/// - `segments/<collection>/<partition>/<segment>/…`
+/// - `indexes/<collection>/<segment>/<index>-<build>`
+/// - `deltas/<collection>/<vchannel>/<id>`
+///
+/// Thread-safe.
 public final class ObjectPaths {
   public static final String SEGMENTS = "segments/";
   public static final String INDEXES = "indexes/";
@@ -15,17 +18,18 @@ public final class ObjectPaths {
 
   private ObjectPaths() {}
 
+  /// Returns the key of an index file. Each attempt has its own `build` id.
   public static String index(
       CollectionId collection, SegmentId segment, IndexId index, long build) {
     return indexes(collection, segment) + index + "-" + build;
   }
 
-  /// The folder of all indexes of a segment, with the slash.
+  /// Returns the directory of a segment's index files, with a trailing slash.
   public static String indexes(CollectionId collection, SegmentId segment) {
     return INDEXES + collection + "/" + segment + "/";
   }
 
-  /// `path` as the prefix of everything in that folder.
+  /// Returns `path` with a trailing slash, for use as a key prefix.
   public static String asDirectory(String path) {
     return path.endsWith("/") ? path : path + "/";
   }

@@ -25,12 +25,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/// All stored segments, delta logs and checkpoints, in memory and in the metadata store.
+/// The metadata of all flushed segments, delta logs and checkpoints, held in memory and written
+/// through to the metadata store.
 ///
-/// Changes of one collection run one after the other: each sees the durable outcome of the one
-/// before. Different collections' changes share the store's fsyncs.
+/// Changes to one collection are serialized: each sees the durable result of the previous one.
+/// Changes to different collections run concurrently and share the store's fsyncs.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class SegmentCatalog {
   private static final Logger LOG = LoggerFactory.getLogger(SegmentCatalog.class);
   private static final ExponentialBackoff COMMIT_BACKOFF =
@@ -46,7 +47,7 @@ public final class SegmentCatalog {
     this.loop = loop;
   }
 
-  /// Reads everything; completes on the loop.
+  /// Loads all records from the metadata store. The future completes on the loop.
   public CompletableFuture<Void> open() {
     CompletableFuture<Void> segments =
         read(SegmentChange.SEGMENTS, SegmentRecord.class, CollectionSegments::put);
@@ -93,20 +94,24 @@ public final class SegmentCatalog {
     return collections.computeIfAbsent(id, CollectionSegments::new);
   }
 
-  /// The collection's stored state, empty when nothing is stored.
+  /// Returns the collection's state, which is empty if it has no records. Do not keep it beyond the
+  /// current task.
   public CollectionSegments of(CollectionId id) {
     CollectionSegments state = collections.get(id);
     return state == null ? new CollectionSegments(id) : state;
   }
 
+  /// Returns a read-only view of the collections that have records, including dropped ones.
   public Collection<CollectionSegments> all() {
     return Collections.unmodifiableCollection(collections.values());
   }
 
-  /// Queues a change. `mutation` runs on the loop when all earlier changes of the collection are
-  /// durable; it fills the change and gives the answer, which is returned once the change is
-  /// durable and applied. A change that is left empty writes nothing. What `mutation` throws fails
-  /// the future.
+  /// Queues an atomic change to a collection.
+  ///
+  /// @param mutation runs on the loop once all earlier changes to the collection are durable, and
+  ///   adds its writes to the [SegmentChange]. An empty change is not written.
+  /// @return the mutation's result, once the change is durable and applied in memory. Fails with
+  ///   the [DbException] of the mutation or of the store.
   public <T> CompletableFuture<T> change(
       CollectionId collection, BiFunction<CollectionSegments, SegmentChange, T> mutation) {
     CompletableFuture<T> reply = new CompletableFuture<>();
@@ -157,8 +162,8 @@ public final class SegmentCatalog {
         });
   }
 
-  /// Repeats a write until its outcome is known. One that may have happened must not count as
-  /// failed: what is decided next would contradict what the next start reads.
+  /// Retries a write until its outcome is known. If a write that was applied were treated as
+  /// failed, later changes would contradict the state that a restart reads.
   private void commit(SegmentChange change, int failures, Consumer<CallOutcome<Void>> callback) {
     loop.whenComplete(
         store.commit(change.txn()),
@@ -173,7 +178,7 @@ public final class SegmentCatalog {
             LOG.atWarn()
                 .addKeyValue("attempt", failures + 1)
                 .setCause(error)
-                .log("change of segments may be stored or not, writing it again");
+                .log("outcome of segment metadata write is unknown; retrying");
           }
           loop.schedule(
               COMMIT_BACKOFF.delayAfterFailures(failures + 1),
@@ -190,7 +195,7 @@ public final class SegmentCatalog {
     if (next == null) {
       queues.remove(collection);
     } else {
-      // Not within this call: a long queue of empty changes must not deepen the stack.
+      // Post instead of recursing, so that many empty changes cannot overflow the stack.
       loop.post(next);
     }
   }

@@ -11,10 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/// Changes of one collection's stored state that become durable together, and how they are applied
-/// to the copy in memory afterwards.
+/// An atomic change to one collection's records: a metadata transaction, and the matching in-memory
+/// updates that [SegmentCatalog] applies after the commit. Mutators return this change.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class SegmentChange {
   static final String SEGMENTS = "segments/seg/";
   static final String DELTAS = "segments/delta/";
@@ -68,18 +68,19 @@ public final class SegmentChange {
     return this;
   }
 
-  /// `action` runs with the change's other effects.
+  /// Runs `action` together with the in-memory updates, once the change is durable.
   public SegmentChange afterCommit(Runnable action) {
     effects.add(_ -> action.run());
     return this;
   }
 
-  /// Something else that has to become durable with the change.
+  /// Adds a record of another component to the transaction.
   public SegmentChange put(String key, byte[] value) {
     txn.put(key, value);
     return this;
   }
 
+  /// Removes all segment, delta log and checkpoint records of the collection.
   public SegmentChange removeAll() {
     txn.deletePrefix(prefixOf(SEGMENTS, collection));
     txn.deletePrefix(prefixOf(DELTAS, collection));

@@ -5,12 +5,12 @@ import io.elanus.base.id.VChannel;
 import io.elanus.wire.meta.CollectionMeta;
 import org.jspecify.annotations.Nullable;
 
-/// Hears that what is stored of a shard has changed, durably: segments, their indexes, delta logs
-/// or the checkpoint. Says no more than "look again", so that hearing twice is harmless.
+/// Is notified of durable changes to a shard's segments, indexes, delta logs or checkpoint.
 ///
 /// Called on the coordinator's data loop.
 @FunctionalInterface
 public interface SegmentListener {
+  /// Signals that the shard's state should be read again. Notifications may be redundant.
   void onSegmentsChanged(CollectionId collection, VChannel vchannel);
 
   /// Notifies every shard of a collection. Does nothing for null, which is how the catalog

@@ -8,27 +8,27 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongPredicate;
 
-/// A stored segment as the catalog holds it. `replacedBy` names the segments that have its rows
-/// since a compaction, all of them together: none while it is live, [#NO_ROWS] when no row was
-/// left.
+/// The persisted record of a flushed segment.
 ///
-/// | | state | replacedBy |
-/// | --- | --- | --- |
-/// | live | FLUSHED | none |
-/// | replaced, maybe still read by a view | FLUSHED | set |
-/// | dropped, its files go; kept until no replay of the log can meet its rows | DROPPED | any |
+/// | stage | state | replacedBy | notes |
+/// | --- | --- | --- | --- |
+/// | live | FLUSHED | empty | |
+/// | replaced | FLUSHED | set | a view may still read it |
+/// | dropped | DROPPED | any | kept while a WAL replay can encounter its rows |
 ///
 /// Immutable.
 ///
+/// @param replacedBy the compaction outputs that together hold its rows, or [#NO_ROWS]
 /// @param attempts the segment's index builds and compaction that have begun but not succeeded
 public record SegmentRecord(
     SegmentMeta meta,
     List<SegmentId> replacedBy,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<TaskAttempts> attempts) {
+  /// The successor of a segment whose compaction left no rows.
   public static final SegmentId NO_ROWS = new SegmentId(-1);
 
   public SegmentRecord {
-    // Catalogs of 0.1 have 0 for none.
+    // Version 0.1 stored 0 for a live segment.
     replacedBy = replacedBy.stream().filter(id -> id.value() != 0).toList();
     attempts = attempts == null ? List.of() : List.copyOf(attempts);
   }
@@ -57,14 +57,19 @@ public record SegmentRecord(
     return new SegmentRecord(newMeta, replacedBy, attempts);
   }
 
+  /// Returns a copy marked as compacted into `successors`, without task history.
   public SegmentRecord replaced(List<SegmentId> successors) {
     return new SegmentRecord(meta, successors, List.of());
   }
 
+  /// Returns a copy marked as dropped, without task history.
   public SegmentRecord dropped() {
     return new SegmentRecord(meta.withState(SegmentState.DROPPED), replacedBy, List.of());
   }
 
+  /// Returns the history of a task, which is empty if it has never been attempted.
+  ///
+  /// @param task an index id or [TaskAttempts#COMPACTION]
   public TaskAttempts attemptsOf(long task) {
     return attempts.stream()
         .filter(entry -> entry.task() == task)
@@ -72,6 +77,7 @@ public record SegmentRecord(
         .orElse(TaskAttempts.none(task));
   }
 
+  /// Returns a copy in which `updated` replaces the history of its task.
   public SegmentRecord withAttempts(TaskAttempts updated) {
     List<TaskAttempts> all =
         new ArrayList<>(withoutAttempts(task -> task == updated.task()).attempts);

@@ -16,9 +16,9 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
-/// Seals growing segments through the log.
+/// Seals the growing segments of a collection by appending to the WAL.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 public final class SegmentSealer {
   private final StreamingService wal;
 
@@ -26,13 +26,15 @@ public final class SegmentSealer {
     this.wal = wal;
   }
 
-  /// What was sealed. All writes acknowledged before the request have ticks at most `tick`.
+  /// The result of sealing.
+  ///
+  /// @param tick an upper bound on the ticks of all writes acknowledged before the request
   public record Sealed(List<SegmentId> segments, HybridTs tick) {}
 
-  /// Appends a ManualFlush to every shard. The tick answered is the smallest of theirs: each
-  /// shard's checkpoint passes it when that shard has stored what was sealed, also when nothing is
-  /// written to the shard any more; and it is larger than every tick that was given before the
-  /// request.
+  /// Appends a ManualFlush message to every shard.
+  ///
+  /// @return the sealed segments and the smallest tick of the messages. Each shard's checkpoint
+  ///   reaches that tick once its sealed segments are flushed, even without further writes.
   public CompletableFuture<Sealed> seal(CallContext context, CollectionMeta collection) {
     List<CompletableFuture<AppendReply>> replies = new ArrayList<>();
     for (VChannel vchannel : collection.vchannels()) {

@@ -4,11 +4,12 @@ import io.elanus.base.id.CollectionId;
 import io.elanus.base.id.SegmentId;
 import io.elanus.base.id.VChannel;
 
-/// Whether a segment may still be read by a view or be loaded on a node. True in doubt: the answer
-/// decides when a replaced segment's files may go.
+/// Protects segments that are being served from being dropped or deleted.
 ///
 /// Called on the coordinator's data loop.
 @FunctionalInterface
 public interface SegmentUsage {
+  /// Returns whether a view may read the segment or a node may hold it. Must return true if in
+  /// doubt.
   boolean isUsed(CollectionId collection, VChannel vchannel, SegmentId segment);
 }

@@ -21,20 +21,22 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/// Finds where the rows of one moment lie, for a snapshot, and says what snapshots need.
+/// Determines the segments and delta logs of a snapshot, and tracks which of them snapshots
+/// reference.
 ///
-/// The moment is the tick of a flush: once every shard has stored what lies before it, the live
-/// segments and their delta logs hold it all. A compaction that has applied later deletes meanwhile
-/// would lose rows of that moment, and so would a truncation; then there is a later one.
+/// The snapshot timestamp is the tick of a flush. Once every shard's checkpoint has passed it, the
+/// live segments and their delta logs contain all earlier writes. If a truncation or a compaction
+/// with later deletes has removed rows by then, the capture restarts with a new flush.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class SnapshotCapturer {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-  /// How long a capture is kept for a snapshot that is on its way into the catalog.
+  /// The time for which a capture is protected from garbage collection, so that its snapshot can be
+  /// written to the catalog.
   private static final Duration HOLD_TIME = Duration.ofHours(1);
 
-  /// A snapshot is one value of the metadata store and one message of the log.
+  /// A snapshot must fit in one metadata value and one WAL message.
   static final int MAX_OBJECTS = 2_000;
 
   private final DataLoop loop;
@@ -47,7 +49,9 @@ public final class SnapshotCapturer {
 
   private record Capture(CollectionId collection, SnapshotMeta.Contents contents) {}
 
-  /// `unready` are segments of imports that reads don't find yet.
+  /// Creates a capturer.
+  ///
+  /// @param unready supplies the imported segments that are not visible yet, which are excluded
   public SnapshotCapturer(
       DataLoop loop,
       CatalogView catalog,
@@ -61,7 +65,10 @@ public final class SnapshotCapturer {
     this.unready = unready;
   }
 
-  /// Everything that was acknowledged before the call is in it.
+  /// Captures all writes acknowledged before this call.
+  ///
+  /// @return the contents. Fails with COLLECTION_NOT_FOUND, DEADLINE_EXCEEDED, or
+  ///   RESOURCE_INSUFFICIENT if there are too many segments and delta logs.
   public CompletableFuture<SnapshotMeta.Contents> capture(
       CallContext context, CollectionMeta collection) {
     return sealer
@@ -87,7 +94,7 @@ public final class SnapshotCapturer {
       for (SegmentRecord record : state.live()) {
         SegmentMeta meta = record.meta();
         if (state.truncatedTo(meta.location().vchannel()).isAtLeast(meta.stats().maxTs())) {
-          continue; // Will be marked as dropped.
+          continue; // Truncated, but not marked as dropped yet.
         }
         if (meta.deletesAppliedTs().isAfter(ts)) {
           return capture(context, collection);
@@ -103,7 +110,8 @@ public final class SnapshotCapturer {
   private CompletableFuture<SnapshotMeta.Contents> pollAgain(
       CallContext context, CollectionMeta collection, HybridTs ts) {
     if (!context.deadline().isNone() && loop.nanoTime() - context.deadline().atNanos() >= 0) {
-      throw DbException.described(ErrorCode.DEADLINE_EXCEEDED, "rows are not stored yet");
+      throw DbException.described(
+          ErrorCode.DEADLINE_EXCEEDED, "the flush for the snapshot has not finished");
     }
     CompletableFuture<Void> delay = new CompletableFuture<>();
     loop.schedule(POLL_INTERVAL, () -> delay.complete(null));
@@ -126,7 +134,7 @@ public final class SnapshotCapturer {
               + captured.size()
               + " segments and "
               + deltas.size()
-              + " delta logs, a snapshot holds "
+              + " delta logs, but a snapshot holds at most "
               + MAX_OBJECTS
               + "; compact it first");
     }
@@ -149,10 +157,10 @@ public final class SnapshotCapturer {
     return all;
   }
 
-  /// What the snapshots of one collection name.
+  /// The ids of the segments and delta logs that the snapshots of one collection reference.
   public record References(Set<SegmentId> segments, Set<Long> deltas) {}
 
-  /// To look at many segments and delta logs at once.
+  /// Returns all references of a collection, which is cheaper than testing many objects singly.
   public References references(CollectionId collection) {
     References references = new References(new TreeSet<>(), new TreeSet<>());
     for (SnapshotMeta.Contents contents : retainedContents(collection)) {
@@ -162,10 +170,12 @@ public final class SnapshotCapturer {
     return references;
   }
 
+  /// Returns whether a snapshot or a recent capture references the segment.
   public boolean isReferenced(CollectionId collection, SegmentId segment) {
     return retainedContents(collection).stream().anyMatch(contents -> contents.contains(segment));
   }
 
+  /// Returns whether a snapshot or a recent capture references the delta log.
   public boolean isReferenced(DeltaLogMeta delta) {
     return retainedContents(delta.collectionId()).stream()
         .anyMatch(contents -> contents.contains(delta));

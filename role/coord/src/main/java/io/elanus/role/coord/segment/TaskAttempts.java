@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The persisted history of one unfinished task on one segment.
 ///
-/// An attempt is stored as `running` before a DataNode hears of it, so one that kills its process
-/// counts as a failure at the next start. A kill from outside looks the same. A task that has
-/// failed is therefore quarantined, and gets two late attempts before it is abandoned.
+/// An attempt is persisted as `running` before it is sent, so one that crashes the process counts
+/// as a failure at the next start. An external kill is indistinguishable from that. A failed task
+/// is therefore quarantined, and gets two late attempts before it is abandoned.
 ///
 /// Immutable.
 ///
@@ -26,11 +26,13 @@ public record TaskAttempts(
   private static final List<Duration> QUARANTINE =
       List.of(Duration.ofMinutes(10), Duration.ofHours(6));
 
+  /// Returns the empty history of a task.
   public static TaskAttempts none(long task) {
     return new TaskAttempts(task, 0, "", false, false);
   }
 
-  /// Returns the history given that no attempt is running now.
+  /// Returns the history of a task that is not running. An attempt still marked as running was
+  /// interrupted, and counts as a failure.
   public TaskAttempts assumingStopped() {
     return running
         ? failed(
@@ -59,7 +61,7 @@ public record TaskAttempts(
     return failures < MAX_FAILURES ? null : "failed after " + failures + " attempts: " + reason;
   }
 
-  /// Returns the least pause before the next attempt, or null if there is to be none.
+  /// Returns the minimum delay before the next attempt, or null if the task is abandoned.
   @Nullable Duration quarantine() {
     int late = failures - MAX_FAILURES;
     if (late < 0) {

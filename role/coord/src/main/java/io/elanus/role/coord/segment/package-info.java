@@ -1,14 +1,15 @@
-/// Stored data as the coordinator knows it: segments, delta logs and channel checkpoints
-/// ([SegmentCatalog]), index builds, compaction and garbage collection.
-/// [io.elanus.role.coord.datacoord.DataCoord] is the way in.
+/// The coordinator's metadata of flushed segments, delta logs and channel checkpoints
+/// (docs/internals/format/segment-catalog.md).
 ///
-/// Everything here is touched by one loop only ([io.elanus.role.coord.task.DataLoop]). A change is
-/// written to the metadata store first and seen afterwards, so that nothing is answered that a
-/// crash could take back.
+/// [SegmentCatalog] is the entry point: readers use [CollectionSegments], and writers fill a
+/// [SegmentChange]. [AttemptTracker] records task failures on segments, and [SnapshotCapturer]
+/// selects the contents of snapshots.
 ///
-/// Keys: `segments/seg/<collection>/<segment>` ([SegmentRecord]),
-/// `segments/delta/<collection>/<id>`, `segments/checkpoint/<collection>/<vchannel>`,
-/// `segments/compaction/<id>` ([io.elanus.role.coord.compaction.CompactionJob]). Values are JSON.
+/// All state is confined to the data loop. A change becomes visible only after it is durable, so a
+/// crash cannot undo anything that a response has reported.
+///
+/// Values are JSON, under `segments/seg/<collection>/<segment>` ([SegmentRecord]),
+/// `segments/delta/<collection>/<id>` and `segments/checkpoint/<collection>/<vchannel>`.
 @NullMarked
 package io.elanus.role.coord.segment;
 

@@ -6,7 +6,7 @@ import io.elanus.base.loop.Futures;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.RejectedExecutionException;
 
-/// How a call ended.
+/// The value or the error of an asynchronous operation.
 ///
 /// Immutable.
 public sealed interface CallOutcome<T> {
@@ -14,7 +14,7 @@ public sealed interface CallOutcome<T> {
 
   record Failure<T>(DbException error) implements CallOutcome<T> {}
 
-  /// What `failure` says to a caller: the error itself, or 65535 around a fault nobody foresaw.
+  /// Converts the failure of a future to a [DbException]. Unknown exceptions become UNEXPECTED.
   static DbException errorOf(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
     return switch (cause) {

@@ -17,10 +17,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/// The loop that owns the coordinator's data parts, and how they leave it and come back: calls to
-/// other roles, blocking work and timers, each of which ends in exactly one task on the loop.
+/// The event loop of `DataCoord`, `QueryCoord` and `ImportCoord`. Remote calls, blocking work and
+/// timers run off the loop, and each ends in exactly one callback on it.
 ///
-/// Thread-safe: stateless but for the loop's mailbox.
+/// Thread-safe.
 public final class DataLoop {
   private static final Duration MAILBOX_RETRY_DELAY = Duration.ofMillis(20);
 
@@ -30,13 +30,14 @@ public final class DataLoop {
   private final Executor blocking;
   private volatile boolean closed;
 
-  public DataLoop(Loop loop, Timers timers, Clock clock, Executor blocking) {
+  private DataLoop(Loop loop, Timers timers, Clock clock, Executor blocking) {
     this.loop = loop;
     this.timers = timers;
     this.clock = clock;
     this.blocking = blocking;
   }
 
+  /// Creates a loop whose mailbox holds at most `mailboxBound` tasks.
   public static DataLoop of(Threads threads, String name, int mailboxBound) {
     return new DataLoop(
         threads.loop(name, mailboxBound),
@@ -53,7 +54,10 @@ public final class DataLoop {
     return clock.wallMs();
   }
 
-  /// Runs a request on the loop; error 4 when its mailbox is full.
+  /// Runs a request on the loop.
+  ///
+  /// @return the request's result. Fails with TOO_MANY_REQUESTS if the mailbox is full, or
+  ///   SERVICE_UNAVAILABLE after [#close].
   public <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> request) {
     CompletableFuture<T> reply = new CompletableFuture<>();
     try {
@@ -89,14 +93,13 @@ public final class DataLoop {
     });
   }
 
-  /// Runs `event` on the loop; when the mailbox is full, a little later. Lost after [#close].
+  /// Runs `event` on the loop, retrying while the mailbox is full. Discards it after [#close].
   public void post(Runnable event) {
     try {
       loop.execute(event);
     } catch (RejectedExecutionException e) {
       if (!closed) {
-        // An event, unlike a request, has nobody to refuse it to: losing one would leave work
-        // undone.
+        // Unlike a request, an event has no caller that could retry it.
         timers.after(MAILBOX_RETRY_DELAY, Runnable::run, () -> post(event));
       }
     }
@@ -107,7 +110,7 @@ public final class DataLoop {
     return timers.after(delay, Runnable::run, () -> post(task));
   }
 
-  /// Hands the end of `future` to the loop.
+  /// Passes the outcome of `future` to `callback` in a new task on the loop.
   public <T> void whenComplete(CompletableFuture<T> future, Consumer<CallOutcome<T>> callback) {
     future.whenComplete((value, failure) -> post(() -> callback.accept(outcome(value, failure))));
   }
@@ -118,8 +121,10 @@ public final class DataLoop {
         : new CallOutcome.Failure<>(CallOutcome.errorOf(failure));
   }
 
-  /// Calls another role; `callback` runs once on the loop, with error 10001 when no answer came in
-  /// time. A later answer is dropped.
+  /// Calls another role and runs `callback` once on the loop. After `timeout` the outcome is
+  /// DEADLINE_EXCEEDED, and a late response is discarded.
+  ///
+  /// @param description identifies the call in logs and error messages
   public <T> void call(
       String description,
       Duration timeout,
@@ -128,8 +133,8 @@ public final class DataLoop {
     call(new CallContext(Deadline.after(clock, timeout), description), timeout, call, callback);
   }
 
-  /// Like a plain call, for long work: the callee stops when `cancellation` is cancelled, which a
-  /// failure or timeout of the call also does.
+  /// Like `call`, for a long-running task that stops when `cancellation` is cancelled. A failure or
+  /// timeout of the call cancels it too.
   public <T> void callTask(
       String description,
       Duration timeout,
@@ -183,7 +188,7 @@ public final class DataLoop {
     whenComplete(result, callback);
   }
 
-  /// Runs blocking `task` off the loop.
+  /// Runs a blocking task off the loop, and `callback` on it.
   public <T> void runBlocking(Supplier<T> task, Consumer<CallOutcome<T>> callback) {
     CompletableFuture<T> future = new CompletableFuture<>();
     whenComplete(future, callback);
@@ -200,7 +205,7 @@ public final class DataLoop {
     }
   }
 
-  /// Refuses further work.
+  /// Rejects all further work.
   public void close() {
     closed = true;
     loop.close();

@@ -12,9 +12,10 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/// Gives each DataNode one task of a kind at a time, in the order in which they were asked for.
+/// A FIFO queue that runs one task at a time on each DataNode. Compactions and imports have
+/// separate instances.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class DataNodeSlots {
   private static final Duration NO_NODE_RETRY_DELAY = Duration.ofSeconds(1);
 
@@ -31,18 +32,19 @@ public final class DataNodeSlots {
     this.nodes = nodes;
   }
 
-  /// Runs `task` once a node is free; it has to [#release] the node.
+  /// Runs `task` once a node is free, possibly before returning. The task must [#release] the node.
   public void submit(Consumer<NodeId> task) {
     waiting.add(task);
     dispatch();
   }
 
+  /// Frees the node's slot and starts the next queued task.
   public void release(NodeId node) {
     busy.remove(node);
     dispatch();
   }
 
-  /// Nothing begins any more.
+  /// Discards the queued tasks and starts no more.
   public void close() {
     closed = true;
     waiting.clear();
@@ -53,7 +55,7 @@ public final class DataNodeSlots {
 
   private void dispatch() {
     if (closed || dispatching) {
-      return; // A task that ended at once: the loop below goes on.
+      return; // If a task finished synchronously, the outer call continues dispatching.
     }
     List<NodeId> liveNodes = nodes.nodes();
     dispatching = true;

@@ -10,9 +10,9 @@ import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/// Ids for segments, builds and compactions, fetched in ranges.
+/// Hands out ids for segments, index builds and compaction jobs from ranges allocated by the TSO.
 ///
-/// Owned by: the coordinator's data loop.
+/// Confined to the coordinator's data loop.
 public final class IdPool {
   private static final int RANGE_SIZE = 64;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -31,7 +31,7 @@ public final class IdPool {
     this.loop = loop;
   }
 
-  /// Gives a fresh id, at once or later; calls exactly one of the two.
+  /// Obtains an unused id. Exactly one of the callbacks runs, possibly before this method returns.
   public void next(LongConsumer onId, Consumer<DbException> onError) {
     if (waiters.isEmpty() && next < end) {
       onId.accept(next++);

@@ -24,11 +24,15 @@ import io.elanus.role.coord.segment.DataCoordConfig;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
+import io.elanus.wire.service.DataCoordService.CompactionStarted;
+import io.elanus.wire.service.DataCoordService.CompactionStatus;
+import io.elanus.wire.service.DataCoordService.FindCompaction;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
+/// Tests automatic, manual and clustering compaction, including crash recovery.
 class CompactionTest {
   private final DataCoordFixture fixture = new DataCoordFixture(2);
 
@@ -63,7 +67,7 @@ class CompactionTest {
     fixture.threads.advance(Duration.ofMinutes(5));
     assertThat(fixture.knownIds(V0)).hasSize(1);
 
-    // A StreamingNode that died before it knew of that checkpoint reports the replay's segments.
+    // A StreamingNode that replays from an older checkpoint reports the segment again.
     fixture.flush(2, 100);
     assertThat(fixture.live()).hasSize(1);
     assertThat(fixture.rows(null)).isEqualTo(400);
@@ -93,7 +97,7 @@ class CompactionTest {
     assertThat(fixture.dataNode.merges).hasSize(1);
 
     fixture.restart();
-    // The lost coordinator's task ends after all.
+    // The previous coordinator's task finishes late.
     fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
     fixture.threads.pump();
 
@@ -149,7 +153,7 @@ class CompactionTest {
         collection.withOptions(
             new CollectionMeta.Options(
                 collection.options().consistency(),
-                java.util.Map.of("collection.autocompaction.enabled", "false"))));
+                Map.of("collection.autocompaction.enabled", "false"))));
     fixture.flushFour();
 
     fixture.threads.advance(Duration.ofMinutes(1));
@@ -163,7 +167,7 @@ class CompactionTest {
     fixture.delta(1, V0, 1500, 50, 90);
     fixture.checkpoint(V0, 89);
     fixture.threads.advance(Duration.ofMinutes(1));
-    assertThat(fixture.dataNode.started).isZero(); // Not wholly stored yet: can't be applied whole.
+    assertThat(fixture.dataNode.started).isZero(); // The checkpoint is still below the last delete.
 
     fixture.dataNode.compactedRows = 3500;
     fixture.checkpoint(V0, 100);
@@ -224,7 +228,7 @@ class CompactionTest {
 
   @Test
   void keepsDeltaLogUntilCheckpointPassesIt() {
-    fixture.flush(9, 5000); // Rows from tick 90 on: the deletes can't concern them.
+    fixture.flush(9, 5000); // Its rows start at tick 90, after the deletes.
     fixture.delta(1, V0, 3, 50, 60);
     fixture.checkpoint(V0, 55);
     assertThat(fixture.recovery().deltas()).hasSize(1);
@@ -287,10 +291,8 @@ class CompactionTest {
     assertThat(status.done()).isOne();
   }
 
-  private io.elanus.wire.service.DataCoordService.CompactionStatus status(long id) {
-    return fixture.await(
-        fixture.dataCoord.compactionStatus(
-            CONTEXT, new io.elanus.wire.service.DataCoordService.FindCompaction(id)));
+  private CompactionStatus status(long id) {
+    return fixture.await(fixture.dataCoord.compactionStatus(CONTEXT, new FindCompaction(id)));
   }
 
   @Test
@@ -394,7 +396,7 @@ class CompactionTest {
         .satisfies(started -> assertThat(started.plans()).isOne());
   }
 
-  private io.elanus.wire.service.DataCoordService.CompactionStarted cluster() {
+  private CompactionStarted cluster() {
     return fixture.await(fixture.dataCoord.compact(CONTEXT, new CompactCollection(ID, true)));
   }
 
@@ -431,7 +433,7 @@ class CompactionTest {
     assertThat(fixture.dataNode.merges).hasSize(1);
 
     long job = cluster().compactionId();
-    assertThat(cluster().compactionId()).as("while it runs").isEqualTo(job);
+    assertThat(cluster().compactionId()).as("id of the running job").isEqualTo(job);
     fixture.threads.pump();
     assertThat(fixture.dataNode.merges).hasSize(1);
     assertThat(status(job).completed()).isFalse();
@@ -458,7 +460,7 @@ class CompactionTest {
     FakeDataNode.Merge lost = fixture.dataNode.merges.getFirst();
 
     fixture.restart();
-    fixture.dataNode.finish(lost); // The lost coordinator's task ends after all.
+    fixture.dataNode.finish(lost); // The previous coordinator's task finishes late.
     fixture.threads.pump();
     assertThat(fixture.liveIds()).containsExactly(1L, 2L);
     assertThat(status(job).executing()).isEqualTo(2);

@@ -38,6 +38,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the life cycle of import jobs against fake nodes, including crash recovery.
 class ImportCoordTest {
   private static final long JOB = 77;
 
@@ -118,7 +119,7 @@ class ImportCoordTest {
       }
 
       fixture.restart();
-      finishOne(); // Answers a coordinator that is gone, or a step that is done once more.
+      finishOne(); // Completes either a task of the previous coordinator or its retry.
       fixture.dataNode.autoComplete = true;
       fixture.restart();
 
@@ -127,7 +128,7 @@ class ImportCoordTest {
     }
   }
 
-  /// The coordinator ends while a node has a file, which may be why.
+  /// Restarts the coordinator while a file is in flight, as if the file had caused a crash.
   private void interrupt(int times) {
     for (int i = 0; i < times; i++) {
       assertThat(fixture.dataNode.checks.size() + fixture.dataNode.writes.size()).isEqualTo(1);
@@ -168,7 +169,7 @@ class ImportCoordTest {
     assertThat(liveRows()).isEqualTo(100);
   }
 
-  /// As far as the broadcast's own transaction.
+  /// Commits the broadcast's transaction without running its follow-up action.
   private Effect persistEnd(boolean commit) {
     Effect effect = fixture.importCoord.onEndImportAcked(new Message.EndImport(JOB, ID, commit));
     fixture.await(fixture.store.commit(effect.changes()));
@@ -314,7 +315,7 @@ class ImportCoordTest {
     fixture.delta(1, V0, 3, 10, 20);
     fixture.delta(2, V0, 3, later, later + 5);
     fixture.checkpoint(V0, later + 10);
-    assertThat(deltas()).as("only the later one can hit an imported row").isEqualTo(1);
+    assertThat(deltas()).as("only the later delta log can affect imported rows").isEqualTo(1);
 
     finishOne();
     finishOne();
@@ -412,7 +413,7 @@ class ImportCoordTest {
     assertThat(fixture.view(V1)).hasSize(1);
   }
 
-  /// Finishes index builds until there are only those of `except`.
+  /// Finishes all index builds other than those of the segment `except`.
   private void finishBuildsExcept(@Nullable SegmentMeta except) {
     Predicate<Build> other = build -> !build.request().segment().equals(except);
     while (fixture.dataNode.builds.stream().anyMatch(other)) {
@@ -435,7 +436,7 @@ class ImportCoordTest {
     fixture.threads.advance(Duration.ofMinutes(1));
     finishBuildsExcept(fixture.live().getLast());
 
-    assertThat(fixture.dataNode.merges).as("would be in the view at once").isEmpty();
+    assertThat(fixture.dataNode.merges).as("an output would enter the view too early").isEmpty();
     assertThat(fixture.view(V0)).isEmpty();
     assertThat(fixture.view(V1)).isEmpty();
 
@@ -475,7 +476,7 @@ class ImportCoordTest {
     assertThat(status().phase()).isEqualTo(ImportPhase.COMPLETED);
     fixture.restart();
     fixture.threads.advance(kept.minusMinutes(1));
-    assertThat(status().phase()).as("the age starts anew").isEqualTo(ImportPhase.COMPLETED);
+    assertThat(status().phase()).as("a restart resets the age").isEqualTo(ImportPhase.COMPLETED);
 
     fixture.threads.advance(Duration.ofMinutes(2));
     assertThat(fixture.await(fixture.importCoord.list(new FindImports(0, ID))).imports()).isEmpty();

@@ -32,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
+/// Tests the jobs that restore a snapshot into a new collection.
 class RestoreTest {
   private static final long JOB = 77;
   private static final long SNAPSHOT = 7;
@@ -54,7 +55,7 @@ class RestoreTest {
             List.of()));
   }
 
-  /// Into a collection without the second partition, which was dropped at once.
+  /// Restores into a collection whose second partition has already been dropped.
   private void restore() {
     CollectionMeta from = fixture.collection();
     CollectionMeta copy =

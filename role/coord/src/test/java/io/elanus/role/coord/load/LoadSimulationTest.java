@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.elanus.base.error.DbException;
 import io.elanus.base.error.ErrorCode;
+import io.elanus.base.id.MessageId;
 import io.elanus.base.id.NodeId;
 import io.elanus.base.id.PartitionId;
 import io.elanus.base.id.SegmentId;
@@ -32,6 +33,7 @@ import io.elanus.wire.service.DataCoordService.ChannelCheckpoint;
 import io.elanus.wire.service.DataCoordService.CompactCollection;
 import io.elanus.wire.service.DelegatorService;
 import io.elanus.wire.service.Done;
+import io.elanus.wire.service.QueryCoordService.FindShards;
 import io.elanus.wire.service.QueryCoordService.LoadState;
 import io.elanus.wire.service.ReadReply;
 import io.elanus.wire.service.ReadRequest;
@@ -48,14 +50,16 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/// Random flushes, compactions, loads, releases, failures, lost nodes and coordinator restarts.
-/// After every change of a view each flushed row of a served partition has to be there exactly
-/// once: in its own segment, in one that it was compacted into, or in the delegator's growing copy.
-/// When the trouble ends, everything has to come to rest where the catalog says.
+/// Simulates random flushes, compactions, loads, releases, failures, node losses and coordinator
+/// restarts.
+///
+/// After every view change, each flushed row of a served partition must be present exactly once: in
+/// its own segment, in a compaction output, or in a growing copy. Once faults stop, the nodes must
+/// converge to the load in the catalog.
 class LoadSimulationTest {
   private static final int STEPS = 250;
 
-  /// Parts of a segment that compactions may separate.
+  /// The number of slices per segment, which compactions may move to different outputs.
   private static final int SLICES = 8;
 
   @Test
@@ -70,7 +74,7 @@ class LoadSimulationTest {
     }
   }
 
-  /// Some rows of a flushed segment.
+  /// A subset of a flushed segment's rows that is never split.
   private record RowSlice(SegmentId original, int number) implements Comparable<RowSlice> {
     @Override
     public int compareTo(RowSlice other) {
@@ -91,7 +95,7 @@ class LoadSimulationTest {
     private final TreeMap<SegmentId, Original> originals = new TreeMap<>();
     private final TreeSet<SegmentId> acked = new TreeSet<>();
 
-    /// What is in the segments that compactions wrote.
+    /// The contents of each compaction output.
     private final TreeMap<SegmentId, List<RowSlice>> compacted = new TreeMap<>();
 
     private final FakeQueryNode second;
@@ -154,7 +158,7 @@ class LoadSimulationTest {
       }
     }
 
-    /// Replicas get other nodes, which may be down.
+    /// Reassigns the replicas to random nodes, which may be down.
     private void regroup() {
       List<NodeId> first = List.of(QUERY);
       List<NodeId> both = List.of(QUERY, new NodeId(9));
@@ -256,9 +260,7 @@ class LoadSimulationTest {
       }
       var _ =
           fixture.dataCoord.reportCheckpoint(
-              CONTEXT,
-              new ChannelCheckpoint(
-                  vchannel, new io.elanus.base.id.MessageId(tick), new HybridTs(tick)));
+              CONTEXT, new ChannelCheckpoint(vchannel, new MessageId(tick), new HybridTs(tick)));
     }
 
     private void delta(VChannel vchannel) {
@@ -268,7 +270,7 @@ class LoadSimulationTest {
       nextId++;
     }
 
-    /// Everything that the shard had is gone; what grew is never stored.
+    /// Discards all rows of the shard. Its growing segments are never flushed.
     private void truncate(VChannel vchannel) {
       long tick = nextId++ * 10;
       delegator.truncate(vchannel, new HybridTs(tick));
@@ -292,7 +294,7 @@ class LoadSimulationTest {
 
     private void restart() {
       if (Seeds.oneIn(rng, 2)) {
-        // Some tasks end where nobody hears of it, some are lost.
+        // These tasks are lost. Compactions finish, but their responses are ignored.
         fixture.dataNode.builds.clear();
         fixture.queryNode.loading.clear();
         second.loading.clear();
@@ -341,9 +343,8 @@ class LoadSimulationTest {
       fixture.threads.advance(Duration.ofMinutes(5));
       var loads = fixture.queryCoord;
       if (fixture.status().state() == LoadState.LOADED) {
-        fixture.await(
-            loads.shards(CONTEXT, new io.elanus.wire.service.QueryCoordService.FindShards(ID)));
-        fixture.threads.advance(Duration.ofMinutes(1)); // A delegator that forgot is found.
+        fixture.await(loads.shards(CONTEXT, new FindShards(ID)));
+        fixture.threads.advance(Duration.ofMinutes(1)); // Lets the probe detect a lost watch.
       }
       assertConverged();
     }
@@ -372,7 +373,7 @@ class LoadSimulationTest {
       assertThat(fixture.indexStatus().state()).isEqualTo(3);
     }
 
-    /// What views say of a node.
+    /// Returns the segments that the views expect on a node.
     private Set<SegmentId> viewedOn(NodeId node) {
       return delegator.shards.values().stream()
           .flatMap(shard -> shard.view().segments().stream())
@@ -423,8 +424,7 @@ class LoadSimulationTest {
       final TreeMap<VChannel, Shard> shards = new TreeMap<>();
       private final TreeMap<SegmentId, HybridTs> truncated = new TreeMap<>();
 
-      /// Up to where a shard's deletes may count as loaded: what it said to have read, or, at a
-      /// watch, the checkpoint.
+      /// The highest legal delta tick per shard: the reported service time or the watch checkpoint.
       final TreeMap<VChannel, HybridTs> deltaLimits = new TreeMap<>();
 
       private final TreeMap<Long, Set<DelegatorService.ViewSegment>> copiesByDelta =
@@ -437,7 +437,7 @@ class LoadSimulationTest {
         }
       }
 
-      /// Growing copies stay until no read can look for them any more.
+      /// Marks growing copies as truncated. They are kept until a view excludes older reads.
       void truncate(VChannel vchannel, HybridTs tick) {
         Shard shard = shards.get(vchannel);
         if (shard != null) {
@@ -505,8 +505,8 @@ class LoadSimulationTest {
         return maybeLost();
       }
 
-      /// A copy that joins has the deletes that the delegator doesn't keep any more: it was loaded
-      /// with them, or was read when they came.
+      /// Asserts that a joining copy has the deletes that the delegator has evicted: it either
+      /// loaded their delta log or was in the view when they arrived.
       private void checkDeletes(
           DelegatorService.QueryView before, DelegatorService.QueryView next) {
         for (DelegatorService.ViewSegment copy : next.segments()) {
@@ -527,7 +527,7 @@ class LoadSimulationTest {
         }
       }
 
-      /// A delta log was stored: its deletes reached every copy that is read.
+      /// Records that the deletes of a new delta log have reached every copy in a view.
       void onDeltaPersisted(long delta) {
         Set<DelegatorService.ViewSegment> copies = new HashSet<>();
         shards.values().forEach(shard -> copies.addAll(shard.view().segments()));

@@ -37,6 +37,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests loading, view changes and failure handling with a single replica.
 class QueryCoordTest {
   private final DataCoordFixture fixture = new DataCoordFixture(2);
 
@@ -76,7 +77,7 @@ class QueryCoordTest {
                 List.of(new Replica(ResourceGroupMeta.DEFAULT.name(), List.of()))));
   }
 
-  /// The delegator may start to read behind a message whose change the catalog doesn't have yet.
+  /// The delegator could otherwise start after an alter message that the catalog does not reflect.
   @Test
   void defersWatchWhileCollectionIsBeingAltered() {
     fixture.changing.add(ID);
@@ -201,7 +202,7 @@ class QueryCoordTest {
     assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L);
   }
 
-  /// A loaded shard whose segments are being compacted before their indexes are built.
+  /// Starts compacting the segments of a loaded shard before their indexes are built.
   private void compactFourWithoutIndexes() {
     fixture.createIndex(1, VECTOR, "HNSW");
     fixture.load();
@@ -259,7 +260,7 @@ class QueryCoordTest {
 
     fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
     fixture.threads.pump();
-    assertThat(fixture.view(V0)).isEmpty(); // It was asked for before the delta log came.
+    assertThat(fixture.view(V0)).isEmpty(); // The load began before the delta log existed.
     fixture.queryNode.finish(fixture.queryNode.loading.getFirst());
     fixture.threads.pump();
 
@@ -362,7 +363,7 @@ class QueryCoordTest {
     assertRejected(ErrorCode.COLLECTION_NOT_FULLY_LOADED, key);
     assertThatThrownBy(fixture::shards)
         .isInstanceOfSatisfying(DbException.class, e -> assertThat(e.isRetriable()).isFalse());
-    fixture.objects.put(key, new byte[] {1}); // Restored from a copy.
+    fixture.objects.put(key, new byte[] {1}); // Repairs the file.
     fixture.threads.advance(Duration.ofMinutes(1));
     assertThat(fixture.status().state()).isEqualTo(LoadState.LOADED);
   }
@@ -437,7 +438,7 @@ class QueryCoordTest {
     fixture.dataNode.finish(fixture.dataNode.merges.getFirst());
     fixture.threads.pump();
 
-    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L, 4L); // Its index is not built yet.
+    assertThat(fixture.view(V0)).containsExactly(1L, 2L, 3L, 4L); // The output has no index yet.
     fixture.threads.advance(Duration.ofMinutes(5));
     assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
 

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
+/// Tests the placement of replicas in resource groups and the release of stray copies.
 class ReplicaLoadTest {
   private final DataCoordFixture fixture = new DataCoordFixture(2);
 
@@ -116,7 +117,7 @@ class ReplicaLoadTest {
     assertThat(nodesBySegment()).isEqualTo(Map.of(1L, List.of(QUERY.value())));
   }
 
-  /// A coordinator placed a segment on one node and ended; the next one wants it on another.
+  /// Loads a segment on the node `first`, then reassigns the replica to another node.
   private FakeQueryNode loadThenReassign(NodeId first) {
     FakeQueryNode node = fixture.addQueryNode(first.value());
     fixture.replicaNodes = List.of(new GroupAssignment("g", 1, List.of(first)));

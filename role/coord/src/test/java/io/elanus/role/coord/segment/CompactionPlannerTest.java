@@ -18,6 +18,8 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
+/// Tests the cost of planning. [io.elanus.role.coord.compaction.CompactionTest] covers the
+/// resulting plans.
 class CompactionPlannerTest {
   private static final int FULL = 900_000;
 
@@ -42,7 +44,7 @@ class CompactionPlannerTest {
             DataCoordConfig.Compaction.DEFAULT,
             state.get(),
             CompactionPlanner.Mode.AUTO,
-            new HybridTs(1002), // The last delta log counts for later only.
+            new HybridTs(1002), // The last delta log is above the horizon.
             null,
             delta -> {
               lookedUp.add(delta.id());

@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
+/// Tests flush reports, index builds and garbage collection against fake nodes.
 class DataCoordTest {
   private static final int IN_PROGRESS = 2;
   private static final int FINISHED = 3;
@@ -226,7 +227,7 @@ class DataCoordTest {
     fixture.dataNode.autoComplete = false;
     fixture.createIndex(1, VECTOR, "HNSW");
     fixture.flush(1, 100);
-    fixture.flush(50, 2000); // Rows from tick 500 on.
+    fixture.flush(50, 2000); // Its rows start at tick 500.
 
     IndexStatus before =
         fixture
@@ -244,7 +245,7 @@ class DataCoordTest {
     fixture.dataNode.autoComplete = false;
     fixture.createIndex(1, VECTOR, "HNSW");
     fixture.flush(1, 2000);
-    fixture.dataNode.builds.clear(); // The node lost it.
+    fixture.dataNode.builds.clear(); // The node loses the task.
     fixture.dataNode.autoComplete = true;
 
     fixture.restart();
@@ -334,7 +335,7 @@ class DataCoordTest {
     fixture.dataCoord.collectionDropped(collection);
     fixture.threads.advance(Duration.ofSeconds(30));
     assertThat(fixture.objects.list("segments/")).isNotEmpty();
-    fixture.restart(); // The event is not needed.
+    fixture.restart(); // Removal must not depend on the drop event.
     fixture.threads.advance(Duration.ofMinutes(3));
 
     assertThat(fixture.objects.list("")).isEmpty();
@@ -355,7 +356,7 @@ class DataCoordTest {
 
     assertThat(fixture.liveIds()).containsExactly(1L);
     assertThat(fixture.objects.list("segments/1/12/")).isEmpty();
-    fixture.flush(3, P2, V0, 100); // A flush that was under way.
+    fixture.flush(3, P2, V0, 100); // A flush that was in flight during the drop.
     assertThat(fixture.liveIds()).containsExactly(1L);
   }
 
@@ -397,7 +398,7 @@ class DataCoordTest {
     fixture.flushFour();
     fixture.threads.advance(Duration.ofMinutes(5));
 
-    // The check of nodes and the scan for orphans.
+    // The node check and the orphan scan remain.
     assertThat(fixture.threads.manualTimers().armedCount()).isLessThanOrEqualTo(2);
   }
 }

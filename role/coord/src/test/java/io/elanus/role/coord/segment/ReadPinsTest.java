@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
+/// Tests that iterators hold back compaction until their pins expire (rule C-08).
 final class ReadPinsTest {
   private static final HybridTs SNAPSHOT = new HybridTs(500);
 

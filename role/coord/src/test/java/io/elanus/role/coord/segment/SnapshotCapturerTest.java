@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
+/// Tests the contents of snapshots and their protection from garbage collection.
 class SnapshotCapturerTest {
   private final DataCoordFixture fixture = new DataCoordFixture(2);
 
@@ -35,7 +36,7 @@ class SnapshotCapturerTest {
     return await(pending);
   }
 
-  /// It looks again and again.
+  /// Advances time while waiting, because a capture polls the checkpoints.
   private Contents await(CompletableFuture<Contents> pending) {
     return fixture.threads.await(pending, Duration.ofSeconds(1));
   }
@@ -58,8 +59,8 @@ class SnapshotCapturerTest {
   void capturesAllShardsUpToFlushTimestamp() {
     fixture.flush(1, 100);
     CompletableFuture<Contents> pending = capture();
-    fixture.flush(2, P1, V1, 100); // Was growing.
-    fixture.flush(900, 100); // All of its rows are later.
+    fixture.flush(2, P1, V1, 100); // Still growing when the capture began.
+    fixture.flush(900, 100); // All its rows are newer than the capture.
     fixture.delta(1, V0, 1, 500, 600);
     fixture.delta(2, V0, 1, 5000, 6000);
     fixture.checkpoint(V0, 2000);
@@ -123,7 +124,7 @@ class SnapshotCapturerTest {
             CONTEXT,
             new ChannelCheckpoint(V0, new MessageId(2000), new HybridTs(2000), new HybridTs(500)));
     fixture.threads.pump();
-    fixture.meta.failNext(1, DbException.of(ErrorCode.SERVICE_UNAVAILABLE)); // The marks.
+    fixture.meta.failNext(1, DbException.of(ErrorCode.SERVICE_UNAVAILABLE)); // Fails the drop.
     fixture.meta.release();
     fixture.threads.await(reported);
 
@@ -155,7 +156,7 @@ class SnapshotCapturerTest {
     }
     fixture.delta(1, V0, 1, 50, 60);
     addSnapshot(captured());
-    fixture.threads.advance(Duration.ofHours(30)); // Compacted, and the inputs would be long gone.
+    fixture.threads.advance(Duration.ofHours(30)); // Well past compaction and the drop tolerance.
     assertThat(fixture.live()).hasSize(1);
     assertThat(fixture.objects.list("segments/1/11/1/")).isNotEmpty();
     fixture.restart();

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
+/// Tests the retry, quarantine, cancellation and fairness of index builds and compactions.
 class TaskAttemptsTest {
   private static final int FINISHED = 3;
   private static final int FAILED = 4;

@@ -4,10 +4,10 @@ import io.elanus.base.memory.Workspace;
 import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.schema.FieldSchema;
 
-/// Reserves heap for the batch of rows being read, decides when that batch is full, and checks for
-/// cancellation on the way. Readers call [#add] before they allocate.
+/// Reserves heap for the batch of rows being read, decides when the batch is full, and checks for
+/// cancellation. Readers call [#add] before they allocate.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class BatchMemory {
   /// The estimated size of the parsed rows of a full batch. A single row may be larger.
   static final long BATCH_BYTES = 2 << 20;
@@ -22,7 +22,7 @@ final class BatchMemory {
 
   private final Workspace workspace;
 
-  /// The size of a row even if the file has none of its fields: defaults and fixed widths.
+  /// The minimum size of a row, from default values and fixed-width fields.
   private final long fixedRowBytes;
 
   private long batchBytes;
@@ -76,13 +76,14 @@ final class BatchMemory {
     }
   }
 
-  /// Accounts for values of which only one row's exist at a time.
+  /// Accounts for temporary values that exist for only one row at a time.
   void addScratch(long bytes) {
     scratchBytes = Math.max(scratchBytes, bytes);
     add(0);
   }
 
-  /// A batch without rows is never full, because it would mean the end of the file.
+  /// Returns whether the batch is full. An empty batch never is, because it signals the end of the
+  /// file.
   boolean isFull() {
     return rows >= BATCH_ROWS || (rows > 0 && batchBytes >= BATCH_BYTES);
   }

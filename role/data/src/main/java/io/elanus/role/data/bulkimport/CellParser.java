@@ -14,16 +14,18 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/// Values that files hold as text: numbers and booleans as such, everything that has parts as JSON.
+/// Parses values that a file holds as strings. Vectors, arrays and structs are encoded as JSON.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class CellParser {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
   private CellParser() {}
 
-  /// The text as a row's value of `field`; null for the elements of a struct. What the type doesn't
-  /// take stays a text, which the checks of the row refuse.
+  /// Parses a cell. Numbers and invalid booleans stay strings, for row validation to convert or
+  /// reject.
+  ///
+  /// @param field the target field, or null for an array of structs
   static JsonNode parse(String column, @Nullable FieldSchema field, String text) {
     DataType type = field == null ? DataType.ARRAY_OF_STRUCT : field.type();
     return switch (type) {
@@ -53,7 +55,7 @@ final class CellParser {
   private static JsonNode document(String column, String text) {
     String error = JsonText.findValueError(text.getBytes(StandardCharsets.UTF_8));
     if (error != null) {
-      throw new MalformedFileException("column '" + column + "' holds no JSON: " + error);
+      throw new MalformedFileException("column '" + column + "' is not valid JSON: " + error);
     }
     return NODES.stringNode(text);
   }
@@ -63,11 +65,12 @@ final class CellParser {
       return parser.read(text);
     } catch (JacksonException e) {
       throw new MalformedFileException(
-          "column '" + column + "' holds no JSON: " + e.getOriginalMessage(), e);
+          "column '" + column + "' is not valid JSON: " + e.getOriginalMessage(), e);
     }
   }
 
-  /// Like [#parse], for binary files, whose readers have reserved only the string itself.
+  /// Like [#parse], but first reserves the parsed size. Readers of binary formats have reserved
+  /// only the string itself.
   static JsonNode reserveAndParse(
       String column, @Nullable FieldSchema field, String text, BatchMemory memory) {
     if (field == null || field.type().isVector()) {

@@ -14,10 +14,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The rows of a CSV file, whose first record names the columns. Those that are no field become
-/// dynamic members, with texts as their values.
+/// Reads the rows of a CSV file with a header. Columns that match no field become dynamic keys with
+/// string values.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class CsvRowSource implements RowSource {
   private final CollectionSchema schema;
   private final CsvOptions options;
@@ -34,13 +34,13 @@ final class CsvRowSource implements RowSource {
         new CsvRecordReader(ReservingInputStream.reader(in, memory), options.separator(), memory);
     List<String> header = records.next();
     if (header == null) {
-      throw new MalformedFileException("a CSV file should begin with the names of its columns");
+      throw new MalformedFileException("a CSV file must begin with a header row");
     }
     Set<String> names = new HashSet<>();
     for (String name : header) {
       memory.workspace().reserveHeap(CsvInputGuard.VALUE_BYTES + 2L * name.length());
       if (!names.add(name)) {
-        throw new MalformedFileException("there are two columns '" + name + "'");
+        throw new MalformedFileException("duplicate column '" + name + "'");
       }
     }
     this.columns = header;
@@ -64,7 +64,11 @@ final class CsvRowSource implements RowSource {
   private ObjectNode row(List<String> values) {
     if (values.size() != columns.size()) {
       throw new MalformedFileException(
-          "the row has " + values.size() + " values, the file " + columns.size() + " columns");
+          "the row has "
+              + values.size()
+              + " values, but the header has "
+              + columns.size()
+              + " columns");
     }
     ObjectNode row = JsonNodeFactory.instance.objectNode();
     for (int i = 0; i < columns.size(); i++) {

@@ -17,9 +17,9 @@ import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
-/// Has models make the vectors that the rows of a file lack.
+/// Adds the TextEmbedding outputs that an import file does not contain.
 ///
-/// Confined to the caller, which it blocks.
+/// Not thread-safe. Methods block the calling thread.
 record EmbeddingFiller(
     ImportEmbedder embedder,
     CollectionSchema schema,
@@ -27,7 +27,7 @@ record EmbeddingFiller(
     Deadline deadline,
     Workspace workspace) {
 
-  /// The functions whose vectors models have yet to make.
+  /// Returns the TextEmbedding functions whose output column is missing from `rows`.
   static List<FunctionSchema> pendingFunctions(CollectionSchema schema, ColumnBatch rows) {
     return schema.functions().stream()
         .filter(function ->
@@ -40,8 +40,10 @@ record EmbeddingFiller(
     return Objects.requireNonNull(schema.field(function.outputs().getFirst()));
   }
 
-  /// Gives `out` all of `rows` with their vectors, in parts whose vectors take no more memory than
-  /// rows that are read at once. `rowOffset` rows of the file came before them.
+  /// Passes `rows` with their vectors to `out`, in chunks of at most [BatchMemory#BATCH_BYTES] of
+  /// new vectors.
+  ///
+  /// @param rowOffset the number of preceding rows in the file, for error messages
   void fill(ColumnBatch rows, long rowOffset, Consumer<ColumnBatch> out) {
     int rowBytes =
         pendingFunctions(schema, rows).stream()
@@ -60,7 +62,7 @@ record EmbeddingFiller(
     }
   }
 
-  /// What a model refuses it would refuse again.
+  /// Calls the models. A non-retriable error becomes IMPORT_FAILED, which fails the job.
   private ColumnBatch embed(ColumnBatch part, long rowOffset) {
     try {
       CompletableFuture<ColumnBatch> pending = embedder.complete(schema, part, deadline).copy();

@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/// Reads files to import, to check it or to write its rows as segments.
+/// Validates import files and writes their rows as segments.
 ///
-/// Confined to the caller, which it blocks.
+/// Thread-safe. Methods block the calling thread.
 public final class FileImporter {
-  /// Jobs whose end is remembered: requests to write for them may still be on their way.
+  /// The number of stopped jobs to remember, since write requests for them may still be in flight.
   private static final int MAX_STOPPED = 1000;
 
   private final ImportFiles files;
@@ -33,7 +33,7 @@ public final class FileImporter {
   private final ImportEmbedder embedder;
   private final Limits limits;
 
-  /// Timestamps of rows that nobody wants any more, the last to come at the end.
+  /// The timestamps of stopped jobs, in the order in which they were stopped.
   private final Queue<HybridTs> stopped = new ConcurrentLinkedQueue<>();
 
   /// Limits of one import task.
@@ -61,7 +61,10 @@ public final class FileImporter {
     return unit.paths().stream().mapToLong(files::sizeBytes).sum();
   }
 
-  /// Reads all rows; error 2100 for the first that an insert would refuse.
+  /// Validates every row and returns the row count and file size.
+  ///
+  /// @throws DbException IMPORT_FAILED if the file is missing, too large or malformed, or has a row
+  ///   that an insert would reject
   public FileChecked check(CheckFile request, Workspace workspace) {
     long size = sizeBytes(request.files());
     if (size > limits.maxFileBytes()) {
@@ -84,7 +87,11 @@ public final class FileImporter {
     }
   }
 
-  /// Answers the segments, which are in the object store. What a failure left is removed.
+  /// Writes the rows to the object store and returns the segments. Deletes its output on failure.
+  ///
+  /// @param deadline limits the calls to embedding models
+  /// @throws DbException IMPORT_FAILED if the file is invalid or has changed since [#check];
+  ///   CANCELED after [#stop]
   public List<SegmentMeta> write(ImportFile request, Deadline deadline, Workspace workspace) {
     EmbeddingFiller vectors =
         new EmbeddingFiller(
@@ -114,7 +121,7 @@ public final class FileImporter {
     }
   }
 
-  /// Refuses to write rows with timestamp `ts` from now on, also where that has begun. Thread-safe.
+  /// Cancels running and future writes of the job whose rows have the timestamp `ts`.
   public void stop(HybridTs ts) {
     stopped.add(ts);
     if (stopped.size() > MAX_STOPPED) {
@@ -128,11 +135,11 @@ public final class FileImporter {
     }
   }
 
-  /// Automatic keys are reserved for the rows that were checked, and clients were told their
-  /// number.
+  /// Rejects a changed file, because keys were allocated and progress reported for the validated
+  /// rows.
   private static void checkUnchanged(ImportFile request, FileChecked current) {
     FileChecked checked = request.checked();
-    if (checked != null && !current.equals(checked)) { // Coordinators of 0.1 may send none.
+    if (checked != null && !current.equals(checked)) { // A 0.1 coordinator may omit it.
       throw DbException.of(
           ErrorCode.IMPORT_FAILED,
           "file %s changed during its import: it had %d rows in %d bytes, now %d in %d"
@@ -145,7 +152,8 @@ public final class FileImporter {
     }
   }
 
-  /// Answers the segments with their new timestamp.
+  /// Overwrites the row timestamps of segments with the commit timestamp, and returns their updated
+  /// metadata.
   public List<SegmentMeta> stamp(StampSegments request, Workspace workspace) {
     List<SegmentMeta> stamped = new ArrayList<>();
     for (SegmentMeta segment : request.segments()) {

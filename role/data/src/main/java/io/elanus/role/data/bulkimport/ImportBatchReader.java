@@ -27,10 +27,10 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.exc.JacksonIOException;
 import tools.jackson.databind.JsonNode;
 
-/// A unit of files as complete rows, checked by the rules of an insert. What is wrong with one is
-/// told with the row's number, from 1.
+/// Reads a [FileUnit] as column batches, validated by the same rules as an insert. Errors have the
+/// code IMPORT_FAILED and include the 1-based row number.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ImportBatchReader implements AutoCloseable {
 
   /// The keys of a file are allocated as one range, whose length is an int.
@@ -46,8 +46,9 @@ final class ImportBatchReader implements AutoCloseable {
   private final BatchMemory memory;
   private long rows;
 
-  /// Error 2100 when a file can't be opened or has another form. The reader reserves its memory in
-  /// `workspace` and stops when that is cancelled.
+  /// Opens the files. The reader reserves memory in `workspace` and stops when that is cancelled.
+  ///
+  /// @throws DbException IMPORT_FAILED if a file is missing or malformed
   ImportBatchReader(
       ImportFiles files, CollectionMeta collection, FileUnit unit, Workspace workspace) {
     this.memory = new BatchMemory(workspace, collection.schema());
@@ -104,12 +105,14 @@ final class ImportBatchReader implements AutoCloseable {
     return DbException.of(ErrorCode.IMPORT_FAILED, "file " + name + ": " + reason);
   }
 
-  /// How many rows were read so far.
+  /// Returns the number of rows read so far.
   long rows() {
     return rows;
   }
 
-  /// The next rows; null at the end. The file's n-th row gets automatic key `firstKey` + n.
+  /// Returns the next batch, or null at the end of the file.
+  ///
+  /// @param firstKey the auto-generated key of the file's first row; later rows count up from it
   @Nullable ColumnBatch next(long firstKey) {
     memory.beginBatch();
     List<JsonNode> batch;
@@ -118,7 +121,7 @@ final class ImportBatchReader implements AutoCloseable {
     } catch (JacksonException e) {
       throw invalidFile("after row " + source.rows() + ": " + reason(e)).causedBy(e);
     }
-    if (Thread.currentThread().isInterrupted()) { // Then a file seems to end early.
+    if (Thread.currentThread().isInterrupted()) { // An interrupt can look like the end of the file.
       throw DbException.of(ErrorCode.CANCELED); // The node is stopping.
     }
     if (batch.isEmpty()) {
@@ -167,7 +170,7 @@ final class ImportBatchReader implements AutoCloseable {
     return complete;
   }
 
-  /// Refuses what models would refuse while nobody has asked them yet.
+  /// Rejects empty strings during validation, before any model is called.
   private void checkEmbeddingInput(String input, ColumnBatch batch) {
     Column strings = RowPartitioner.column(batch, Objects.requireNonNull(schema.field(input)));
     for (int row = 0; row < batch.rows(); row++) {
@@ -178,7 +181,7 @@ final class ImportBatchReader implements AutoCloseable {
     }
   }
 
-  /// The same error about the first row that has it alone.
+  /// Revalidates a failed batch row by row and returns the error of the first invalid row.
   private DbException locateInvalidRow(List<JsonNode> batch, DbException batchError) {
     for (int i = 0; i < batch.size(); i++) {
       try {

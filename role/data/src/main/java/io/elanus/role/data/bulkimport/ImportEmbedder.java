@@ -5,13 +5,15 @@ import io.elanus.base.schema.CollectionSchema;
 import io.elanus.base.time.Deadline;
 import java.util.concurrent.CompletableFuture;
 
-/// Makes vectors of texts for functions of type TextEmbedding.
+/// Computes the outputs of TextEmbedding functions for imported rows.
 ///
 /// Thread-safe.
 @FunctionalInterface
 public interface ImportEmbedder {
-  /// `rows` with the vectors that they lack. Error 2 when a model can't be had for a while, others
-  /// when it refuses.
+  /// Adds the output columns that `rows` lacks.
+  ///
+  /// @return the completed batch. Fails with SERVICE_UNAVAILABLE if a model is temporarily
+  ///   unavailable, or with another code if it rejects the input.
   CompletableFuture<ColumnBatch> complete(
       CollectionSchema schema, ColumnBatch rows, Deadline deadline);
 }

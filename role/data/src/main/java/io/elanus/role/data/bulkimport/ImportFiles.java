@@ -2,17 +2,19 @@ package io.elanus.role.data.bulkimport;
 
 import java.io.InputStream;
 
-/// Where the files to import lie. Names are paths with `/`; none leads out of that place (error
-/// 2100, as for a file that doesn't exist).
+/// Read access to the files that clients provide for import. Paths use `/` as the separator.
+///
+/// Methods block. They throw IMPORT_FAILED for a path outside the import location, and IO_FAILED if
+/// the disk or object store fails.
 ///
 /// Thread-safe.
 public interface ImportFiles {
+  /// Returns the size of a file, or throws IMPORT_FAILED if it does not exist.
   long sizeBytes(String path);
 
-  /// The file from its beginning. Reads throw [io.elanus.base.error.DbException] 1001 when the disk
-  /// or the service fails, never an `IOException`.
+  /// Opens a stream that the caller must close. Its reads throw IO_FAILED, never an `IOException`.
   InputStream open(String path);
 
-  /// `length` bytes from `offset`; all of them or an error.
+  /// Returns exactly `length` bytes, starting at byte `offset`.
   byte[] range(String path, long offset, int length);
 }

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 /// Writes the rows of one file as segments, split by shard and partition. Rows are staged off the
 /// heap, and only one segment is open at a time.
 ///
-/// Confined to the caller, which it blocks.
+/// Not thread-safe. Methods block the calling thread.
 final class ImportSegmentWriter implements AutoCloseable {
   /// Bounds the disk space to which staged rows can spill.
   private static final long MAX_STAGED_BYTES = 2L << 30;
@@ -80,7 +80,7 @@ final class ImportSegmentWriter implements AutoCloseable {
           ErrorCode.IMPORT_FAILED,
           "file "
               + request.files().name()
-              + " makes more than "
+              + " needs more than "
               + available
               + " segments; split it");
     }

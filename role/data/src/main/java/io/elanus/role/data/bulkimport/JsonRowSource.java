@@ -13,14 +13,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The rows of a JSON file, some at a time.
+/// Streams the rows of a JSON or JSON Lines file.
 ///
-/// | file | content |
+/// | format | content |
 /// | --- | --- |
 /// | JSON | an array of objects, or `{"rows": [...]}` |
-/// | JSON Lines | objects, one after another |
+/// | JSON Lines | a sequence of objects |
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class JsonRowSource implements RowSource {
   private static final JsonMapper MAPPER =
       // A symbol table would keep the dynamic keys of all rows.
@@ -38,8 +38,9 @@ final class JsonRowSource implements RowSource {
   private final boolean wrapped;
   private long rows;
 
-  /// `lines` for JSON Lines. Throws [tools.jackson.core.JacksonException] for what is no such file,
-  /// here and in `next`.
+  /// Advances to the first row. Throws [tools.jackson.core.JacksonException] for a malformed file.
+  ///
+  /// @param lines whether the format is JSON Lines
   JsonRowSource(InputStream in, boolean lines, CollectionSchema schema, BatchMemory memory) {
     this.schema = schema;
     this.memory = memory;
@@ -54,7 +55,7 @@ final class JsonRowSource implements RowSource {
     }
     if (!lines && first != JsonToken.START_ARRAY) {
       throw new MalformedFileException(
-          "a JSON file should hold an array of rows, or it as \"rows\"");
+          "a JSON file should hold an array of rows, or an object with that array as \"rows\"");
     }
     if (!lines) {
       parser.nextToken();
@@ -99,10 +100,10 @@ final class JsonRowSource implements RowSource {
       return;
     }
     if (last == null) {
-      return; // Asked again at the end.
+      return; // An earlier call has already checked the end.
     }
     if ((wrapped && parser.nextToken() != JsonToken.END_OBJECT) || parser.nextToken() != null) {
-      throw new MalformedFileException("nothing should follow the rows");
+      throw new MalformedFileException("unexpected content after the rows");
     }
   }
 

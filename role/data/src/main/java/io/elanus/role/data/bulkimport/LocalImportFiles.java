@@ -13,8 +13,8 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
-/// Files in a folder of the machine, which the operator has named. Links that lead out of it are
-/// refused as `..` is.
+/// Reads import files from a configured local directory. Paths that escape it through `..` or a
+/// symbolic link are rejected.
 ///
 /// Thread-safe.
 public final class LocalImportFiles implements ImportFiles {
@@ -30,10 +30,10 @@ public final class LocalImportFiles implements ImportFiles {
       Path file = root.resolve(path).normalize();
       if (!file.startsWith(root) || !file.toRealPath().startsWith(root)) {
         throw DbException.of(
-            ErrorCode.IMPORT_FAILED, "file " + path + " lies outside of the import folder");
+            ErrorCode.IMPORT_FAILED, "file " + path + " is outside the import directory");
       }
       if (!Files.isRegularFile(file)) {
-        throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " is no regular file");
+        throw DbException.of(ErrorCode.IMPORT_FAILED, "file " + path + " is not a regular file");
       }
       return file;
     } catch (NoSuchFileException | InvalidPathException e) {
@@ -45,7 +45,7 @@ public final class LocalImportFiles implements ImportFiles {
 
   private static DbException readError(String path, IOException cause) {
     return DbException.described(
-            ErrorCode.IO_FAILED, "file " + path + " can't be read: " + cause.getMessage())
+            ErrorCode.IO_FAILED, "file " + path + " cannot be read: " + cause.getMessage())
         .causedBy(cause);
   }
 
@@ -73,7 +73,7 @@ public final class LocalImportFiles implements ImportFiles {
     try (FileChannel file = FileChannel.open(resolve(path))) {
       while (bytes.hasRemaining()) {
         if (file.read(bytes, offset + bytes.position()) < 0) {
-          throw new EOFException("it has become shorter");
+          throw new EOFException("unexpected end of file");
         }
       }
     } catch (IOException e) {
@@ -82,7 +82,7 @@ public final class LocalImportFiles implements ImportFiles {
     return bytes.array();
   }
 
-  /// A parser takes an `IOException` for one of its own.
+  /// Converts `IOException` to IO_FAILED, so that a disk error is not reported as a malformed file.
   private static final class FileInput extends FilterInputStream {
     private final String path;
 

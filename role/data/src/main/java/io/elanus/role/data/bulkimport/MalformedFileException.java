@@ -2,7 +2,8 @@ package io.elanus.role.data.bulkimport;
 
 import tools.jackson.core.JacksonException;
 
-/// A file's shape is not what it should be.
+/// Signals an import file that violates its format. It extends [JacksonException] so that the parse
+/// errors of all formats are handled alike.
 final class MalformedFileException extends JacksonException {
   private static final long serialVersionUID = 1;
 

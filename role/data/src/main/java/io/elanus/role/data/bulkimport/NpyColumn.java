@@ -7,9 +7,9 @@ import java.nio.ByteOrder;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 
-/// A NumPy array file as the values of one field.
+/// Reads a NumPy array file as the values of one field.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class NpyColumn {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
@@ -20,7 +20,8 @@ final class NpyColumn {
   private final int rowBytes;
   private final BatchMemory memory;
 
-  /// Throws [MalformedFileException] for an array that is no column of the field.
+  /// Reads the header. Throws [MalformedFileException] if the type or shape does not match the
+  /// field.
   NpyColumn(ImportFiles files, String path, FieldSchema field, BatchMemory memory) {
     this.memory = memory;
     this.files = files;
@@ -34,7 +35,7 @@ final class NpyColumn {
       this.rowBytes = Math.toIntExact(Math.multiplyExact(header.width(), header.itemBytes()));
       long needed = Math.addExact(header.dataOffset(), Math.multiplyExact(header.rows(), rowBytes));
       if (size < needed) {
-        throw new MalformedFileException("has " + size + " bytes of " + needed);
+        throw new MalformedFileException("has " + size + " bytes, expected " + needed);
       }
     } catch (MalformedFileException e) {
       throw malformed(e.getOriginalMessage(), e);
@@ -105,9 +106,9 @@ final class NpyColumn {
     return rowBytes;
   }
 
-  /// The bytes of `count` rows from row `from` on.
+  /// Returns the bytes of `count` rows in row-major order, starting at row `from`.
   ByteBuffer read(long from, int count) {
-    memory.add(2L * count * rowBytes); // The bytes, and the values made of them.
+    memory.add(2L * count * rowBytes); // The raw bytes and the decoded values.
     byte[] rows =
         header.columnMajor()
             ? transpose(from, count)
@@ -130,7 +131,7 @@ final class NpyColumn {
     return rows;
   }
 
-  /// The `i`-th of the rows that were read.
+  /// Decodes row `i` of a buffer returned by [#read].
   JsonNode value(ByteBuffer rows, int i) {
     int offset = i * rowBytes;
     return switch (field.type()) {
@@ -173,7 +174,7 @@ final class NpyColumn {
     };
   }
 
-  /// Shorter texts are filled up with zeros.
+  /// Decodes a fixed-width string, removing its zero padding.
   private String string(ByteBuffer rows, int offset) {
     int bytes = header.kind() == 'U' ? 4 : 1;
     int length = rowBytes / bytes;
@@ -193,7 +194,7 @@ final class NpyColumn {
       if (!Character.isValidCodePoint(codePoint)
           || Character.getType(codePoint) == Character.SURROGATE) {
         throw new MalformedFileException(
-            "column '" + field.name() + "' holds what is no character");
+            "column '" + field.name() + "' contains an invalid code point");
       }
       characters.appendCodePoint(codePoint);
     }

@@ -7,18 +7,21 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/// What a NumPy array file says of itself (NEP 1). `kind` and `itemBytes` are those of its
-/// elements: `b` booleans, `i` and `u` integers, `f` floats, `U` and `S` texts. The elements follow
-/// from byte `dataOffset` on, row by row unless `columnMajor` (Fortran order).
+/// The header of a NumPy array file, as specified by NEP 1.
 ///
-/// | bytes | what |
+/// | bytes | content |
 /// | --- | --- |
 /// | 0..5 | 0x93 `NUMPY` |
 /// | 6, 7 | version |
-/// | 8..9, from version 2 on 8..11 | length of the rest, little endian |
-/// | then | a Python literal: `{'descr': '<f4', 'fortran_order': False, 'shape': (3, 2), }` |
+/// | 8..9, or 8..11 since version 2 | length of the rest, little-endian |
+/// | rest | a Python literal: `{'descr': '<f4', 'fortran_order': False, 'shape': (3, 2), }` |
 ///
 /// Immutable.
+///
+/// @param kind the element kind: `b` boolean, `i` or `u` integer, `f` float, `U` or `S` string
+/// @param itemBytes the size of one element
+/// @param columnMajor whether the elements are in Fortran order
+/// @param dataOffset the byte offset of the first element
 record NpyHeader(
     char kind,
     int itemBytes,
@@ -32,18 +35,18 @@ record NpyHeader(
   private static final Pattern SHAPE = Pattern.compile("'shape':\\s*\\(([\\d, ]*)\\)");
   private static final Pattern COLUMN_MAJOR = Pattern.compile("'fortran_order':\\s*True");
 
-  /// Enough for any header that NumPy writes.
+  /// An upper bound on the size of the headers that NumPy writes.
   static final int MAX_BYTES = 1 << 16;
 
   NpyHeader {
     shape = List.copyOf(shape);
   }
 
-  /// Throws [MalformedFileException].
+  /// Parses the first bytes of a file. Throws [MalformedFileException] for an invalid header.
   static NpyHeader read(byte[] prefix) {
     String text = new String(prefix, StandardCharsets.ISO_8859_1);
     if (!text.startsWith(MAGIC) || prefix.length < 12) {
-      throw new MalformedFileException("is no NumPy file");
+      throw new MalformedFileException("is not a NumPy file");
     }
     boolean isVersion1 = prefix[6] == 1;
     int from = isVersion1 ? 10 : 12;
@@ -59,14 +62,14 @@ record NpyHeader(
     Matcher element = ELEMENT.matcher(header);
     Matcher shape = SHAPE.matcher(header);
     if (!element.find() || !shape.find()) {
-      throw new MalformedFileException("has a header that is not understood: " + header.strip());
+      throw new MalformedFileException("has an unsupported header: " + header.strip());
     }
     List<Long> sizes = sizes(shape.group(1));
 
     int itemBytes =
         Math.multiplyExact(
             Integer.parseInt(element.group(3)), element.group(2).equals("U") ? 4 : 1);
-    if (itemBytes == 0) { // Then a file of no size could have any number of rows.
+    if (itemBytes == 0) { // An empty file could otherwise declare any number of rows.
       throw new MalformedFileException("has elements of 0 bytes");
     }
     return new NpyHeader(
@@ -92,12 +95,12 @@ record NpyHeader(
     return shape.isEmpty() ? 0 : shape.getFirst();
   }
 
-  /// Elements in a row.
+  /// Returns the number of elements per row.
   long width() {
     return shape.stream().skip(1).reduce(1L, Math::multiplyExact);
   }
 
-  /// The element type by the name that fields of it have.
+  /// Returns the name of the matching Milvus data type, for error messages.
   String elementType() {
     return switch (kind + "" + itemBytes) {
       case "b1" -> "Bool";

@@ -9,10 +9,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The rows of NumPy files, each of which is the column that its name says. Files of other names
-/// are left out.
+/// Reads rows from NumPy files, each of which holds the field that it is named after. Files that
+/// match no field are ignored.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class NpyRowSource implements RowSource {
   private final BatchMemory memory;
 
@@ -32,13 +32,13 @@ final class NpyRowSource implements RowSource {
       }
     }
     if (columns.isEmpty()) {
-      throw new MalformedFileException("no file is named like a field");
+      throw new MalformedFileException("no file name matches a field");
     }
     long rowBytes = 0;
     for (NpyColumn column : columns) {
       if (column.rows() != columns.getFirst().rows()) {
         throw new MalformedFileException(
-            "'%s' has %d rows, '%s' %d"
+            "'%s' has %d rows, but '%s' has %d"
                 .formatted(
                     columns.getFirst().name(),
                     columns.getFirst().rows(),

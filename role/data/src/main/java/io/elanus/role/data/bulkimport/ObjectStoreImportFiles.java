@@ -7,8 +7,8 @@ import io.elanus.engine.storage.object.ObjectStore;
 import java.io.InputStream;
 import java.util.OptionalLong;
 
-/// Files that clients have put into the object store, under `import/`: the server's own objects
-/// beside it are nobody's to read.
+/// Reads import files from the object store. Only keys under `import/` are allowed, so that clients
+/// cannot read the server's own objects.
 ///
 /// Thread-safe.
 public final class ObjectStoreImportFiles implements ImportFiles {
@@ -25,7 +25,7 @@ public final class ObjectStoreImportFiles implements ImportFiles {
     if (!path.startsWith(PREFIX)) {
       throw DbException.of(
           ErrorCode.IMPORT_FAILED,
-          "files are read from " + PREFIX + " of the object store only, got " + path);
+          "import files must be under " + PREFIX + " in the object store, got " + path);
     }
     try {
       return ObjectKeys.validate(path);
@@ -53,7 +53,7 @@ public final class ObjectStoreImportFiles implements ImportFiles {
     return store.getRange(key(path), offset, length);
   }
 
-  /// Reads an object range by range.
+  /// Streams an object through ranged reads.
   private final class ObjectInput extends InputStream {
     private final String key;
     private final long size;

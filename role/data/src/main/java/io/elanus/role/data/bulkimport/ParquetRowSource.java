@@ -12,9 +12,9 @@ import java.util.Set;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
-/// The rows of a Parquet file. Columns that match no field are not read.
+/// Reads the rows of a Parquet file. Columns that match no field are skipped.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ParquetRowSource implements RowSource {
   private final BatchMemory memory;
   private final ParquetValues values;
@@ -51,13 +51,13 @@ final class ParquetRowSource implements RowSource {
       }
       if (field != null || schema.struct(column.name()) != null) {
         if (!names.add(column.name())) {
-          throw new MalformedFileException("there are two columns '" + column.name() + "'");
+          throw new MalformedFileException("duplicate column '" + column.name() + "'");
         }
         reader.select(column);
       }
     }
     if (names.isEmpty()) {
-      throw new MalformedFileException("no column is named like a field");
+      throw new MalformedFileException("no column name matches a field");
     }
   }
 

@@ -10,7 +10,7 @@ import java.util.UUID;
 /// Decides which columns of a Parquet file a field accepts. Ranges and the elements of lists are
 /// checked value by value.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ParquetTypes {
   private ParquetTypes() {}
 

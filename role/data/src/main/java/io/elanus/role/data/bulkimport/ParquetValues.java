@@ -10,7 +10,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 
 /// Converts the values of Parquet columns whose meaning depends on their field.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 record ParquetValues(CollectionSchema schema, BatchMemory memory) {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
@@ -44,8 +44,8 @@ record ParquetValues(CollectionSchema schema, BatchMemory memory) {
         : value;
   }
 
-  /// A list of integers holds the bytes of 16-bit floats. One that is half as long as it should be
-  /// must not pass as the vector's numbers.
+  /// Checks the length of an integer list that holds the bytes of 16-bit floats. A list of half
+  /// that length would otherwise be mistaken for the vector's components.
   private static void checkHalfFloatBytes(FieldSchema field, JsonNode value) {
     if (VectorValues.isHalfPrecision(field.type())
         && value.path(0).isIntegralNumber()

@@ -10,9 +10,9 @@ import java.io.Reader;
 import java.nio.charset.StandardCharsets;
 import tools.jackson.core.exc.JacksonIOException;
 
-/// A text file that reserves the parsed size of its bytes before a parser sees them.
+/// Reserves the estimated parsed size of a text file's bytes before the parser receives them.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ReservingInputStream extends FilterInputStream {
   private static final int BYTE_ORDER_MARK = 0xFEFF;
 

@@ -3,17 +3,18 @@ package io.elanus.role.data.bulkimport;
 import java.util.List;
 import tools.jackson.databind.JsonNode;
 
-/// The rows of a file, some at a time, each a JSON object of its fields. Formats with types of
-/// their own give vectors as binary values, in the form of their column.
+/// Reads one file format as batches of rows, each a JSON object keyed by field name. Binary formats
+/// may return a vector as a binary node in its column encoding.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 interface RowSource extends AutoCloseable {
 
-  /// The next rows; empty at the end. Throws [tools.jackson.core.JacksonException], most often a
-  /// [MalformedFileException], for a file that has another form than its name says.
+  /// Returns the next batch, which is empty at the end of the file.
+  ///
+  /// @throws tools.jackson.core.JacksonException if the file is malformed
   List<JsonNode> next();
 
-  /// How many rows were read, those of a call that failed too.
+  /// Returns the number of rows read so far, including those of a batch that failed.
   long rows();
 
   @Override

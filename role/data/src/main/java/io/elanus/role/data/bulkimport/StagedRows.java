@@ -14,10 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/// Rows that wait off the heap for their segments. Batches stay whole and the rows of each group
-/// (shard and partition) form a linked list, so the heap does not grow with batches times groups.
+/// Buffers rows off the heap until their segments are written. Batches are kept intact, and the
+/// rows of each group (shard and partition) form a linked list, so heap use is not proportional to
+/// batches times groups.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class StagedRows implements AutoCloseable {
   private static final long END = -1;
 
@@ -91,8 +92,8 @@ final class StagedRows implements AutoCloseable {
     return heads[group] != END;
   }
 
-  /// Removes the oldest rows of a group that has some, and returns them on the heap: at least one,
-  /// and no more once they reach `maxBytes` or [#CHUNK_BYTES].
+  /// Removes the oldest rows of a non-empty group and returns them on the heap. Takes at least one
+  /// row, and stops on reaching `maxBytes` or [#CHUNK_BYTES].
   ColumnBatch poll(int group, long maxBytes) {
     Map<FieldId, ColumnBuilder> builders = new TreeMap<>();
     int rows = 0;

@@ -17,24 +17,24 @@ import io.elanus.engine.text.analyzer.FieldAnalyzer;
 import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
 
-/// A compaction that puts rows in the order of a field, over several segments of about the same
-/// size.
+/// Sorts rows by the clustering key into segments of similar size, using an external sample sort.
 ///
-/// A sample of the field says where each output begins. Then every input is cut into runs, one an
-/// output, which are segments in the output's folder; last, each output is sorted together from its
-/// runs. So no more than an input and an output are in memory, however many there are. With one
-/// output only, the inputs themselves are its runs.
+/// A sample of the key determines the split points. Each input is then split into one run per
+/// output, stored as a temporary segment in that output's directory. Finally the runs of each
+/// output are sorted together. At most one input and one output are therefore in memory at a time.
+/// With a single output, the inputs serve as its runs.
 ///
-/// Confined to the caller, which it blocks.
+/// Not thread-safe. Methods block the calling thread.
 final class ClusteringCompactor {
   private static final int SAMPLES_PER_OUTPUT = 4096;
 
-  /// Long strings are sampled more sparsely, to about this size in all.
+  /// The approximate size limit of the sample, for which long strings are sampled more sparsely.
   private static final long SAMPLE_BYTES = 8 << 20;
 
   private final ObjectStore store;
@@ -84,8 +84,8 @@ final class ClusteringCompactor {
     return written;
   }
 
-  /// Where outputs begin, the first one aside: at a value, and among rows with that value at a
-  /// position, counted through all inputs. So a frequent value spreads evenly too.
+  /// The lower bound of every output but the first. Ties on the key are broken by the row's
+  /// position across all inputs, so that a frequent key is spread evenly too.
   private record SplitPoints(PrimaryKeys keys, long[] positions) {
     int outputOf(PrimaryKeys rowKeys, int row, long position) {
       int low = 0;
@@ -155,7 +155,7 @@ final class ClusteringCompactor {
     return parts.stream().flatMapToLong(LongStream::of).toArray();
   }
 
-  /// What each row takes in the columns of its segment.
+  /// Returns the size in bytes of each row, summed over all columns.
   private long[] rowBytes(LiveRows rows) {
     long[] bytes = new long[rows.rows().length];
     for (FieldSchema schemaField : schema.fields()) {
@@ -172,7 +172,7 @@ final class ClusteringCompactor {
     return bytes;
   }
 
-  /// The same for all rows of the segment, deleted ones too.
+  /// Returns the size of the segment's column data, including deleted rows.
   private long storedBytes(LiveRows rows) {
     return schema.fields().stream()
         .map(schemaField -> RowGatherer.columnOf(schemaField, rows))
@@ -185,16 +185,16 @@ final class ClusteringCompactor {
     return parts.getFirst() instanceof PrimaryKeys.Longs
         ? PrimaryKeys.of(
             parts.stream()
-                .flatMapToLong(part -> java.util.Arrays.stream(((PrimaryKeys.Longs) part).values()))
+                .flatMapToLong(part -> Arrays.stream(((PrimaryKeys.Longs) part).values()))
                 .toArray())
         : PrimaryKeys.of(
             parts.stream()
-                .flatMap(part -> java.util.Arrays.stream(((PrimaryKeys.Strings) part).values()))
+                .flatMap(part -> Arrays.stream(((PrimaryKeys.Strings) part).values()))
                 .toArray(String[]::new));
   }
 
-  /// Each output gets the same share of the samples' bytes: with one of their number, a single
-  /// output could have most of the long rows.
+  /// Chooses split points that balance the sampled bytes. Balancing row counts could put most of
+  /// the long rows in one output.
   private static SplitPoints splitPoints(
       PrimaryKeys samples, long[] positions, long[] bytes, int outputs) {
     int[] order = PrimaryKeySorter.sortedIndexes(samples);
@@ -213,7 +213,7 @@ final class ClusteringCompactor {
     return new SplitPoints(samples.take(splitSamples), splitPositions);
   }
 
-  /// Stores the rows of an input as a run for each output.
+  /// Writes the rows of an input as one run per output.
   private void splitIntoRuns(
       SegmentMeta input, SplitPoints splitPoints, long first, List<List<String>> runs) {
     try (InputSegments inputs = new InputSegments(store, workspace)) {
@@ -253,7 +253,7 @@ final class ClusteringCompactor {
     }
   }
 
-  /// Texts are analysed once, for the output.
+  /// Disables text indexes for runs, so that text is analyzed only once, for the final output.
   private static CollectionSchema withoutTextIndexes(CollectionSchema schema) {
     List<FieldSchema> fields = new ArrayList<>();
     for (FieldSchema field : schema.fields()) {

@@ -5,10 +5,10 @@ import io.elanus.base.column.PrimaryKeys;
 import io.elanus.engine.segment.format.RowSorter;
 import java.util.stream.IntStream;
 
-/// Values of a scalar field in a form that sorts: whole numbers and texts as they are, others as
-/// numbers in the same order. Rows without a value come first.
+/// Extracts sortable keys from a scalar column. Integers and strings are used as they are, and
+/// other types are mapped to order-preserving longs. Nulls sort first.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 final class ClusteringKeys {
   private ClusteringKeys() {}
 
@@ -23,7 +23,7 @@ final class ClusteringKeys {
                 .toArray(String[]::new));
   }
 
-  /// Estimates the heap for holding and sorting those values.
+  /// Estimates the heap needed to hold and sort the keys of `rows`.
   static long heapBytes(Column column, int[] rows) {
     return column.offsets() == null
         ? 72L * rows.length

@@ -9,11 +9,12 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
 
-/// Writes the rows of some segments that no delete up to `readTs` covers anew. Rows keep their
-/// timestamps, so every delete behind `readTs` still finds what it deletes. Every block of the
-/// inputs is verified before it is copied: damage must not get a new checksum.
+/// Rewrites segments without the rows that were deleted or expired up to the request's `readTs`.
 ///
-/// Confined to the caller, which it blocks.
+/// Rows keep their timestamps, so later deletes still apply to them. Every input block is verified
+/// before it is copied, so that corrupt data never receives a valid checksum.
+///
+/// Not thread-safe. Methods block the calling thread.
 public final class Compactor {
   private final ObjectStore store;
   private final Workspace workspace;
@@ -23,8 +24,11 @@ public final class Compactor {
     this.store = store;
   }
 
-  /// Answers the new segments, which are in the object store; those without a row are left out, and
-  /// nothing is stored of them. What a failure left is removed.
+  /// Writes the outputs to the object store, and deletes them on failure.
+  ///
+  /// @return the new segments; outputs without rows are neither stored nor returned
+  /// @throws DbException PARAMETER_INVALID unless the inputs share one shard and partition;
+  ///   SEGMENT_LOAD_FAILED or DATA_INTEGRITY for a missing or corrupt input
   public List<SegmentMeta> run(Compact request) {
     checkInputs(request);
     try {
@@ -41,7 +45,7 @@ public final class Compactor {
     try {
       store.deleteAll(path + "/");
     } catch (DbException e) {
-      // The first failure is the one to answer; garbage collection finds the rest.
+      // Report the original failure. Garbage collection removes the remaining files.
       cause.addSuppressed(e);
     }
   }
@@ -53,7 +57,8 @@ public final class Compactor {
     SegmentMeta.Location location = request.inputs().getFirst().location();
     for (SegmentMeta input : request.inputs()) {
       if (!input.location().equals(location)) {
-        throw DbException.invalid("compaction of one place", location, input.location());
+        throw DbException.invalid(
+            "compaction inputs must share one shard and partition", location, input.location());
       }
     }
   }

@@ -13,8 +13,8 @@ import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// What no read at or after `readTs` finds any more: rows that are deleted, and rows that have
-/// expired, by the collection's time to live or by their own field.
+/// Identifies the rows that are invisible at and after `readTs`, because they were deleted or have
+/// expired by the collection's TTL or its TTL field.
 ///
 /// Immutable.
 record DeadRowFilter(

@@ -12,22 +12,27 @@ import io.elanus.engine.storage.object.ObjectStore;
 import io.elanus.wire.meta.DeltaLogMeta;
 import java.util.Arrays;
 
-/// Deletes of one delta log up to some timestamp.
+/// The deletes of one delta log up to a timestamp, as parallel arrays.
 ///
-/// Immutable; arrays may not be written.
+/// Immutable. Callers must not modify the arrays.
 record DeltaLogEntries(PrimaryKeys keys, long[] ticks, long[] partitions) {
 
-  /// Reads the deletes of a log with ticks up to `readTs`, and reserves their heap in `workspace`.
-  /// Fails with error 1009 if the log is corrupt.
+  /// Reads the deletes with ticks up to `readTs`, and reserves their heap in `workspace`.
+  ///
+  /// @throws DbException DATA_INTEGRITY if the delta log is corrupt
   static DeltaLogEntries read(
       ObjectStore store, DeltaLogMeta meta, HybridTs readTs, Workspace workspace) {
-    // The file, its decoded form and the selections from that.
+    // Covers the file, its decoded form and the filtered copies.
     workspace.reserveHeap(2 * store.size(meta.path()).orElse(0) + 64L * meta.entries());
     DeltaLog log = DeltaLog.read(store, meta.path());
     if (log.ticks().length != meta.entries()) {
       throw DbException.described(
           ErrorCode.DATA_INTEGRITY,
-          "object " + meta.path() + " has not " + meta.entries() + " deletes");
+          "object "
+              + meta.path()
+              + " does not contain the expected "
+              + meta.entries()
+              + " deletes");
     }
     return upTo(log, readTs);
   }

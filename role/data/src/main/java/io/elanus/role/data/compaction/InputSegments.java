@@ -11,14 +11,16 @@ import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/// Segments that a compaction or snapshot copy has open, and the heap for rewriting their rows.
+/// Holds the open input segments of a compaction or restore, and reserves the heap for rewriting
+/// their rows.
 ///
 /// Not thread-safe.
 final class InputSegments implements AutoCloseable {
-  /// A row's number, timestamp, new position and offset. Its values stay off the heap.
+  /// The heap for a row's ordinal, timestamp, new position and offset. Its values stay off the
+  /// heap.
   private static final long ROW_HEAP_BYTES = 32;
 
-  /// The buffer of the file being written, and the analysis of one text.
+  /// The heap for the write buffer and for analyzing one string.
   private static final long WRITER_HEAP_BYTES = 2 << 20;
 
   private final ObjectStore store;

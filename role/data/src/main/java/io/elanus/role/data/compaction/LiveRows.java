@@ -4,10 +4,10 @@ import io.elanus.base.time.HybridTs;
 import io.elanus.engine.segment.sealed.SealedSegment;
 import java.util.stream.IntStream;
 
-/// The rows of a stored segment that no delete covers and that have not expired, ascending. Valid
-/// while its [InputSegments] are open.
+/// The ascending ordinals of a segment's rows that are neither deleted nor expired. Valid while its
+/// [InputSegments] is open.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 record LiveRows(SealedSegment segment, int[] rows) {
   /// Returns the rows that were written at or before `ts`.
   LiveRows asOf(HybridTs ts) {
@@ -17,7 +17,7 @@ record LiveRows(SealedSegment segment, int[] rows) {
             .toArray());
   }
 
-  /// Returns some rows of the same segment.
+  /// Returns another selection of rows from the same segment.
   LiveRows withRows(int[] subset) {
     return new LiveRows(segment, subset);
   }

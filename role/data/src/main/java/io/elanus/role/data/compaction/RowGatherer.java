@@ -15,25 +15,26 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/// Copies chosen rows of segments to native memory: a compaction may carry more rows than the heap
-/// should hold. Each segment is read from its start to its end, whatever the new order.
+/// Copies selected rows of segments to native memory, because a compaction may exceed the heap.
+/// Each input is read sequentially, regardless of the output order.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RowGatherer {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
   private final Workspace workspace;
 
-  /// Columns live as long as `workspace`.
+  /// Creates a gatherer whose columns are valid until `workspace` is closed.
   RowGatherer(Workspace workspace) {
     this.workspace = workspace;
   }
 
-  /// The rows of `sources` one after another.
+  /// Copies the rows of one segment in their original order.
   ColumnBatch take(CollectionSchema schema, LiveRows sources) {
     int[] positions = new int[sources.rows().length];
     for (int i = 0; i < positions.length; i++) {
@@ -42,7 +43,7 @@ final class RowGatherer {
     return take(schema, List.of(sources), positions);
   }
 
-  /// The rows of all `sources`, counted through, row `i` at `places[i]`.
+  /// Copies row `i` of the concatenated `sources` to output position `positions[i]`.
   ColumnBatch take(CollectionSchema schema, List<LiveRows> sources, int[] positions) {
     sources.forEach(rows -> rows.segment().updateSchema(schema));
     Map<FieldId, Column> gathered = new TreeMap<>();
@@ -56,7 +57,7 @@ final class RowGatherer {
     return new ColumnBatch(positions.length, gathered);
   }
 
-  /// Returns where a row of the segment is in a column from [#columnOf].
+  /// Maps a segment row to its index in a column returned by [#columnOf].
   static int rowIn(Column column, int row) {
     return Math.min(row, column.rows() - 1);
   }
@@ -73,7 +74,7 @@ final class RowGatherer {
     boolean isVariable = first.offsets() != null;
     boolean hasNulls = columns.stream().anyMatch(Column::hasNulls);
     boolean hasGaps = columns.stream().anyMatch(column -> column.ordinals() != null);
-    // A unit is a byte of variable values, or a value.
+    // Offsets count bytes in variable-width columns and values in fixed-width ones.
     long unit = isVariable ? 1 : first.type().widthBytes(first.dim());
     int[] starts = isVariable || hasGaps ? starts(columns, sources, positions) : null;
     int units = starts == null ? positions.length : starts[positions.length];
@@ -106,7 +107,7 @@ final class RowGatherer {
         : Column.fixed(first.type(), first.dim(), positions.length, data, validity);
   }
 
-  /// In which unit each place begins, and the end of the last one.
+  /// Returns the start offset of each output row, followed by the end offset of the last.
   private static int[] starts(List<Column> columns, List<LiveRows> sources, int[] positions) {
     int[] starts = new int[positions.length + 1];
     int i = 0;
@@ -132,7 +133,7 @@ final class RowGatherer {
   }
 
   private MemorySegment offsets(int @Nullable [] starts) {
-    int[] values = java.util.Objects.requireNonNull(starts);
+    int[] values = Objects.requireNonNull(starts);
     MemorySegment offsets = workspace.allocate(4L * values.length);
     MemorySegment.copy(values, 0, offsets, INT, 0, values.length);
     return offsets;

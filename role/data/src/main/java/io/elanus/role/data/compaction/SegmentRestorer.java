@@ -8,11 +8,11 @@ import io.elanus.wire.meta.SegmentMeta;
 import io.elanus.wire.service.DataNodeService.RestoreSegment;
 import java.util.List;
 
-/// Writes the rows that a segment had at the moment of a snapshot into another collection. They get
-/// a new timestamp: what is done to the new collection comes after them, and their time to live
-/// begins anew.
+/// Copies the rows of a segment that were visible in a snapshot into another collection. The rows
+/// get a new timestamp, so later writes to that collection are ordered after them and their TTL
+/// restarts.
 ///
-/// Confined to the caller, which it blocks.
+/// Not thread-safe. Methods block the calling thread.
 public final class SegmentRestorer {
   private final ObjectStore store;
   private final Workspace workspace;
@@ -22,8 +22,9 @@ public final class SegmentRestorer {
     this.store = store;
   }
 
-  /// Answers the new segment, which is in the object store, or none without a row. What a failure
-  /// left is removed.
+  /// Writes the copy to the object store, and deletes it on failure.
+  ///
+  /// @return the new segment, or an empty list if no row was visible
   public List<SegmentMeta> run(RestoreSegment request) {
     String path = request.location().directory(request.id());
     try {
@@ -32,7 +33,7 @@ public final class SegmentRestorer {
       try {
         store.deleteAll(path + "/");
       } catch (DbException leftovers) {
-        // The first failure is the one to answer; garbage collection finds the rest.
+        // Report the original failure. Garbage collection removes the remaining files.
         e.addSuppressed(leftovers);
       }
       throw e;

@@ -29,10 +29,10 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/// Builds the index of one segment. The object is stored whole or not at all, and carries checksums
-/// of every section ([VectorIndexFormat], [ScalarIndexFormat]).
+/// Builds one index of one segment. The file is written atomically and has a checksum for every
+/// section ([VectorIndexFormat], [ScalarIndexFormat]).
 ///
-/// Confined to the caller, which it blocks.
+/// Not thread-safe. Methods block the calling thread.
 public final class IndexBuildTask {
   private final ObjectStore store;
   private final Executor helpers;
@@ -47,7 +47,11 @@ public final class IndexBuildTask {
     this.parallelism = parallelism;
   }
 
-  /// Answers what is stored at the path asked for; an empty path when there is no vector.
+  /// Builds the index and writes it to the requested path.
+  ///
+  /// @return the index's metadata, with an empty path if the segment has nothing to index
+  /// @throws DbException INDEX_NOT_SUPPORTED for an unknown index type; SEGMENT_LOAD_FAILED or
+  ///   DATA_INTEGRITY for a missing or corrupt segment
   public SegmentIndexMeta run(BuildIndex request) {
     FieldSchema field = request.collection().schema().field(request.index().fieldId());
     return field == null || field.type().isVector()
@@ -55,8 +59,8 @@ public final class IndexBuildTask {
         : buildScalarIndex(request, field);
   }
 
-  /// Rows from before the field was added all hold the same: there is nothing to look up then, and
-  /// no file.
+  /// Writes no file for a segment that predates the field, because all its rows have the same
+  /// value.
   private SegmentIndexMeta buildScalarIndex(BuildIndex request, FieldSchema field) {
     IndexMeta index = request.index();
     SealedSegment segment =
@@ -92,7 +96,8 @@ public final class IndexBuildTask {
           column == null
               ? null
               : elementType == null ? column.vectors() : column.elements(elementType);
-      if (vectors == null || vectors.rows() == 0) { // Written before the field was added, or nulls.
+      if (vectors == null
+          || vectors.rows() == 0) { // The segment predates the field or has only nulls.
         return new SegmentIndexMeta(index.id(), index.fieldId(), "", 0, segment.rows());
       }
       long seed = request.segment().id().value() * 31 + index.id().value();

@@ -4,9 +4,10 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteOrder;
 
-/// A position in little-endian bytes. Reading past the end throws [IndexOutOfBoundsException].
+/// Reads little-endian values sequentially. Reading past the end throws
+/// [IndexOutOfBoundsException].
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ByteCursor {
   private static final ValueLayout.OfInt INT =
       ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
@@ -78,7 +79,7 @@ final class ByteCursor {
     return (value >>> 1) ^ -(value & 1);
   }
 
-  /// Returns value `index` of values of `width` bits (0 to 64), packed from the lowest bit up.
+  /// Returns the value at `index` in an array of `width`-bit values (0 to 64), packed LSB first.
   static long unpack(MemorySegment packed, long index, int width) {
     long bit = index * width;
     if (width <= 56 && (bit >>> 3) + Long.BYTES <= packed.byteSize()) {

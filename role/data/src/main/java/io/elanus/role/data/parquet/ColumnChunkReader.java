@@ -9,7 +9,7 @@ import tools.jackson.databind.JsonNode;
 /// Iterates over the entries of one leaf column: a repetition level, a definition level and, at the
 /// highest definition level, a value. Reads the pages of a column chunk one at a time.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ColumnChunkReader {
   // Field ids of ColumnMetaData.
   private static final int CODEC = 4;
@@ -36,7 +36,7 @@ final class ColumnChunkReader {
   private static final int V2_REPETITION_BYTES = 6;
   private static final int V2_IS_COMPRESSED = 7;
 
-  /// Most headers are shorter; those with long statistics are read again.
+  /// The initial read size for a page header. Headers with long statistics need larger reads.
   private static final int HEADER_BYTES = 512;
 
   private static final int MAX_HEADER_BYTES = 16 << 20;
@@ -60,6 +60,8 @@ final class ColumnChunkReader {
   private int definition;
   private boolean exhausted = true;
 
+  /// Creates a reader that is exhausted until [#open] is called.
+  ///
   /// @param compressed scratch space that all columns share
   ColumnChunkReader(
       SchemaNode leaf,

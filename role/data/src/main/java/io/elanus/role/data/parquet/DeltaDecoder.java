@@ -6,7 +6,7 @@ import java.util.function.LongSupplier;
 
 /// Decodes DELTA_BINARY_PACKED integers. Sums wrap around; callers cut 32-bit values to size.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class DeltaDecoder implements LongSupplier {
   private final ByteCursor in;
   private final int miniblocks;

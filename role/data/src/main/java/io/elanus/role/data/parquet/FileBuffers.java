@@ -8,7 +8,7 @@ import java.util.List;
 /// Reads ranges of a file into reusable off-heap buffers. The buffers spill to disk when the memory
 /// budget is exhausted; fixed limits bound that disk space and the time to decompress one page.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class FileBuffers implements AutoCloseable {
   private static final long MAX_BUFFER_BYTES = 512L << 20;
   private static final long MAX_TOTAL_BYTES = 2L << 30;
@@ -38,7 +38,7 @@ final class FileBuffers implements AutoCloseable {
     buffers.forEach(buffer -> buffer.owner.close());
   }
 
-  /// Each call invalidates what the previous one returned.
+  /// A growable buffer. Each call invalidates the memory that the previous one returned.
   final class Buffer {
     private Workspace owner = workspace.phase();
     private MemorySegment memory = MemorySegment.NULL;

@@ -19,7 +19,7 @@ import tools.jackson.databind.node.JsonNodeFactory;
 /// @param widthBytes the size of a plain value; 0 for booleans and variable-length values
 /// @param scale the decimal places of a decimal, or of the seconds of a timestamp
 public record LeafType(Physical physical, int widthBytes, Logical logical, int scale) {
-  /// In the order of their numbers in the format.
+  /// The physical types. Ordinals match the format's Type enum.
   public enum Physical {
     BOOLEAN,
     INT32,
@@ -173,8 +173,8 @@ public record LeafType(Physical physical, int widthBytes, Logical logical, int s
     };
   }
 
-  /// No field accepts this node, so a date is not taken for a number, but a struct may still have
-  /// such a member that nobody reads.
+  /// Returns a placeholder that no field accepts, so that a date is not mistaken for a number.
+  /// Throwing instead would reject structs in which such a member is unused.
   private static JsonNode unsupported() {
     return NODES.pojoNode("a value of an unsupported logical type");
   }

@@ -17,7 +17,7 @@ import tools.jackson.databind.util.ByteBufferBackedInputStream;
 /// The compression codecs, in the order of their numbers in the format. None writes more than the
 /// size that the page header declares.
 ///
-/// Thread-safe: stateless.
+/// Thread-safe.
 enum ParquetCodec {
   UNCOMPRESSED,
   SNAPPY,

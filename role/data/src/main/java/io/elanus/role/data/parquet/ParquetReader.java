@@ -18,7 +18,7 @@ import tools.jackson.databind.node.ObjectNode;
 /// Methods throw [ParquetException] for a file that cannot be read, and pass on the errors of the
 /// source and the workspace.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 public final class ParquetReader implements AutoCloseable {
   /// Random access to the file.
   @FunctionalInterface

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// Decodes the hybrid of run-length encoding and bit packing that holds levels, dictionary indexes
 /// and booleans.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class RleHybridDecoder implements LongSupplier {
   private final ByteCursor in;
   private final int width;

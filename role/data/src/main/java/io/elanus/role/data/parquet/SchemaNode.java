@@ -8,11 +8,11 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/// A column of a file or a part of one: a leaf with values, a list or a struct.
+/// A node of a Parquet schema: a leaf column, a list or a struct.
 ///
 /// Immutable.
 public final class SchemaNode {
-  /// In the order of their numbers in the format.
+  /// Ordinals match the format's FieldRepetitionType.
   private enum Repetition {
     REQUIRED,
     OPTIONAL,
@@ -25,7 +25,7 @@ public final class SchemaNode {
   private static final int NAME = 4;
   private static final int NUM_CHILDREN = 5;
 
-  /// The same number in ConvertedType and in LogicalType.
+  /// The id of LIST in both ConvertedType and LogicalType.
   private static final int LIST = 3;
 
   private static final int MAX_DEPTH = 100;

@@ -114,7 +114,7 @@ final class ThriftStruct {
     return (int) value;
   }
 
-  /// Returns the one of `values` at the index that the field holds.
+  /// Decodes an enum field as an index into `values`.
   <E> E constant(int id, E[] values, String description) {
     int index = count(id);
     if (index >= values.length) {

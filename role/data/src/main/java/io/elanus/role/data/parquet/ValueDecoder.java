@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 
 /// Decodes the non-null values of one leaf column, page after page.
 ///
-/// Confined to the caller.
+/// Not thread-safe.
 final class ValueDecoder {
   private final LeafType type;
   private final LongConsumer reserve;

@@ -54,6 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/// Tests the validation and writing of import files, including limits and cancellation.
 class FileImporterTest {
   private static final VChannel V0 = new VChannel("dml_0_1v0");
   private static final VChannel V1 = new VChannel("dml_1_1v1");
@@ -124,15 +125,15 @@ class FileImporterTest {
             Workspace.UNTRACKED);
   }
 
-  /// Key → dynamic part; checks each row's place and timestamp.
+  /// Returns the dynamic field by primary key, and checks each row's shard and timestamp.
   private Map<Long, String> read(List<SegmentMeta> segments) {
     Map<Long, String> rows = new TreeMap<>();
     for (SegmentMeta meta : segments) {
       SealedSegment segment = SealedSegment.open(store, meta.path());
       try {
         segment.verifyAll();
-        Column keys = Objects.requireNonNull(segment.column(new io.elanus.base.id.FieldId(100)));
-        Column extra = Objects.requireNonNull(segment.column(new io.elanus.base.id.FieldId(102)));
+        Column keys = Objects.requireNonNull(segment.column(new FieldId(100)));
+        Column extra = Objects.requireNonNull(segment.column(new FieldId(102)));
         for (int i = 0; i < segment.rows(); i++) {
           long key = keys.longAt(i);
           assertThat(segment.rowTsAt(i)).isEqualTo(TS.value());
@@ -324,7 +325,7 @@ class FileImporterTest {
     assertThat(store.list("segments/")).isEmpty();
   }
 
-  /// Vectors of the texts' lengths.
+  /// Adds a vector column whose first component is the length of each row's text.
   private static ColumnBatch withLengths(ColumnBatch rows) {
     Column strings = Objects.requireNonNull(rows.columns().get(new FieldId(103)));
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows.rows());
@@ -394,7 +395,7 @@ class FileImporterTest {
     assertRejected(
         "[{'id':1,'v':[1,1],'x':1,'$meta':{'x':2}}]", "duplicated key is not allowed, key=x");
     assertRejected("[" + row(1), "after row");
-    assertRejected("[" + row(1) + "] 5", "nothing should follow the rows");
+    assertRejected("[" + row(1) + "] 5", "unexpected content after the rows");
     assertRejected("[5]", "a row should be a JSON object");
     assertRejected("{'data':[]}", "a JSON file should hold an array of rows");
     assertRejected("nonsense", "file import/bad.json: ");

@@ -25,6 +25,7 @@ import io.elanus.engine.storage.object.MemoryObjectStore;
 import io.elanus.wire.meta.CollectionMeta;
 import io.elanus.wire.meta.PartitionMeta;
 import io.elanus.wire.service.DataNodeService.FileUnit;
+import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -33,7 +34,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/// What rows the files of each format hold, and what is said of wrong ones.
+/// Tests the values and error messages of CSV, JSON and NumPy imports.
 class ImportBatchReaderTest {
   private static final FieldSchema KEY =
       FieldSchema.of(100, "id", DataType.INT64)
@@ -92,7 +93,7 @@ class ImportBatchReaderTest {
 
   private static float[] floats(Column column, int row) {
     float[] vector = new float[2];
-    ByteBuffer.wrap(column.sliceAt(row).toArray(java.lang.foreign.ValueLayout.JAVA_BYTE))
+    ByteBuffer.wrap(column.sliceAt(row).toArray(ValueLayout.JAVA_BYTE))
         .order(ByteOrder.LITTLE_ENDIAN)
         .asFloatBuffer()
         .get(vector);
@@ -153,11 +154,12 @@ class ImportBatchReaderTest {
 
   @Test
   void csvErrorsNameRowAndColumn() {
-    assertRejected(csv("", Map.of()), "should begin with the names of its columns");
-    assertRejected(csv("id,id\n", Map.of()), "two columns 'id'");
+    assertRejected(csv("", Map.of()), "must begin with a header row");
+    assertRejected(csv("id,id\n", Map.of()), "duplicate column 'id'");
     assertRejected(csv("id,v\n1,\"[1,2]\"\n2\n", Map.of()), "after row 1: the row has 1 values");
     assertRejected(
-        csv("id,v\n1,\"[1,2]\"\n2,\"[1,\"\n", Map.of()), "after row 1: column 'v' holds no JSON");
+        csv("id,v\n1,\"[1,2]\"\n2,\"[1,\"\n", Map.of()),
+        "after row 1: column 'v' is not valid JSON");
     assertRejected(
         csv("id,v\nx,\"[1,2]\"\n", Map.of()),
         "row 1: fail to deal the insert data, error: field id");
@@ -252,7 +254,7 @@ class ImportBatchReaderTest {
     assertRejected(
         columns(keys, flat), "expected shape '2' for FloatVector field 'v', got shape '1'");
     String more = npy("v", "<f4", "(2, 2)", new byte[16]);
-    assertRejected(columns(keys, more), "'id' has 1 rows, 'v' 2");
+    assertRejected(columns(keys, more), "'id' has 1 rows, but 'v' has 2");
     String truncated = npy("v", "<f4", "(1, 2)", new byte[7]);
     assertRejected(columns(keys, truncated), "file import/v.npy: has ");
     String endless = npy("v", "<f4", "(9223372036854775807, 2)", new byte[7]);
@@ -262,7 +264,7 @@ class ImportBatchReaderTest {
     String huge = npy("s", "<U999999999", "(1,)", new byte[4]);
     assertRejected(columns(keys, huge), "has a shape out of range");
     store.put("import/v.npy", new byte[20]);
-    assertRejected(columns(keys, "import/v.npy"), "file import/v.npy: is no NumPy file");
+    assertRejected(columns(keys, "import/v.npy"), "file import/v.npy: is not a NumPy file");
     assertRejected(columns(keys), "fieldSchema(v) has no corresponding fieldData");
     assertRejected(columns(npy("id", "<i3", "(1,)", new byte[3])), "got type 'i3'");
   }
@@ -330,6 +332,6 @@ class ImportBatchReaderTest {
     assertRejected(columns(npy("s", "|S1", "(1,)", new byte[] {-1})), "not valid UTF-8");
     assertRejected(
         columns(npy("s", "<U1", "(1,)", numbers(ByteOrder.LITTLE_ENDIAN, 4, 0xD800))),
-        "no character");
+        "invalid code point");
   }
 }

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.JsonNode;
 
-/// The files are of pyarrow 26: `rows` holds a column of each kind in two row groups.
+/// Tests the mapping of Parquet columns to fields. The fixtures were written by pyarrow 26;
+/// `rows.parquet` has one column of each kind in two row groups.
 class ParquetRowSourceTest {
   private static final FieldSchema KEY =
       FieldSchema.of(100, "id", DataType.INT64)
@@ -34,10 +35,10 @@ class ParquetRowSourceTest {
       FieldSchema.of(102, "s", DataType.VARCHAR)
           .withFlags(new FieldSchema.Flags(false, false, false, false, false, true, false));
 
-  /// Where `rows` has the size of the last page of a column, and what its first page takes in
-  /// memory.
+  /// The offset in `rows.parquet` of the compressed size of a column's last page.
   private static final int LAST_PAGE_SIZE_OFFSET = 268;
 
+  /// The offset in `rows.parquet` of the uncompressed size of the first page.
   private static final int FIRST_PAGE_SIZE_OFFSET = 7;
 
   private final MemoryObjectStore store = new MemoryObjectStore();
@@ -122,7 +123,7 @@ class ParquetRowSourceTest {
     assertThat(read(file("no-rows.parquet"), schema())).isEmpty();
   }
 
-  /// Their pages tell the smallest and the largest text.
+  /// The page statistics contain the minimum and maximum string.
   @Test
   void readsLongPageHeaders() {
     assertThat(read(file("long-texts.parquet"), schema(TEXT))).hasSize(8);

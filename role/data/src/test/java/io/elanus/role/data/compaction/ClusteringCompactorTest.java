@@ -33,6 +33,7 @@ import io.elanus.wire.service.DataNodeService.Compact;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -41,6 +42,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
+/// Tests the order, completeness and balance of clustering compaction outputs.
 class ClusteringCompactorTest {
   private static final FieldId PK = new FieldId(100);
   private static final FieldId VECTOR = new FieldId(101);
@@ -58,13 +60,13 @@ class ClusteringCompactorTest {
           DataType.DOUBLE,
           DataType.VARCHAR);
 
-  /// A row as it is read back; what it holds besides the value follows from the key.
+  /// A row with its clustering value. Its vector is derived from the key.
   private record Row(long key, @Nullable Double value, long ts) {}
 
   private final MemoryObjectStore store = new MemoryObjectStore();
   private DataType type = DataType.INT64;
 
-  /// Texts of at least this value have as many blanks at their end.
+  /// Strings for values of at least this are padded with `padding` spaces.
   private int padFromValue = Integer.MAX_VALUE;
 
   private int padding;
@@ -94,13 +96,13 @@ class ClusteringCompactorTest {
         HybridTs.ZERO);
   }
 
-  /// With `value` as a text it has leading zeros, so that texts sort as the numbers do.
+  /// Appends a value of the current type. Strings are zero-padded so that they sort numerically.
   private void add(ColumnBuilder to, @Nullable Double value) {
     if (value == null) {
       to.addNull();
     } else if (type == DataType.VARCHAR) {
       to.addString(
-          String.format(java.util.Locale.ROOT, "a long prefix %05d", value.intValue())
+          String.format(Locale.ROOT, "a long prefix %05d", value.intValue())
               + " ".repeat(value >= padFromValue ? padding : 0));
     } else if (type == DataType.DOUBLE) {
       to.addDouble(value);
@@ -120,7 +122,7 @@ class ClusteringCompactorTest {
     };
   }
 
-  /// Without the column that it is sorted by when `lacksSortColumn`.
+  /// Writes a segment, optionally as if it predated the clustering field.
   private SegmentMeta write(long id, List<Row> rows, boolean lacksSortColumn) {
     ColumnBuilder keys = new ColumnBuilder(DataType.INT64, 0, rows.size());
     ColumnBuilder vectors = new ColumnBuilder(DataType.FLOAT_VECTOR, 2, rows.size());

@@ -26,7 +26,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/// The fixtures come from `generate.py` beside them.
+/// Compares the reader with pyarrow and tests it on corrupt and hostile files. The fixtures are
+/// written by `src/test/resources/parquet/generate.py`.
 class ParquetReaderTest {
   private static final Path FIXTURES = Path.of("src/test/resources/parquet");
 
@@ -80,9 +81,9 @@ class ParquetReaderTest {
     read(
         Files.readAllBytes(file),
         row -> {
-          JsonNode wanted = JsonMapper.shared().readTree(expected.next());
-          assertThat(row.equals(ParquetReaderTest::compare, wanted))
-              .as("%s is %s", row, wanted)
+          JsonNode expectedRow = JsonMapper.shared().readTree(expected.next());
+          assertThat(row.equals(ParquetReaderTest::compare, expectedRow))
+              .as("%s is %s", row, expectedRow)
               .isTrue();
         });
 
