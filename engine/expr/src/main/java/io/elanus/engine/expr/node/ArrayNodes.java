@@ -149,7 +149,7 @@ public final class ArrayNodes {
 
     @Override
     List<IndexKeyRange> keyRanges() {
-      return ElementPredicates.keys(element, values);
+      return ElementPredicates.keyRanges(element, values);
     }
 
     @Override
@@ -187,7 +187,8 @@ public final class ArrayNodes {
       }
       List<AccessPath> paths = new ArrayList<>();
       for (Value value : values) {
-        paths.add(planner.planRanges(slot, index, ElementPredicates.keys(element, List.of(value))));
+        paths.add(
+            planner.planRanges(slot, index, ElementPredicates.keyRanges(element, List.of(value))));
       }
       AccessPath all = AccessPath.Intersection.of(paths, true);
       return truth ? all : planner.complement(slot, all);

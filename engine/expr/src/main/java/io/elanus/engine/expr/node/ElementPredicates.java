@@ -57,7 +57,7 @@ final class ElementPredicates {
   }
 
   /// Returns the index key ranges that are equivalent to [#in].
-  static List<IndexKeyRange> keys(DataType element, List<Value> values) {
+  static List<IndexKeyRange> keyRanges(DataType element, List<Value> values) {
     List<Value> compatible = compatible(element, values);
     if (isText(element)) {
       return compatible.stream().map(ScalarNodes::utf8).map(IndexKeyRange::of).toList();
@@ -125,14 +125,14 @@ final class ElementPredicates {
   static ElementPredicate of(DataType element, Expr.Arithmetic e) {
     CompareOp op = e.op();
     if (element.isFloating()) {
-      boolean narrow = element == DataType.FLOAT;
+      boolean isFloat = element == DataType.FLOAT;
       double operand = narrowed(element, e.operand());
       double expected = narrowed(element, e.value());
       return floating(
           element,
           x -> {
             double result = NumericOps.apply(e.arith(), x, operand);
-            return NumericOps.holds(op, narrow ? (float) result : result, expected);
+            return NumericOps.holds(op, isFloat ? (float) result : result, expected);
           });
     }
     long operand = integer(e.operand());
@@ -155,19 +155,19 @@ final class ElementPredicates {
         : ScalarNodes.longValue(value);
   }
 
-  private static ElementPredicate integer(DataType element, LongPredicate test) {
-    return (bytes, from, index) -> test.test(ArrayRows.integerAt(element, bytes, from, index));
+  private static ElementPredicate integer(DataType element, LongPredicate predicate) {
+    return (bytes, from, index) -> predicate.test(ArrayRows.integerAt(element, bytes, from, index));
   }
 
-  private static ElementPredicate floating(DataType element, DoublePredicate test) {
-    return (bytes, from, index) -> test.test(ArrayRows.realAt(element, bytes, from, index));
+  private static ElementPredicate floating(DataType element, DoublePredicate predicate) {
+    return (bytes, from, index) -> predicate.test(ArrayRows.realAt(element, bytes, from, index));
   }
 
-  private static ElementPredicate string(StringNodes.VariableWidthNode test) {
+  private static ElementPredicate string(StringNodes.VariableWidthNode predicate) {
     return (bytes, from, index) -> {
       int start = ArrayRows.stringOffset(bytes, from, index);
       int end = ArrayRows.stringOffset(bytes, from, index + 1);
-      return test.acceptsLength(end - start) && test.test(bytes, start, end);
+      return predicate.acceptsLength(end - start) && predicate.test(bytes, start, end);
     };
   }
 }

@@ -35,7 +35,7 @@ public final class JsonPathNode extends FilterNode {
   /// Plans only the true case. The false case includes missing paths, which are not indexed.
   @Override
   public @Nullable AccessPath plan(IndexPlanner planner, boolean truth) {
-    return truth ? documents.find(planner) : null;
+    return truth ? documents.planMatches(planner) : null;
   }
 
   @Override
@@ -53,7 +53,7 @@ public final class JsonPathNode extends FilterNode {
       this.test = test;
     }
 
-    @Nullable AccessPath find(IndexPlanner planner) {
+    @Nullable AccessPath planMatches(IndexPlanner planner) {
       if (test instanceof JsonPredicates.Matches matches
           && matches.pattern instanceof LikePattern like) {
         AccessPath paths = planner.planNGrams(slot, path, like);

@@ -44,9 +44,9 @@ public final class IndexPlanner {
   }
 
   /// Returns the field's index of the given kind on `path`, or null if there is none.
-  public @Nullable ScalarIndex index(int slot, Kind form, List<String> path) {
+  public @Nullable ScalarIndex index(int slot, Kind kind, List<String> path) {
     for (ScalarIndex index : source.indexes(fields.get(slot).id())) {
-      if (index.kind() == form && index.path().equals(path)) {
+      if (index.kind() == kind && index.path().equals(path)) {
         return index;
       }
     }
@@ -110,15 +110,15 @@ public final class IndexPlanner {
   /// there is no n-gram index or no literal.
   public @Nullable AccessPath planNGrams(int slot, List<String> path, LikePattern pattern) {
     ScalarIndex index = index(slot, Kind.GRAMS, path);
-    List<AccessPath> found = new ArrayList<>();
+    List<AccessPath> gramPaths = new ArrayList<>();
     if (index != null) {
       for (byte[] literal : pattern.literals()) {
         for (byte[] gram : NGrams.covering(literal, index.detail())) {
-          found.add(planRanges(slot, index, List.of(IndexKeyRange.startingWith(gram))));
+          gramPaths.add(planRanges(slot, index, List.of(IndexKeyRange.startingWith(gram))));
         }
       }
     }
-    return found.isEmpty() ? null : AccessPath.Intersection.of(found, false);
+    return gramPaths.isEmpty() ? null : AccessPath.Intersection.of(gramPaths, false);
   }
 
   /// Plans the rows whose value at `path` is in `typedRange`. Returns null if no JSON index covers
@@ -145,9 +145,9 @@ public final class IndexPlanner {
     return new AccessPath.KeyRanges(fields.get(slot).name(), index, ordinalRanges, isExact);
   }
 
-  /// Plans the non-null rows that are not in `found`. Returns null if `found` is inexact.
-  public @Nullable AccessPath complement(int slot, AccessPath found) {
-    return found.isExact ? new AccessPath.Complement(found, nonNullRows(slot), rows()) : null;
+  /// Plans the non-null rows that are not in `excluded`. Returns null if `excluded` is inexact.
+  public @Nullable AccessPath complement(int slot, AccessPath excluded) {
+    return excluded.isExact ? new AccessPath.Complement(excluded, nonNullRows(slot), rows()) : null;
   }
 
   /// Returns the field's validity bitmap as 64-bit words.

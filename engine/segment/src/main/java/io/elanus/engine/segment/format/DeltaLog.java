@@ -11,8 +11,8 @@ import java.util.zip.CRC32C;
 /// Deletes as an object: keys and when each was deleted. `partitions[i]` is where key `i` was
 /// deleted, -1 = in all partitions.
 ///
-/// Bytes: magic `ELDL` i32, version i32, keys as in [ColumnCodec], then per key tick i64 and
-/// partition i64; at the end the CRC32C of everything before, i32.
+/// Bytes: magic `ELDL` i32, version i32, keys as in [io.elanus.base.column.ColumnCodec], then per
+/// key tick i64 and partition i64; at the end the CRC32C of everything before, i32.
 ///
 /// Immutable; arrays may not be written.
 public record DeltaLog(PrimaryKeys keys, long[] ticks, long[] partitions) {

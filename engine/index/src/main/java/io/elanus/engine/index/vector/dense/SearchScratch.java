@@ -10,7 +10,7 @@ import java.util.Arrays;
 
 /// What a search needs beside its result; grows to the largest search it has served.
 ///
-/// Confined to the caller, from a [ScratchPool].
+/// Confined to the caller, from a [io.elanus.engine.index.vector.util.ScratchPool].
 public final class SearchScratch {
   public static final ScratchPool<SearchScratch> POOL =
       new ScratchPool<>(SearchScratch::new, SearchScratch::sizeBytes);

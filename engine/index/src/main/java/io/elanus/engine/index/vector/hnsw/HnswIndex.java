@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Without a filter a search is a best-first walk of width `ef`, by vectors; when the graph carries
 /// [NeighbourCodes] by codes, with the vectors deciding among the `ef` best; or by
-/// [QuantizedVectors], with the vectors scoring as many as the search refines. With a filter,
-/// [FilterPlanner] picks an exact scan of the set, a walk through passing rows only, or a walk
-/// through all that keeps passing rows, by neighbours' codes where there are some. A range search
-/// walks until it has left the range; by inner product it scans, because short rows can't be
-/// reached through the graph. A walk that runs away ends in a scan too.
+/// [io.elanus.engine.index.vector.dense.QuantizedVectors], with the vectors scoring as many as the
+/// search refines. With a filter, [FilterPlanner] picks an exact scan of the set, a walk through
+/// passing rows only, or a walk through all that keeps passing rows, by neighbours' codes where
+/// there are some. A range search walks until it has left the range; by inner product it scans,
+/// because short rows can't be reached through the graph. A walk that runs away ends in a scan too.
 ///
 /// Thread-safe: immutable.
 public final class HnswIndex implements DenseIndex {
@@ -37,7 +37,8 @@ public final class HnswIndex implements DenseIndex {
   private final @Nullable NeighbourCodes neighbourCodes;
   private final @Nullable QuantizedVectors quantized;
 
-  /// Where the vectors of a walk by [QuantizedVectors] are read.
+  /// Where the vectors of a walk by [io.elanus.engine.index.vector.dense.QuantizedVectors] are
+  /// read.
   private final VectorRows rerankRows;
 
   HnswIndex(VectorRows rows, HnswGraph graph) {
