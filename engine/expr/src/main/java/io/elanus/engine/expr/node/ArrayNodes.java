@@ -56,10 +56,10 @@ public final class ArrayNodes {
     return field.scalarType();
   }
 
-  private static FilterNode elementAt(int slot, FieldRef field, ElementPredicate test) {
+  private static FilterNode elementAt(int slot, FieldRef field, ElementPredicate predicate) {
     String step = field.path().get(0);
     int index = step.length() > 9 ? Integer.MAX_VALUE : Integer.parseInt(step);
-    return new ElementAt(slot, elementType(field), index, test);
+    return new ElementAt(slot, elementType(field), index, predicate);
   }
 
   private static List<ElementPredicate> equalities(DataType element, List<Value> values) {
@@ -100,17 +100,18 @@ public final class ArrayNodes {
 
   private static final class ElementAt extends ArrayNode {
     private final int index;
-    private final ElementPredicate test;
+    private final ElementPredicate predicate;
 
-    ElementAt(int slot, DataType element, int index, ElementPredicate test) {
+    ElementAt(int slot, DataType element, int index, ElementPredicate predicate) {
       super(slot, element);
       this.index = index;
-      this.test = test;
+      this.predicate = predicate;
     }
 
     @Override
     boolean test(byte[] bytes, int from, int to) {
-      return index < ArrayRows.length(element, bytes, from, to) && test.test(bytes, from, index);
+      return index < ArrayRows.length(element, bytes, from, to)
+          && predicate.test(bytes, from, index);
     }
   }
 
@@ -159,10 +160,10 @@ public final class ArrayNodes {
   }
 
   private static boolean anyElementMatches(
-      ElementPredicate test, DataType element, byte[] bytes, int from, int to) {
+      ElementPredicate predicate, DataType element, byte[] bytes, int from, int to) {
     int length = ArrayRows.length(element, bytes, from, to);
     for (int i = 0; i < length; i++) {
-      if (test.test(bytes, from, i)) {
+      if (predicate.test(bytes, from, i)) {
         return true;
       }
     }

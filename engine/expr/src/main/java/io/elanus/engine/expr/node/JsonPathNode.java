@@ -19,9 +19,9 @@ public final class JsonPathNode extends FilterNode {
   private final DocumentNode documents;
   private final boolean knownWhenNull;
 
-  public JsonPathNode(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
-    this.documents = new DocumentNode(slot, path, test);
-    this.knownWhenNull = test instanceof JsonPredicates.Exists;
+  public JsonPathNode(int slot, List<String> path, JsonPathReader.ValuePredicate predicate) {
+    this.documents = new DocumentNode(slot, path, predicate);
+    this.knownWhenNull = predicate instanceof JsonPredicates.Exists;
   }
 
   @Override
@@ -45,23 +45,23 @@ public final class JsonPathNode extends FilterNode {
 
   private static final class DocumentNode extends StringNodes.VariableWidthNode {
     private final List<String> path;
-    private final JsonPathReader.ValuePredicate test;
+    private final JsonPathReader.ValuePredicate predicate;
 
-    DocumentNode(int slot, List<String> path, JsonPathReader.ValuePredicate test) {
+    DocumentNode(int slot, List<String> path, JsonPathReader.ValuePredicate predicate) {
       super(slot);
       this.path = path;
-      this.test = test;
+      this.predicate = predicate;
     }
 
     @Nullable AccessPath planMatches(IndexPlanner planner) {
-      if (test instanceof JsonPredicates.Matches matches
+      if (predicate instanceof JsonPredicates.Matches matches
           && matches.pattern instanceof LikePattern like) {
-        AccessPath paths = planner.planNGrams(slot, path, like);
-        if (paths != null) {
-          return paths;
+        AccessPath candidates = planner.planNGrams(slot, path, like);
+        if (candidates != null) {
+          return candidates;
         }
       }
-      List<JsonIndexKeys.TypedRange> ranges = test.indexRanges();
+      List<JsonIndexKeys.TypedRange> ranges = predicate.indexRanges();
       if (ranges == null || ranges.isEmpty()) {
         return null;
       }
@@ -73,14 +73,14 @@ public final class JsonPathNode extends FilterNode {
         }
         paths.add(access);
       }
-      return test.requiresAllRanges()
+      return predicate.requiresAllRanges()
           ? AccessPath.Intersection.of(paths, true)
           : AccessPath.Union.of(paths);
     }
 
     @Override
     boolean test(byte[] bytes, int from, int to) {
-      return JsonPathReader.evaluate(bytes, from, to, path, test);
+      return JsonPathReader.evaluate(bytes, from, to, path, predicate);
     }
 
     @Override

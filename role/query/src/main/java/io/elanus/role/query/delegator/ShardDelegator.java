@@ -355,7 +355,10 @@ final class ShardDelegator implements WalTail.Listener {
     if (deletes.trimmedTo().isAfter(next.deltaTick())) {
       throw DbException.described(
           ErrorCode.SERVICE_INTERNAL,
-          "view has deletes up to " + next.deltaTick() + ", needed " + deletes.trimmedTo());
+          "the view's delta logs end at "
+              + next.deltaTick()
+              + ", but the delete buffer starts after "
+              + deletes.trimmedTo());
     }
     SealedSegmentSet set = SealedSegmentSet.acquire(next, deps.nodes());
     incoming = set;
@@ -388,7 +391,7 @@ final class ShardDelegator implements WalTail.Listener {
     List<CompletableFuture<Done>> acks = new ArrayList<>();
 
     for (LoadedSegment segment : set.local().values()) {
-      if (segment.equals(sealed.local().get(segment.id()))) { // This very copy is up to date.
+      if (segment.equals(sealed.local().get(segment.id()))) { // The current view has the same copy.
         continue;
       }
       deletes.forEach(delete -> {
